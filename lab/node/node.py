@@ -6,6 +6,7 @@ from __future__ import annotations
 import asyncio
 import dataclasses
 import json
+import os
 import random
 import typing as t
 import uuid
@@ -21,7 +22,7 @@ from lab.node.log import FileBallotBox, FileLog
 from lab.node.membership import Membership
 from lab.node.modern import truncation
 from lab.node.peers import Connection, Peer
-from lab.node.raft import Kind, Raft, Request, Role, TruncationNeeded, Unsafe
+from lab.node.raft import Kind, Raft, Request, Role, Timing, TruncationNeeded, Unsafe
 from lab.node.streams import Streams
 
 if t.TYPE_CHECKING:
@@ -34,6 +35,7 @@ STARTUP_ROUNDS, STARTUP_INTERVAL_S = 20, 0.1
 # Measured: a write without a quorum is answered after 2.6 to 3.0 s, with PrepareTimeoutMs and CommitTimeoutMs 2000.
 WRITE_TIMEOUT_SLACK_S = 0.6
 FORWARD_TIMEOUT_S = 20.0
+ELECTION = "LAB_ELECTION_S"
 
 
 class NotReady(Exception):
@@ -74,6 +76,7 @@ class Node:
             new_id=lambda: str(uuid.uuid4()),
             now=self._loop.time(),
             commit=self.disk.index_at(self.disk.chaser.position),
+            timing=Timing(election=float(os.environ.get(ELECTION, 0))),
         )
         self.streams = Streams(lambda index: self.disk.read(index, 0)[0].payload)
         self._applied = 0

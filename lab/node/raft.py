@@ -76,12 +76,16 @@ class BallotBox(t.Protocol):
 
 @dataclass(frozen=True)
 class Timing:
-    """Seconds. That a peer is dead is mostly seen by its broken connection; ``silence`` is for a frozen one."""
+    """Seconds. That a peer is dead is mostly seen by its broken connection; ``silence`` is for a frozen one.
+
+    ``election``: from the loss of a leader until a node asks for votes, on top of ``first_try``.
+    """
 
     heartbeat: float = 0.3
     silence: float = 3.0
     quorum_lost: float = 3.0
     settle: float = 1.0
+    election: float = 0.0
     first_try: tuple[float, float] = (0.05, 0.3)
     next_try: tuple[float, float] = (0.3, 0.9)
 
@@ -274,7 +278,7 @@ class Raft:
             self.progress[peer].is_gone = True
         elif peer == self.leader:
             self.leader = ""
-            self._try_at = now + self.rng.uniform(*self.timing.first_try)
+            self._try_at = now + self.timing.election + self.rng.uniform(*self.timing.first_try)
 
     def propose(self, now: float, payloads: t.Sequence[bytes]) -> int:
         """Append events as leader; the index of the last one. They count when ``commit`` reaches it in this term."""
