@@ -16,6 +16,7 @@
     - name: Ask every node
       eventstore.cluster.es_gossip_facts:
         cluster: "{{ preflight_plan.cluster }}"
+        await_election: true
       run_once: true
 
     - name: Choose the node

@@ -26,6 +26,7 @@
     - name: Ask every node
       eventstore.cluster.es_gossip_facts:
         cluster: "{{ preflight_plan.cluster }}"
+        await_election: true
       register: renew_before
       run_once: true
 

@@ -20,6 +20,7 @@
     - name: Ask which node is master
       eventstore.cluster.es_gossip_facts:
         cluster: "{{ preflight_plan.cluster }}"
+        await_election: true
       run_once: true
 
     - name: Scavenge the nodes of this machine

@@ -28,6 +28,7 @@
     - name: Ask every node
       eventstore.cluster.es_gossip_facts:
         cluster: "{{ preflight_plan.cluster }}"
+        await_election: true
       run_once: true
 
     - name: Plan the turns of the machines

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import contextlib
+import time
 
 from ansible.errors import AnsibleError
 
@@ -15,6 +16,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.facts im
     gather,
     not_met,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import Progress
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ClusterView
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
 
@@ -36,8 +39,14 @@ class ActionModule(HostAction):
         if params["tls"]:
             with contextlib.suppress(AnsibleError):  # the error of the query says more
                 params["tls"]["ca"] = self._find_needle("files", params["tls"]["ca"])
+        progress = Progress()
+
+        def tell(cluster: ClusterView) -> None:
+            for line in progress.lines(cluster, time.monotonic()):
+                show(line)
+
         try:
-            return {"changed": False, "ansible_facts": {"es_gossip": gather(params, show)}}
+            return {"changed": False, "ansible_facts": {"es_gossip": gather(params, tell)}}
         except ConditionNotMet as error:
             return not_met(error, params["fail"])
         except EventStoreError as error:

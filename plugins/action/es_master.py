@@ -7,7 +7,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin import nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election, query
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import handover
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import USER, ControllerAction, Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
@@ -31,7 +31,7 @@ class ActionModule(ControllerAction):
     def work(self, params: Result) -> Result:
         trust = self.trusted(params["tls"])
         look = nodes.Look(params["endpoints"], params["cluster_size"], trust)
-        cluster = look()
+        cluster = election.awaited(look)
         if cluster.master is None or not (cluster.has_quorum and cluster.agreed):
             text = "nothing was changed: the nodes do not agree on one master with quorum"
             raise ServiceError.of(Problem("no-one-master", text, "Run playbook eventstore.cluster.status"))

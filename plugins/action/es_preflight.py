@@ -45,7 +45,8 @@ class ActionModule(HostAction):
         warnings = []
         if given.pop("certificates") and any(each["certificates"] for each in plan["hosts"].values()):
             warnings = self.step("es_certificates", {"state": "checked"})["warnings"]
-        found = self.step("es_gossip_facts", {"cluster": es_running_plan(plan, hostvars)["cluster"]})
+        cluster = es_running_plan(plan, hostvars)["cluster"]
+        found = self.step("es_gossip_facts", {"cluster": cluster, "await_election": True})
         if not found.get("failed"):
             problems = es_machine_problems(found["ansible_facts"]["es_gossip"], plan, hosts, hostvars, **given)
             if problems:

@@ -83,6 +83,14 @@ options:
     type: str
     choices: [none, answered, quorum, healthy, steady]
     default: none
+  await_election:
+    description:
+      - Whether O(until=none) waits up to 15 seconds for the end of an election, which in one sweep looks like a lost
+        quorum. Use it if later tasks depend on the master or the quorum.
+      - The module does not wait if the nodes that answer follow one master, or are too few to elect one.
+    type: bool
+    default: false
+    version_added: 2.0.0
   wait_timeout:
     description: Seconds to wait for O(until). After a change, nodes can disagree for up to 15 seconds.
     type: float
@@ -136,6 +144,7 @@ EXAMPLES = r"""
   eventstore.cluster.es_gossip_facts:
     endpoints: [192.168.1.11:2113, 192.168.1.12:2113, 192.168.1.13:2113]
     cluster_size: 3
+    await_election: true
   run_once: true
 
 # The condition is true on all hosts of a play at the same time: examples/conditional.yml chooses one host.

@@ -94,7 +94,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import choice, copying, restoring, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query, view
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election, query, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.policy import SWEEP_TIMEOUT_S
@@ -152,9 +152,10 @@ def require_stopped(params: t.Mapping[str, t.Any], backup: store.Backup) -> None
             hint="Stop it with playbook eventstore.cluster.stop",
         )
     given = params["cluster"]
-    targets = query.read_endpoints(given["endpoints"], names=True)
+    targets, sweeper = query.read_endpoints(given["endpoints"], names=True), query.sweeper(given["tls"])
     host = next((each.host for each in targets if each.name == params["name"]), "")
-    cluster = view.ClusterView(query.ask(targets, SWEEP_TIMEOUT_S, query.sweeper(given["tls"])), given["cluster_size"])
+    size = given["cluster_size"]
+    cluster = election.awaited(lambda: view.ClusterView(query.ask(targets, SWEEP_TIMEOUT_S, sweeper), size))
     choice.require_restorable(cluster, host, backup.position)
 
 

@@ -7,8 +7,10 @@ What is true is told by curl, which trusts the operator's authority alone, and b
 from __future__ import annotations
 
 import json
+import pathlib
 import shutil
 import ssl
+import typing as t
 
 import pytest
 import yaml
@@ -23,18 +25,26 @@ VERSION = "24.10.4"
 METRICS_PORT = 9400
 
 
-@pytest.fixture(scope="module")
-def site(tmp_path_factory: pytest.TempPathFactory):
-    """The certificates are where the play is started, as an operator of an installed collection has them."""
-    folder = tmp_path_factory.mktemp("tls")
-    given = {"ca/ca.crt": certificates.authority().certificate_pem}
-    for number, (host, address) in enumerate(HOSTS.items()):
-        own = certificates.leaf(address, key=certificates.rsa_key(number))
+def issue(folder: pathlib.Path, hosts: t.Mapping[str, str], authority: str = "") -> None:
+    """Put an authority, and its certificates for the addresses of these machines, where the play is started.
+
+    An operator of an installed collection has them there. ``authority``: the name of another one than the first.
+    """
+    signer = certificates.authority(authority) if authority else certificates.authority()
+    given = {f"ca/{authority or 'ca'}.crt": signer.certificate_pem}
+    for number, (host, address) in enumerate(hosts.items(), start=3 if authority else 0):
+        own = certificates.leaf(address, signer=signer, key=certificates.rsa_key(number))
         given |= {f"{host}/node.crt": own.certificate_pem, f"{host}/node.key": own.key_pem()}
     for name, content in given.items():
         path = folder / "certificates" / name
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_bytes(content)
+
+
+@pytest.fixture(scope="module")
+def site(tmp_path_factory: pytest.TempPathFactory):
+    folder = tmp_path_factory.mktemp("tls")
+    issue(folder, HOSTS)
     made = Site(
         folder, NET, eventstore_version=VERSION, eventstore_discovery="seeds", eventstore_exporter_port=METRICS_PORT
     )
@@ -122,9 +132,13 @@ def test_what_a_node_reads_again_takes_no_restart(site: Site) -> None:
     assert {host: site.node(host).pid for host in HOSTS} == before
     assert {address: certificate(address) for address in HOSTS.values()} == {**served, HOSTS["node1"]: own.der}
     for host in HOSTS:
-        log = "".join(path.read_text() for path in (site.lab / host).rglob("log2*.json"))
-        assert log.count("configuration was successfully reloaded") == 1
+        assert reloads(site, host) == 1
     assert set(changed(site.deploy().stdout).values()) == {0}
+
+
+def reloads(site: Site, host: str) -> int:
+    log = "".join(path.read_text() for path in (site.lab / host).rglob("log2*.json"))
+    return log.count("configuration was successfully reloaded")
 
 
 def certificate(address: str) -> bytes:
@@ -161,11 +175,7 @@ def test_a_new_machine_starts_no_node_that_the_others_would_not_trust(site: Site
     site.change(eventstore_exporter_port=METRICS_PORT)
     lose_power(site, "node3")
     shutil.rmtree(site.lab / "node3")
-    new = certificates.authority("new authority")
-    own = certificates.leaf(HOSTS["node3"], signer=new, key=certificates.rsa_key(3))
-    given = {"ca/new.crt": new.certificate_pem, "node3/node.crt": own.certificate_pem, "node3/node.key": own.key_pem()}
-    for name, content in given.items():
-        (site.folder / "certificates" / name).write_bytes(content)
+    issue(site.folder, {"node3": HOSTS["node3"]}, "new")
     refused = site.refused("playbooks/replace.yml", "-e", "replace_lost=node3")
     assert "does not trust the authority that signed it" in refused
     assert "renew_certificates with --limit node1,node2" in refused
@@ -182,4 +192,4 @@ def test_a_new_machine_starts_no_node_that_the_others_would_not_trust(site: Site
         "Follower",
         "Leader",
     ]
-    assert "eventstore_cluster_in_sync_nodes 3" in metrics(HOSTS["node3"])
+    wait_for(lambda: "eventstore_cluster_in_sync_nodes 3" in metrics(HOSTS["node3"]))

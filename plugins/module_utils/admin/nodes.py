@@ -11,7 +11,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin, Change
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, Problem, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query, view
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election, query, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep
 
 if t.TYPE_CHECKING:
@@ -42,7 +42,7 @@ class Look:
 
 def living(endpoints: t.Sequence[t.Any], tls: ssl.SSLContext | None) -> list[view.Target]:
     """The nodes that answer, the master first; GossipError if there is no master that all agree on."""
-    cluster = Look(endpoints, 1 if len(listed(endpoints)) == 1 else None, tls)()
+    cluster = election.awaited(Look(endpoints, 1 if len(listed(endpoints)) == 1 else None, tls))
     master = cluster.master.target if cluster.master else None
     if master is None:
         silent = [f"{node.label}: {node.view.text}" for node in cluster.nodes if node.view and node.view.error]

@@ -8,10 +8,9 @@ import time
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, problem_lines
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import default_password, query, view
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import default_password, election, query, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.findings import CONFIRM_AFTER_S, Doubts
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import JOINING
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import Progress
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import report
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.silence import SILENT_CODES
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import GossipFacts
@@ -25,6 +24,7 @@ ARGUMENT_SPEC: dict[str, dict[str, t.Any]] = {
     "password": {"type": "str", "no_log": True},
     "timeout": {"type": "float", "default": 2.0},
     "until": {"type": "str", "choices": ["none", "answered", "quorum", "healthy", "steady"], "default": "none"},
+    "await_election": {"type": "bool", "default": False},
     "wait_timeout": {"type": "float", "default": 60.0},
     "copying": {"type": "bool", "default": False},
     "settle": {"type": "float", "default": 0.0},
@@ -39,6 +39,8 @@ DEFAULTS = {name: option.get("default") for name, option in ARGUMENT_SPEC.items(
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
+
+Tell = t.Callable[[view.ClusterView], None]
 
 _FOR_EVER = float("inf")
 _COPYING = JOINING | {"PreReadOnlyReplica"}
@@ -77,10 +79,10 @@ def not_met(error: ConditionNotMet, fail: bool) -> dict[str, t.Any]:
     return {"failed": True, "msg": str(error), **facts}
 
 
-def gather(params: t.Mapping[str, t.Any], tell: t.Callable[[str], None] = lambda _line: None) -> GossipFacts:
+def gather(params: t.Mapping[str, t.Any], tell: Tell = lambda _cluster: None) -> GossipFacts:
     """Ask all endpoints, again and again until the condition holds; ConditionNotMet if it does not in time.
 
-    ``tell`` gets the progress of nodes that copy data for long.
+    ``tell`` gets the cluster whenever the wait is extended for a node that copies data.
     """
     targets = query.read_endpoints(params["endpoints"], names=True)
     _refuse_numbers(params)
@@ -112,17 +114,17 @@ def _gather(
     params: t.Mapping[str, t.Any],
     targets: t.Sequence[view.Target],
     sweeper: sweep.Sweeper,
-    tell: t.Callable[[str], None],
+    tell: Tell,
 ) -> GossipFacts:
     until, look = params["until"], _Look(targets, params, sweeper)
     if until == "none":
-        return wait_until(look, look.is_over, timeout_s=params["watch"] + 2 * CONFIRM_AFTER_S).last
+        longest_s = max(params["watch"], look.election_s) + 2 * CONFIRM_AFTER_S
+        return wait_until(look, look.is_over, timeout_s=longest_s).last
     holds = _CONDITIONS[until]
     began = time.monotonic()
     waited = wait_until(look, holds, timeout_s=params["wait_timeout"], settle_s=params["settle"])
     while not waited.ok and params.get("copying") and look.copies():
-        for line in look.progress():
-            tell(line)
+        tell(look.cluster)
         waited = wait_until(look, holds, timeout_s=params["wait_timeout"], settle_s=params["settle"])
     if not waited.ok:
         why = (
@@ -160,30 +162,29 @@ class _Look:
         self._targets = targets
         self._params = params
         self._watch = Watch()
-        self._cluster = view.ClusterView((), 1)
+        self.cluster = view.ClusterView((), 1)
         self._copied: dict[Endpoint, int] = {}
-        self._progress = Progress()
         self._doubts = Doubts()
+        self.election_s = election.LONGEST_S if params["await_election"] else 0.0
 
     def __call__(self) -> GossipFacts:
         views = query.ask(self._targets, self._params["timeout"], self._sweeper)
-        self._cluster = cluster = view.ClusterView(views, self._params["cluster_size"])
+        self.cluster = cluster = view.ClusterView(views, self._params["cluster_size"])
         now = time.monotonic()
         self._watch.add(cluster, now)
         return {**report(cluster, self._doubts, now), "watched": self._watch.facts()}
 
     def copies(self) -> bool:
         """Whether a node that copies the log has come further since this was asked last."""
-        own = [node.own for node in self._cluster.nodes if node.own and node.own.state in _COPYING]
+        own = [node.own for node in self.cluster.nodes if node.own and node.own.state in _COPYING]
         before, self._copied = self._copied, {each.key: each.writer_checkpoint for each in own}
         return any(position > before.get(key, -1) for key, position in self._copied.items())
 
-    def progress(self) -> list[str]:
-        return self._progress.lines(self._cluster, time.monotonic())
-
     def is_over(self, facts: GossipFacts) -> bool:
         """It was watched for long enough, and no problem is left that may be over in a moment."""
-        return facts["watched"]["seconds"] >= self._params["watch"] and not self._doubts.open
+        seconds = facts["watched"]["seconds"]
+        elects = seconds < self.election_s and election.is_open(self.cluster)
+        return seconds >= self._params["watch"] and not elects and not self._doubts.open
 
 
 __all__ = ["ARGUMENT_SPEC", "DEFAULTS", "ConditionNotMet", "gather", "not_met"]

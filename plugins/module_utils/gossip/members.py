@@ -24,7 +24,8 @@ EMPTY_ID = "00000000-0000-0000-0000-000000000000"
 MANAGER = "Manager"
 MASTERS = frozenset({"Master", "Leader"})
 SLAVES = frozenset({"Slave", "Follower"})
-JOINING = frozenset({"PreReplica", "CatchingUp", "Clone"})
+COPYING = frozenset({"CatchingUp", "Clone"})
+JOINING = COPYING | {"PreReplica"}
 REPLICA = "ReadOnlyReplica"  # one that copies the log; the others look for a leader
 READ_ONLY = frozenset({"PreReadOnlyReplica", REPLICA, "ReadOnlyLeaderless"})
 SEEKING = frozenset({"Initializing", "DiscoverLeader", "Unknown"})  # may not have found its seeds yet
@@ -288,6 +289,7 @@ def _member(entry: t.Any, where: str) -> Member:
 
 
 __all__ = [
+    "COPYING",
     "EMPTY_ID",
     "JOINING",
     "MANAGER",

@@ -215,7 +215,7 @@ class ClusterView:
         self.seeds = self._find_seeds()
         self.asked = [node for node in self.nodes if node.target]
         voting = sum(1 for node in self.nodes if not node.member or node.member.is_voting)
-        self._size_is_given = cluster_size is not None
+        self.size_is_given = cluster_size is not None
         self.cluster_size = cluster_size or max(1, voting)
         self.quorum_size = quorum(self.cluster_size)
         self.claimants = [node for node in self.nodes if node.claims_master]
@@ -340,7 +340,7 @@ class ClusterView:
 
     def _may_be_single(self, node: ServerView) -> bool:
         """A node that was asked alone may have gossip switched off; one with ClusterSize 1 lets /gossip hang."""
-        return self._size_is_given or bool(node.view and lets_gossip_hang(node.view))
+        return self.size_is_given or bool(node.view and lets_gossip_hang(node.view))
 
     def _is_in_sync(self, node: ServerView) -> bool:
         """It claims it in its own gossip, lists this master and no other, and the master lists it in sync."""

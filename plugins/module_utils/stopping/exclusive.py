@@ -12,7 +12,7 @@ import time
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, Problem, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query, view
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election, query, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import conditions
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.claim import Claim
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.lease import LEASE_S, LeaseHeld
@@ -56,7 +56,7 @@ class Exclusive:
 
     def require_spare(self, target: view.Target) -> None:
         """ServiceError unless the cluster would keep its quorum if this node failed now."""
-        cluster = self._policy.sweep()
+        cluster = election.awaited(self._policy.sweep)
         if cluster.single:
             return
         addresses = frozenset({target.address, target.internal or target.address})

@@ -9,7 +9,7 @@ from dataclasses import replace
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import view
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import quorum
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import conditions
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
@@ -89,7 +89,7 @@ def refuse_to_empty(policy: StopPolicy | None, stop: conditions.Stop) -> None:
         text = "start_empty is given, and cluster is not, so whether the others have a quorum cannot be asked"
         hint, where = "Give cluster with name, endpoints and cluster_size", f"{stop.service} was not started"
         raise ServiceError.of(Problem(EMPTY, text, hint, where))
-    cluster = policy.sweep(max(policy.size, stop.cluster_size or 0, 1))
+    cluster = election.awaited(lambda: policy.sweep(max(policy.size, stop.cluster_size or 0, 1)))
     gone = {node.key for node in conditions.nodes_stopped_by(cluster, stop)}
     left = [node.name for node in cluster.in_sync if node.key not in gone]
     if cluster.master is None or len(left) < cluster.quorum_size:

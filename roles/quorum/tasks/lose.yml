@@ -3,6 +3,7 @@
 - name: Ask every node
   eventstore.cluster.es_gossip_facts:
     cluster: "{{ preflight_plan.cluster }}"
+    await_election: true
   run_once: true
 
 # es_service refuses each stop that would cost the quorum. This check refuses them all before the first one.

@@ -13,6 +13,7 @@
 - name: Ask which node is master
   eventstore.cluster.es_gossip_facts:
     cluster: "{{ preflight_plan.cluster }}"
+    await_election: true
   run_once: true
 
 - name: Check that the restarts can be done one machine at a time

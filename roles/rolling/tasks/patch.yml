@@ -8,6 +8,7 @@
 - name: Ask which node is master
   eventstore.cluster.es_gossip_facts:
     cluster: "{{ preflight_plan.cluster }}"
+    await_election: true
 
 - name: Leave the machine of the master to the last turn
   ansible.builtin.meta: end_batch

@@ -9,6 +9,7 @@
 - name: Ask every node
   eventstore.cluster.es_gossip_facts:
     cluster: "{{ preflight_plan.cluster | combine({'cluster_size': none}) }}" # the nodes run with another one
+    await_election: true
   run_once: true
 
 - name: Choose the next step

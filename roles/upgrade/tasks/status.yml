@@ -9,6 +9,7 @@
 - name: Ask every node again if the upgrade cannot continue
   eventstore.cluster.es_gossip_facts:
     cluster: "{{ preflight_plan.cluster }}"
+    await_election: true
   when: __upgrade_status.problems | length > 0
   run_once: true
 

@@ -8,6 +8,7 @@
 - name: Ask which node is master now
   eventstore.cluster.es_gossip_facts:
     cluster: "{{ preflight_plan.cluster }}"
+    await_election: true
   when: not upgrade_last_turn
 
 - name: Skip this machine if it runs the master

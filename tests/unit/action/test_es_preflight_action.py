@@ -154,7 +154,7 @@ def test_the_machines_together_are_checked_with_the_answers_of_the_nodes(make_ac
     action.step = MagicMock(return_value={"changed": False, "ansible_facts": {"es_gossip": gossip}})
     known = {"preflight_plan": made, "ansible_play_hosts_all": list(hostvars), "hostvars": hostvars}
     assert action.run(task_vars=known)["ansible_facts"]["es_gossip"] is gossip
-    assert action.step.call_args.args[1] == {"cluster": made["cluster"]}
+    assert action.step.call_args.args[1] == {"cluster": made["cluster"], "await_election": True}
     hostvars["node2"]["preflight_look"]["problems"].append(taken)
     with pytest.raises(AnsibleActionFail, match="port-taken: node2: it is taken") as error:
         action.run(task_vars=known)

@@ -142,7 +142,7 @@ def _systemctl(*arguments: str) -> None:
 
 def _look(settings: Settings) -> t.Any:
     cluster = {name: settings["cluster"][name] for name in ("endpoints", "cluster_size", "tls")}
-    return facts.gather({**facts.DEFAULTS, **cluster})
+    return facts.gather({**facts.DEFAULTS, **cluster, "await_election": True})
 
 
 def _cluster(settings: Settings, work: str) -> dict[str, t.Any]:

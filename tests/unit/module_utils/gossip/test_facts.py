@@ -10,10 +10,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils import wait
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import facts, findings, query
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.facts import ConditionNotMet
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import Progress
 from tests.doubles.gossip.answers import HEALTHY, REFUSED, cluster_of, node
 
 GOOD = [node(number, HEALTHY) for number in (1, 2, 3)]
 TWO = [*GOOD[:2], node(3, REFUSED)]
+ELECTING = [node(1, REFUSED), *(node(n, cluster_of("Unknown dead", "Unknown", "Unknown")) for n in (2, 3))]
 ONE = [*GOOD[:1], node(2, REFUSED), node(3, REFUSED)]
 
 
@@ -87,6 +89,20 @@ def test_without_until_one_sweep_is_enough(sweeps):
     assert asked == [(1, 2.0)]
 
 
+@pytest.mark.parametrize("awaited", [False, True])
+def test_an_election_is_awaited_only_on_request(sweeps, awaited):
+    asked = sweeps(ELECTING, ELECTING, GOOD)
+    assert facts.gather(params(await_election=awaited))["has_quorum"] is awaited
+    assert len(asked) == (3 if awaited else 1)
+
+
+def test_an_election_without_an_end_is_reported_as_no_quorum(sweeps):
+    sweeps(ELECTING)
+    found = facts.gather(params(await_election=True))
+    assert found["has_quorum"] is False
+    assert found["watched"]["seconds"] == pytest.approx(15, abs=0.2)
+
+
 @pytest.mark.parametrize(
     ("until", "views"), [("quorum", [ONE, ONE, TWO]), ("healthy", [ONE, TWO, GOOD]), ("answered", [ONE, TWO, GOOD])]
 )
@@ -146,7 +162,7 @@ def test_a_node_that_copies_is_waited_for_as_long_as_it_makes_progress(sweeps, t
     sweeps(*slow, GOOD)
     assert facts.gather(asked, told.append)["healthy"]
     assert time.monotonic() - start > 3 * 0.5
-    assert told[0].endswith("MiB behind")
+    assert Progress().lines(told[0], 0.0)[0].endswith("MiB behind")
     sweeps(*slow[:9], slow[9])
     with pytest.raises(ConditionNotMet, match="the cluster is not healthy, "):
         facts.gather(asked)
