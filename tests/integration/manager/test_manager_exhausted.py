@@ -30,7 +30,7 @@ from tests.integration.manager.machines import curl, eventually
 @contextlib.contextmanager
 def without_descriptors(pid: int) -> t.Iterator[None]:
     """The manager has those that it has, and gets no more."""
-    eventually(lambda: {each.status for each in psutil.Process(pid).connections("tcp")} == {"LISTEN"})
+    eventually(lambda: {each.status for each in psutil.Process(pid).net_connections("tcp")} == {"LISTEN"})
     taken = {int(name) for name in os.listdir(f"/proc/{pid}/fd")}
     free = next(number for number in itertools.count() if number not in taken)
     before = resource.prlimit(pid, resource.RLIMIT_NOFILE)
