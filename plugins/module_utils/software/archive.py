@@ -161,8 +161,9 @@ def open_archive(path: str, package: str = "") -> t.Iterator[Archive]:
         if deb.is_package(path):
             opened, package = deb.open_package(path)
         else:
-            # ``with opened`` below closes it.
-            opened = zipfile.ZipFile(path) if zipfile.is_zipfile(path) else tarfile.open(path, "r:*")  # noqa: SIM115
+            # A zip is recognised by its end, which can also be the last file of a tar.
+            is_zip = zipfile.is_zipfile(path) and not tarfile.is_tarfile(path)
+            opened = zipfile.ZipFile(path) if is_zip else tarfile.open(path, "r:*")  # noqa: SIM115 closed below
     with opened:
         with _reading(path, "its entries"):
             archive = Archive(path, opened, package)

@@ -387,3 +387,13 @@ def test_a_package_that_cannot_be_read_is_refused_with_the_reason(packaged, tmp_
         (tmp_path / "wrong.deb").write_bytes(wrong)
         with pytest.raises(DistributionError, match="Nothing was unpacked"), open_archive(str(tmp_path / "wrong.deb")):
             pass
+
+
+@pytest.mark.parametrize(("mode", "options"), [("w", {}), ("w:gz", {"compresslevel": 0})])
+def test_a_tar_that_ends_with_a_zip_is_not_taken_for_that_zip(tmp_path, mode, options):
+    """The package of a repository comes as a plain tar, and gzip stores what it cannot make smaller."""
+    path = tmp_path / "software"
+    with tarfile.open(path, mode, **options) as file:
+        file.add(write_zip(tmp_path / "inner", [Item("index.html")]), "server/web.zip")
+    with open_archive(str(path)) as opened:
+        assert opened.top_level() == ["web.zip"]
