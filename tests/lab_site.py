@@ -72,6 +72,8 @@ class Site:
             data["eventstore"]["vars"].update(self._real_server(str(family or variables.get("eventstore_version", ""))))
         planned = data["eventstore"]["vars"]
         self.version = str(planned["eventstore_version"])
+        if family and "{{" in self.version:
+            self.version = data["lab"]["vars"]["lab_versions"].get(family, family)
         mode = planned.get("eventstore_cluster_mode") or "managers"
         self.has_managers = mode == "managers" and families.traits(self.version).managers
         for group in ("lab", "eventstore"):

@@ -69,3 +69,5 @@ def test_data_on_a_mount_are_removed_and_the_mount_stays(cluster: Site) -> None:
     assert not list(site.lab.glob("node*/config/*.data"))
     site.play("playbooks/remove.yml", *REMOVE_DATA)
     assert set(changed(site.play("playbooks/remove.yml", *REMOVE_DATA).stdout).values()) == {0}
+    (site.lab / "node2/data").unlink()  # other tests get this cluster
+    (site.lab / "node2/disk").rmdir()
