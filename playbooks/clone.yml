@@ -8,6 +8,7 @@
 #   clone_password                   the password of eventstore_admin_user in the backup; keep it in a vault: -e @FILE
 #   -e backup_name=<name>            the backup; without it, the error lists those that exist
 #   -e stop_cluster=<cluster name>   required, the name of this cluster
+#   -e restore_again=<cluster name>  required to clone the same backup once more after its clone has finished
 # The backup comes from the machines, from eventstore_backup_fetch or through eventstore_backup_receive, as in playbook restore.
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
@@ -22,6 +23,8 @@
     restore_backup: "{{ backup_name | default('') }}"
     restore_cluster: "{{ eventstore_clone_of }}"
     clone_host: "{{ restore_having | first | default(ansible_play_hosts_all | first) }}"
+    services_hold: clone
+    new_cluster: "{{ preflight_plan.cluster_name }}" # all nodes get another database
   tasks:
     - name: Check that the inventory lets the cluster be replaced by a copy
       ansible.builtin.fail:
@@ -39,6 +42,23 @@
       when: preflight_plan.hosts | difference(ansible_play_hosts_all) | length > 0 or
         (stop_cluster | default('') != preflight_plan.cluster_name and not ansible_check_mode)
       run_once: true
+
+    - name: Check that a start does not change the version of a node
+      ansible.builtin.import_role:
+        name: eventstore.cluster.preflight
+        tasks_from: machines
+      vars:
+        preflight_only_version: true
+
+    - name: Check that the planned directories are those of the nodes
+      ansible.builtin.fail:
+        msg: "Nothing was cloned:\n{{ clone_problems | eventstore.cluster.es_problems }}"
+      vars:
+        clone_problems: "{{ preflight_look.problems | selectattr('code', 'in', ['data-left-behind', 'index-left-behind']) }}"
+      when: clone_problems | length > 0
+
+    - name: Find out how far this clone has come
+      ansible.builtin.import_tasks: tasks/restore_step.yml
 
     - name: Find the backup
       ansible.builtin.import_tasks: tasks/find_backup.yml
@@ -63,7 +83,7 @@
         clone_node: "{{ preflight_plan.hosts[inventory_hostname].nodes | first }}"
         clone_software: "{{ preflight_plan.hosts[inventory_hostname].software }}"
       when: # --check gets nothing from where the backup was taken
-        - inventory_hostname == clone_host
+        - inventory_hostname == clone_host and not restore_step.is_put
         - not ansible_check_mode or restore_having | length > 0 or not restore_receives
       register: clone_made
 
@@ -74,7 +94,7 @@
 
     - name: Restore that copy
       ansible.builtin.set_fact:
-        clone_backup: "{{ hostvars[clone_host].clone_made.backup }}"
+        clone_backup: "{{ hostvars[clone_host].clone_made.backup | default(backup_name) }}"
       when: not ansible_check_mode
 
 - name: Restore the copy on all machines

@@ -13,6 +13,8 @@
   strategy: ansible.builtin.linear
   gather_facts: false
   any_errors_fatal: true
+  vars:
+    services_hold: move_data
   tasks:
     - name: Check that a start does not change the version of a node
       ansible.builtin.import_role:
@@ -32,7 +34,7 @@
         name: eventstore.cluster.services
         tasks_from: service
       vars:
-        services_writable: "{{ move_found.moves | map(attribute='from') }}"
+        services_unmoved: "{{ move_found.moves }}"
 
     - name: Wait until the cluster is healthy
       ansible.builtin.import_role:
@@ -52,7 +54,8 @@
     rolling_patch: "{{ move_found.moves | length > 0 }}"
     rolling_done: moved
     services_work: move.yml
-    services_former: "{{ move_found.moves | map(attribute='from') }}"
+    services_hold: move_data
+    services_moves: "{{ move_found.moves }}"
   tasks: &turn
     - name: End the play if nothing is changed
       ansible.builtin.meta: end_play
@@ -82,12 +85,18 @@
       ansible.builtin.meta: end_play
       when: ansible_check_mode
 
+    # Also after a run that was killed between the configuration of a node and these.
+    - name: Let the timers and the exporter use the planned directories
+      ansible.builtin.import_role:
+        name: eventstore.cluster.services
+        tasks_from: deploy
+      vars:
+        services_parts: [services]
+
     - name: Show the former data
       eventstore.cluster.es_report:
-        outcome: "{{ ['The former data of ' ~ inventory_hostname ~ ' are still there. Remove them when you no longer need them:'] + move_former }}"
-      vars:
-        move_former: "{{ move_found.moves | map(attribute='from') }}"
-      when: move_former | length > 0
+        outcome: "{{ ['The former data of ' ~ inventory_hostname ~ ' are still there. Remove them when you no longer need them:'] + move_found.former }}"
+      when: move_found.former | length > 0
 
     - name: Wait until the cluster is steady
       ansible.builtin.import_role:

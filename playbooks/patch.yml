@@ -5,7 +5,7 @@
 #   eventstore_turn: {patch: [tasks/my_updates.yml]}   runs these task files on each machine instead of the updates
 #   -e patch_reboot_timeout=<s>   for a machine that boots slowly (default: 600)
 #   -e break_lease=<owner>        releases the lease of a killed run; the error message shows the owner
-# A machine is stopped only if all other nodes are in sync; es_service checks that.
+# A machine stays stopped until its turn ends, whoever else runs a playbook. It is stopped only if all other nodes are in sync; es_service checks that.
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
 
@@ -13,6 +13,8 @@
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   strategy: ansible.builtin.linear
   gather_facts: false
+  vars:
+    services_hold: patch
   tasks:
     - name: Check the machines
       ansible.builtin.import_role:
@@ -32,6 +34,7 @@
       register: patch_found
       changed_when: ansible_check_mode and patch_needed
       vars: &needed
+        services_hold: patch
         patch_needed: "{{ patch_found.updates | length > 0 or patch_found.reboot | length > 0 or eventstore_turn.patch | default([]) | length > 0 }}"
 
     - name: Wait until the cluster is healthy

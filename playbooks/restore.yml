@@ -6,6 +6,7 @@
 #   eventstore_backup_fetch          directory on the controller with fetched backups (default: backups)
 #   -e backup_name=<name>            the backup; without it, the error lists those that exist
 #   -e stop_cluster=<cluster name>   required to restore the whole cluster
+#   -e restore_again=<cluster name>  required to restore the same backup once more after its restore has finished
 # With --limit it restores one node, if the others have quorum.
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
@@ -21,6 +22,7 @@
     restore_backup: "{{ clone_backup | default(backup_name) | default('') }}" # playbook clone has made its own
     restore_others: "{{ preflight_plan.hosts | difference(ansible_play_hosts_all) }}"
     new_cluster: "{{ stop_cluster | default('') }}" # all nodes get the database of the backup, which can be another one than theirs
+    services_hold: "{{ 'clone' if clone_backup is defined else 'restore' }}"
   tasks:
     - name: Check that no archive would undo the restore
       ansible.builtin.fail:
@@ -63,53 +65,12 @@
         - not ansible_check_mode
       run_once: true
 
-    - name: Find the backup
-      ansible.builtin.import_tasks: tasks/find_backup.yml
-      vars:
-        restore_cluster: "{{ preflight_plan.cluster_name }}"
+    - name: Find out how far this restore has come
+      ansible.builtin.import_tasks: tasks/restore_step.yml
 
-    - name: Fetch the backup from a machine that has it
-      eventstore.cluster.es_restore:
-        <<: &restore
-          name: "{{ inventory_hostname }}/{{ item }}"
-          backup: "{{ restore_backup }}"
-          fetch: "{{ eventstore_backup_fetch | default('backups') }}"
-          data: "{{ restore_node.options.Db }}"
-          index: "{{ restore_node.options.Index | default(omit) }}"
-          version: "{{ preflight_plan.version }}"
-          cluster: "{{ preflight_plan.cluster }}"
-        path: "{{ hostvars[restore_from].eventstore_backup_dir | default(omit) }}"
-        state: fetched
-      loop: &nodes "{{ preflight_plan.hosts[inventory_hostname].nodes | map(attribute='name') }}"
-      delegate_to: "{{ inventory_hostname if restore_from in ansible_play_hosts else restore_from }}"
-      when:
-        - restore_having | length > 0
-        - inventory_hostname == (restore_from if restore_from in ansible_play_hosts else ansible_play_hosts | first)
-        - ansible_play_hosts | difference(restore_having) | length > 0
-
-    - name: Copy the backup next to the data
-      eventstore.cluster.es_restore:
-        <<: *restore
-        path: "{{ eventstore_backup_dir | default(omit) }}"
-        state: copied
-      loop: *nodes
-      when: &there # --check copies nothing
-        - not ansible_check_mode or (restore_having | length == 0 and not restore_receives) or inventory_hostname in restore_having
-
-    - name: Stop the services
-      ansible.builtin.import_role:
-        name: eventstore.cluster.services
-        tasks_from: service
-      vars:
-        services_state: stopped
-
-    - name: Put the backup in the place of the data
-      eventstore.cluster.es_restore:
-        <<: *restore
-        path: "{{ eventstore_backup_dir | default(omit) }}"
-        state: restored
-      loop: *nodes
-      when: *there
+    - name: Replace the data, unless an interrupted run has done so on all machines
+      ansible.builtin.include_tasks: tasks/replace_data.yml
+      when: not restore_step.is_put
 
     - name: Start the services
       ansible.builtin.import_role:
@@ -122,4 +83,16 @@
         tasks_from: end
       vars:
         quorum_until: healthy # with quorum alone, the last node can still copy data
-        quorum_done: restored
+        quorum_done: "{{ 'restored by the interrupted run, and started with all events written since,' if restore_step.is_put else 'restored' }}"
+
+    - name: Note that the restore has ended
+      eventstore.cluster.es_restore:
+        name: "{{ inventory_hostname }}/{{ item }}"
+        backup: "{{ restore_backup }}"
+        data: "{{ restore_node.options.Db }}"
+        config: "{{ restore_node.config }}"
+        version: "{{ preflight_plan.version }}"
+        cluster: "{{ preflight_plan.cluster }}"
+        state: finished
+      loop: "{{ preflight_plan.hosts[inventory_hostname].nodes | map(attribute='name') }}"
+      when: restore_others | length == 0

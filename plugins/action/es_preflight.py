@@ -12,6 +12,7 @@ from ansible.errors import AnsibleError
 
 from ansible_collections.eventstore.cluster.plugins.filter.es_machine_problems import es_machine_problems
 from ansible_collections.eventstore.cluster.plugins.filter.es_running_plan import es_running_plan
+from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     EventStoreError,
@@ -19,11 +20,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     ProblemFacts,
     problem_lines,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.machines import looks_of
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_use
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import planned
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import holds, planned
 from ansible_collections.eventstore.cluster.plugins.module_utils.software.archive import check_checksum, open_archive
 from ansible_collections.eventstore.cluster.plugins.modules.es_preflight import ARGUMENTS, RULES
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result, TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.runs import is_other_run_here
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
@@ -42,6 +45,7 @@ class ActionModule(HostAction):
         _valid, params = self.validate_argument_spec(ARGUMENTS, **RULES)
         given, plan = params["together"], self.plan
         hosts, hostvars = self.variables["ansible_play_hosts_all"], self.variables["hostvars"]
+        self._refuse_holds(given.pop("hold"), given.pop("release_hold"))
         warnings = []
         if given.pop("certificates") and any(each["certificates"] for each in plan["hosts"].values()):
             warnings = self.step("es_certificates", {"state": "checked"})["warnings"]
@@ -52,6 +56,20 @@ class ActionModule(HostAction):
             if problems:
                 raise TaskFailure("\n".join(problem_lines(problems)), codes=[each["code"] for each in problems])
         return {**found, "warnings": warnings}
+
+    def _refuse_holds(self, operation: str, release_hold: str) -> None:
+        """Raise TaskFailure if another operation, or another run of this one, keeps a node of the play stopped."""
+        released = [name for name in release_hold.split(",") if name]
+        unknown = [name for name in released if name not in self.plan["hosts"]]
+        if unknown:
+            raise TaskFailure(
+                f"release_hold names {', '.join(unknown)}, but the machines are {', '.join(self.plan['hosts'])}. "
+                "Nothing was changed."
+            )
+        nodes = identity.seen(looks_of(self.variables["ansible_play_hosts_all"], self.variables["hostvars"]))
+        found = holds.find_problems(nodes, operation=operation, released=released, is_running=is_other_run_here)
+        if found:
+            raise TaskFailure("\n".join(problem_lines(problem.facts() for problem in found)), codes=[holds.HELD])
 
     def _key_problem(self) -> t.Iterator[ProblemFacts]:
         """Why the machine's own key does not fit, where the controller has none for it."""

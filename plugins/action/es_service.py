@@ -92,4 +92,4 @@ def _data(cluster: object, task_vars: t.Mapping[str, t.Any]) -> dict[str, bool |
     hosts = {str(each["host"]) for each in endpoints if isinstance(each, dict) and each.get("host")}
     every = task_vars.get("hostvars", {})
     looks = {host: every[host].get("preflight_look") or {} for host in hosts if host in every}
-    return {name: node.get("database") or node.get("has_data") for name, node in identity.seen(looks).items()}
+    return {name: identity.describe(node) for name, node in identity.seen(looks).items()}

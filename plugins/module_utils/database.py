@@ -1,10 +1,18 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""The names of the files in a node's database."""
+"""The files of a node's database: their names, and what they say while no node runs."""
 
 from __future__ import annotations
 
+import contextlib
+import os
 import re
+import typing as t
+from dataclasses import dataclass
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import identity
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 
 # Numbers of 8 bytes, little-endian, in the database's directory: where the newest epoch begins, where the log ends.
 EPOCH, WRITER = "epoch.chk", "writer.chk"
@@ -13,10 +21,132 @@ INDEX_MAP = "indexmap"
 # Files in the directory of a database, each with the time at which something was last done with it, for metrics.
 NOTES = "last-"
 LAST_BACKUP, LAST_SCAVENGE = f"{NOTES}backup", f"{NOTES}scavenge"
+# Files there that say where the data were before a move, and which history they have (service/history.py).
+FORMER, MARK = "moved-from", "log-history"
 # Directories there that only root may read: a copy on its way into its place, and the data that were there before.
 COPY, ASIDE = ".restore-", "before-restore-"
 # VersionedPatternFileNamingStrategy.cs: the number of the chunk, and how often it was written again by scavenges.
 CHUNK = re.compile(r"chunk-(\d{6})\.(\d{6})")
+
+_UUID = r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}"
+_TIME = r"\d{8}T\d{6}Z"
+# Whole names. What matches none of these is not a node's, nor ours.
+LOG_FILE = re.compile(
+    rf"{CHUNK.pattern}|(?:writer|chaser|epoch|proposal|truncate)\.chk|kurrent\.ddb(?:\.wal)?"
+    rf"|{_UUID}(?:\.scavenge)?\.tmp"
+    r"|ballot\.(?:chk|tmp)|lock"  # of the lab's node
+)
+INDEX_FILE = re.compile(
+    rf"{INDEX_MAP}(?:\.backup)?|merging\.m|{_UUID}(?:\.bloomfilter|\.indexmap\.tmp)?"
+    r"|streamExistenceFilter\.(?:dat|chk)|scavenging\.db(?:-wal|-shm|-journal)?"
+)
+INDEX_DIRECTORY = re.compile("stream-existence|scavenging")
+OUR_FILE = re.compile(rf"{NOTES}(?:backup|scavenge|sent|proof|run-[a-z]+)|{FORMER}|{MARK}|backup\.json")
+# A node copies an index that it calls corrupt to index-backup-TIME.
+_DIRECTORY = re.compile(rf"index|index-backup-[\d_.-]+|{INDEX_DIRECTORY.pattern}|(?:{re.escape(COPY)}|{ASIDE}){_TIME}")
+
+
+def is_known_file(name: str) -> bool:
+    """Tell whether a node or this collection gives a file this name; one that was set aside twice ends with ~."""
+    return any(pattern.fullmatch(name.rstrip("~")) for pattern in (LOG_FILE, INDEX_FILE, OUR_FILE))
+
+
+def is_known_directory(name: str) -> bool:
+    """Tell whether a node or this collection gives a directory among the data this name."""
+    return bool(_DIRECTORY.fullmatch(name.rstrip("~")))
+
+
+def is_database(names: t.Iterable[str]) -> bool:
+    """Tell whether a directory with files of these names holds a database, or a part of one."""
+    return any(name == WRITER or CHUNK.fullmatch(name) for name in names)
+
+
+@dataclass(frozen=True)
+class Data:
+    """A database on the disk; ``writer``: up to where its log goes, ``epoch``: where the newest one begins.
+
+    ``header``: of its first chunk, with a GUID that only copies have. ``identity``: the same on all nodes, or empty.
+    """
+
+    directory: str
+    chunks: int
+    size: int
+    writer: int
+    epoch: int
+    header: bytes
+    identity: str
+    truncate: int = -1
+
+    @property
+    def log_end(self) -> int:
+        """Up to where the log goes after the next start, which cuts it if the leader has said so."""
+        return min(self.writer, self.truncate) if self.truncate >= 0 else self.writer
+
+    @property
+    def amount(self) -> str:
+        chunks = f"{self.chunks} chunk{'' if self.chunks == 1 else 's'}, " if self.chunks else ""
+        return f"{chunks}{self.size} bytes, log up to {self.writer}"
+
+    def holds(self, other: Data) -> bool:
+        """Whether it is the other one, moved or copied, and nothing is missing."""
+        return self.header == other.header and self.writer >= other.writer and self.epoch >= other.epoch
+
+
+def find(directory: str) -> Data | None:
+    """Read the database in a directory; None if there is none. ServiceError if that cannot be seen."""
+    try:
+        names = os.listdir(directory)
+        if not is_database(names):
+            return None
+        chunks = sorted(filter(CHUNK.fullmatch, names))
+        head = _read_head(directory, chunks)
+        writer = _read_position(directory, WRITER, otherwise=1)  # without it no one knows how much is there
+        cut = _read_position(directory, TRUNCATE, otherwise=-1)
+        return Data(
+            directory,
+            len(chunks),
+            _measure(directory, names),
+            writer,
+            _read_position(directory, EPOCH, otherwise=-1),
+            head[: identity.HEADER_BYTES],
+            # A node that has lost the first election is told to cut all, and then has no database of its own.
+            identity.of_chunk(head, min(writer, cut) if cut >= 0 else writer),
+            cut,
+        )
+    except (FileNotFoundError, NotADirectoryError):
+        return None
+    except OSError as error:
+        raise ServiceError(
+            f"cannot be read: {error.strerror}, so it is not known whether it contains a database",
+            where=directory,
+            hint="Run the playbook with --become",
+        ) from None
+
+
+def _measure(directory: str, names: t.Iterable[str]) -> int:
+    size = 0
+    for path in (Path(directory, name) for name in names):
+        with contextlib.suppress(FileNotFoundError):  # a node that runs has replaced it
+            size += path.stat().st_blocks * 512 if path.is_file() else 0  # the last chunk is sparse
+    return size
+
+
+def _read_position(directory: str, name: str, *, otherwise: int) -> int:
+    try:
+        content = Path(directory, name).read_bytes()
+    except FileNotFoundError:
+        return otherwise
+    return int.from_bytes(content, "little", signed=True) if len(content) == 8 else otherwise
+
+
+def _read_head(directory: str, chunks: t.Sequence[str]) -> bytes:
+    """Read the beginning of the first chunk, in its newest version."""
+    first = [name for name in chunks if name.startswith(chunks[0].partition(".")[0])]
+    if not first:
+        return b""
+    with open(os.path.join(directory, first[-1]), "rb") as stream:
+        return stream.read(identity.HEAD_BYTES)
+
 
 __all__ = [
     "ASIDE",
@@ -24,10 +154,21 @@ __all__ = [
     "CHUNK",
     "COPY",
     "EPOCH",
+    "FORMER",
+    "INDEX_DIRECTORY",
+    "INDEX_FILE",
     "INDEX_MAP",
     "LAST_BACKUP",
     "LAST_SCAVENGE",
+    "LOG_FILE",
+    "MARK",
     "NOTES",
+    "OUR_FILE",
     "TRUNCATE",
     "WRITER",
+    "Data",
+    "find",
+    "is_database",
+    "is_known_directory",
+    "is_known_file",
 ]

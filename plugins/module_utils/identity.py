@@ -14,6 +14,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import F
 from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import parse_json
 
 TWO = "two-databases"
+# The history of data that were never restored, and of a node that has copied its data from nodes that were not seen.
+ORIGINAL, ANY_HISTORY = "original", "unknown"
 HEADER_BYTES = 128  # of a chunk
 HEAD_BYTES = 1024  # of the first chunk, enough for the header and the record
 # Length, kind, version and position of the record, its time, what it is and in which format, reserved, length of data.
@@ -37,9 +39,39 @@ def of_chunk(head: bytes, log_end: int) -> str:
     return "" if log_end <= end or (log_end <= 3 * end and epoch.encode() in after) else epoch
 
 
+def describe(node: t.Mapping[str, t.Any]) -> str | bool | None:
+    """Describe the data of a node as ID/HISTORY, or say whether it has any. ``node``: as es_preflight has seen it."""
+    if node.get("history"):
+        return f"{node.get('database', '')}/{node['history']}"
+    return t.cast("str | bool | None", node.get("database") or node.get("has_data"))
+
+
+def history_in(description: str) -> str:
+    """Take the history from what ``describe`` gives."""
+    return description.partition("/")[2] or ANY_HISTORY
+
+
+def are_different(one: str, other: str) -> bool:
+    """Tell whether two nodes, as ``describe`` gives them, are known to have another origin or another history."""
+    origins = {description.partition("/")[0] for description in (one, other)} - {""}
+    histories = {history_in(one), history_in(other)} - {ANY_HISTORY}
+    return len(origins) > 1 or len(histories) > 1
+
+
 def seen(looks: t.Mapping[str, t.Mapping[str, t.Any]]) -> dict[str, t.Any]:
     """Node -> what is known of it. ``looks``: machine -> the result of es_preflight."""
     return {f"{host}/{node['name']}": node for host, look in looks.items() for node in look.get("nodes", ())}
 
 
-__all__ = ["HEADER_BYTES", "HEAD_BYTES", "TWO", "of_chunk", "seen"]
+__all__ = [
+    "ANY_HISTORY",
+    "HEADER_BYTES",
+    "HEAD_BYTES",
+    "ORIGINAL",
+    "TWO",
+    "are_different",
+    "describe",
+    "history_in",
+    "of_chunk",
+    "seen",
+]

@@ -7,7 +7,6 @@ from __future__ import annotations
 import contextlib
 import grp
 import os
-import re
 import resource
 import shutil
 import stat
@@ -30,7 +29,15 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host import acc
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_use
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import InspectedMachine, NodePlan, servers
 from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import grouped
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, family, planned, silent, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import (
+    data,
+    family,
+    history,
+    holds,
+    planned,
+    silent,
+    systemd,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.software import vendor
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import last_version
 
@@ -40,10 +47,6 @@ SOFTWARE_BYTES = space.CHUNK_BYTES
 FEW_FILES = 4096
 # What lies next to the data and is no node's: left by mkfs, or by this collection for root alone.
 _NOT_THE_NODES = ("lost+found", database.COPY, database.ASIDE)
-# The files and directories that a node has in Db and Index.
-_OF_A_DATABASE = re.compile(
-    r"chunk-|.+\.chk$|index|stream-existence$|scavenging$|kurrent\.ddb|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}"
-)
 
 
 def inspect(machine: InspectedMachine, *, controller_time: float | None = None) -> dict[str, t.Any]:
@@ -73,6 +76,7 @@ def inspect(machine: InspectedMachine, *, controller_time: float | None = None) 
     problems = [
         *_clock(machine, now, controller_time),
         *_provider(machine),
+        *_find_misread_paths(machine),
         *account,
         *_foreign_data(machine),
         *_software(machine, installed=installed),
@@ -141,6 +145,18 @@ def _provider(machine: InspectedMachine) -> Problems:
         )
 
 
+def _find_misread_paths(machine: InspectedMachine) -> Problems:
+    """Yield the planned paths that would not be taken as they are written."""
+    paths = [machine["software"]["root"], machine["config_dir"], machine["run_dir"], *machine["directories"]]
+    for path in dict.fromkeys(paths):
+        if os.path.expandvars(path) != path:
+            text = f"Ansible would read the directory {path} as {os.path.expandvars(path)}, and the server as it is"
+            yield Problem("path-misread", text, "Plan a directory without a $ in its name")
+    problem = systemd.find_path_problem(_executable(machine)) if systemd.runs(machine["provider"]) else ""
+    if problem and not machine["manager"]:
+        yield Problem("path-misread", problem, "Set eventstore_root to a directory without this character")
+
+
 def _absent_accounts(machine: InspectedMachine) -> tuple[str | None, str | None]:
     """The user and the group that have to be created before services can run under them; None: not needed."""
     if not servers(machine):  # it leaves the cluster
@@ -186,11 +202,16 @@ def _foreign_data(machine: InspectedMachine) -> Problems:
     for directory in dict.fromkeys(path for service in servers(machine) for path in service["directories"]):
         names = [name for name in _names(directory) if not name.startswith(_NOT_THE_NODES)]
         if names and directory in data and os.stat(directory).st_uid == uid:  # what else lies there disturbs no node
-            names = [name for name in names if _OF_A_DATABASE.match(name)]
+            names = [name for name in names if _is_the_nodes(name)]
         yield from _foreign(directory, names, machine, uid)
     if machine["manager"]:  # in run_dir the manager owns only its state file; the provider owns the other files
         directory = os.path.join(machine["run_dir"], machine["manager"]["service"])
         yield from _foreign(directory, _names(directory), machine, uid)
+
+
+def _is_the_nodes(name: str) -> bool:
+    files = (database.LOG_FILE, database.INDEX_FILE)
+    return database.is_known_directory(name) or any(pattern.fullmatch(name) for pattern in files)
 
 
 def _names(directory: str) -> list[str]:
@@ -398,18 +419,28 @@ def inspect_nodes(machine: InspectedMachine) -> t.Iterator[dict[str, t.Any]]:
             **({"reason": reasons[node["name"]]} if node["name"] in reasons else {}),
             "cluster_size": size,
             "insecure": in_use.insecure(text),
-            **_holds(node, is_running=bool(pids), is_given_up=bool(machine.get("start_empty"))),
+            **_read_operations(node),
+            **_inspect_data(node, is_running=bool(pids), is_given_up=bool(machine.get("start_empty"))),
         }
 
 
-def _holds(node: NodePlan, *, is_running: bool, is_given_up: bool) -> dict[str, t.Any]:
+def _read_operations(node: NodePlan) -> dict[str, t.Any]:
+    with contextlib.suppress(EventStoreError):  # _files says so
+        hold, restore = holds.read(node["config"]), history.read_unfinished(node["config"])
+        return {**({"hold": hold._asdict()} if hold else {}), **({"restore": restore} if restore else {})}
+    return {}
+
+
+def _inspect_data(node: NodePlan, *, is_running: bool, is_given_up: bool) -> dict[str, t.Any]:
     """Whether a node has data, of which database, and up to where. ``is_given_up``: it may be any."""
     with contextlib.suppress(EventStoreError):  # _data says so
         place = planned.place(node)
         if place.in_memory:
             return {"has_data": is_running}
         found = None if is_given_up else data.find(place.db)
-        known = {"database": found.identity, "log_end": found.writer} if found else {}
+        known = {"database": found.identity, "log_end": found.log_end} if found else {}
+        if found and found.log_end:
+            known["history"] = history.read_history(node["config"], place.db)
         return {"has_data": data.has_data(place), **known}
     return {"has_data": None}
 

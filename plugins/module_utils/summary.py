@@ -93,10 +93,15 @@ def outcome(plan: Plan, done: str, hosts: t.Sequence[str], left: t.Sequence[str]
 
 def two_databases(nodes: t.Mapping[str, t.Mapping[str, t.Any]], plan: Plan) -> Problem | None:
     """Two databases under the name of one cluster, and how to keep either. ``nodes``: as es_preflight has seen them."""
-    found = grouped((node["database"], name) for name, node in nodes.items() if node.get("database"))
+    found = _group_by_database(nodes)
     if len(found) < 2:
         return None
-    shown = [", ".join(f"{name} (log up to {nodes[name]['log_end']})" for name in names) for names in found.values()]
+    shown = []
+    for description, names in found.items():
+        logs = ", ".join(f"{name} (log up to {nodes[name]['log_end']})" for name in names)
+        history = identity.history_in(description)
+        is_restored = history not in (identity.ORIGINAL, identity.ANY_HISTORY)
+        shown.append(f"{logs}, with the history of the restore {history}" if is_restored else logs)
     return Problem(
         identity.TWO,
         f"{len(found)} databases have the name {plan['cluster_name']}: one on {'; another on '.join(shown)}. A node "
@@ -104,6 +109,20 @@ def two_databases(nodes: t.Mapping[str, t.Mapping[str, t.Any]], plan: Plan) -> P
         "Keep the one with the events that clients need. "
         + ". ".join(_way_to_keep(names, found, plan) for names in found.values()),
     )
+
+
+def _group_by_database(nodes: t.Mapping[str, t.Mapping[str, t.Any]]) -> dict[str, list[str]]:
+    """Group the nodes that can join each other. One of which less is known goes with the first group that it fits."""
+    described = {name: found for name, node in nodes.items() if isinstance(found := identity.describe(node), str)}
+
+    def count_unknown(name: str) -> int:
+        return described[name].startswith("/") + (identity.history_in(described[name]) == identity.ANY_HISTORY)
+
+    group_of: dict[str, str] = {}
+    for name in sorted(described, key=count_unknown):
+        fitting = (group for group in group_of.values() if not identity.are_different(group, described[name]))
+        group_of[name] = next(fitting, described[name])
+    return grouped((group_of[name], name) for name in described)
 
 
 def _way_to_keep(names: t.Sequence[str], found: dict[str, list[str]], plan: Plan) -> str:

@@ -9,7 +9,8 @@ module: es_data
 short_description: Remove the data of Event Store database nodes
 version_added: 2.0.0
 description:
-  - Removes directories with their content. Only empties a directory that is a mount point or is reached through a link.
+  - Removes the files of a database and of its index, which it knows by their whole names, and then the directories.
+  - Other files stay, with their directory. So does a directory that is a mount point or is reached through a link.
   - Fails before it removes anything if another file system is mounted below a directory, or if a path contains a link
     that belongs to an account other than C(root) or the user of the task. Does not follow links inside the directories.
   - Fails if a process has a file open in one of the directories, except in check mode.
@@ -21,6 +22,13 @@ options:
     type: list
     elements: path
     required: true
+  nodes:
+    description: The database nodes of the machine, each with C(config) and C(data) as the plan has them. The module
+      then fails unless their planned directories are those in which they had their data.
+    type: list
+    elements: dict
+    default: []
+    version_added: 2.1.0
   state:
     description: Always V(absent), so that the task says what it does.
     type: str
@@ -48,34 +56,55 @@ kept:
   returned: success
   type: list
   elements: str
+left:
+  description: The files and directories that were left alone, because they are not those of a database.
+  returned: success
+  type: list
+  elements: str
+  version_added: 2.1.0
 """
 
+import os
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.files import removal
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate, removal
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import data
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "directories": {"type": "list", "elements": "path", "required": True},
+    "nodes": {"type": "list", "elements": "dict", "default": []},
     "state": {"choices": ["absent"], "required": True},
 }
 
 
 def run(module: AnsibleModule) -> dict[str, t.Any]:
-    """Remove what is there; the result of the module."""
+    """Remove what is there, and return the result of the module."""
+    for node in module.params["nodes"]:
+        db, index = node["data"][0], node["data"][-1] if node["data"][1:] else os.path.join(node["data"][0], "index")
+        data.require_own(node["config"], db, index, refused="Nothing was removed")
     found = removal.look(module.params["directories"])
-    wanted = [each for each in found if not (each.stays and each.is_empty)]
+    named = {directory.real for directory in found}
+    left = []
+    for directory in found:
+        foreign = [name for name in directory.content.foreign if f"{directory.real}/{name}" not in named]
+        left += [os.path.join(directory.path, name) for name in foreign]
+    wanted = [one for one in found if one.content.known or not (one.stays or one.content.foreign)]
     if not module.check_mode:
-        removal.require_unused(wanted)
+        for directory in wanted:
+            gate.require_unused(directory.path)
         for directory in wanted:
             removal.remove(directory)
-    removed = sorted(each.path for each in wanted)
+    if left:
+        module.warn(f"These are not files of a database, and stay: {gate.list_names(sorted(set(left)))}")
+    removed = sorted(directory.path for directory in wanted)
     return {
         "changed": bool(removed),
         "removed": removed,
-        "kept": sorted(each.path for each in found if each.stays),
+        "kept": sorted(directory.path for directory in found if directory.stays),
+        "left": sorted(set(left)),
         "diff": {"before": {"data": removed}, "after": {"data": []}},
     }
 

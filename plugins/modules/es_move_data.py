@@ -15,7 +15,7 @@ description:
     the module again after the node has stopped to copy the rest, then write the configuration and start the node. The
     playbook C(eventstore.cluster.move_data) does this on one machine after the other.
   - Fails if the planned configuration differs in anything else, if a disk has too little space, or if a planned
-    directory has another database.
+    directory has another database or index. If it is the present directory under another name, nothing is copied.
 extends_documentation_fragment:
   - eventstore.cluster.attributes
 attributes:
@@ -58,6 +58,13 @@ moves:
     to:
       description: Where the data are copied to.
       type: str
+former:
+  description: What may be removed when the nodes run in the planned directories. A whole directory is named only if
+    nothing else is in it.
+  returned: success
+  type: list
+  elements: str
+  version_added: 2.1.0
 size:
   description: The bytes that were still to be copied.
   returned: success
@@ -67,6 +74,7 @@ size:
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule, finish, require_yaml
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import planned
 from ansible_collections.eventstore.cluster.plugins.module_utils.work import moving
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
@@ -82,12 +90,17 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     if movers:
         moving.require_same(params["files"], params["version"])
     size = sum(mover.look() for mover in movers)
+    places = [planned.place(node) for node in params["nodes"]]
+    in_use = [path for place in places for path in (place.db, place.index)]
+    in_use += [path for node in params["nodes"] for path in (node["config"], *node.get("directories", ()))]
+    former = [line for mover in movers for line in mover.advise(in_use)]
     for mover in () if check else movers:
         mover.copy()
     moves = [{"from": str(room.old), "to": str(room.new)} for mover in movers for room in mover.rooms]
     return {
         "changed": bool(movers),
         "moves": moves,
+        "former": former,
         "size": size,
         "diff": {name: {"data": [each[end] for each in moves]} for name, end in (("before", "from"), ("after", "to"))},
     }

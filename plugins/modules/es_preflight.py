@@ -41,6 +41,14 @@ options:
         default: ""
       accepted: *text
       new_cluster: *text
+      hold:
+        description: The operation of this play. It may continue the holds of a killed run of the same operation.
+        type: str
+        default: ""
+      release_hold:
+        description: Names of machines, separated by commas, whose nodes may start although an operation holds them.
+        type: str
+        default: ""
       other_version: &flag
         description: As for P(eventstore.cluster.es_machine_problems#filter).
         type: bool
@@ -139,6 +147,9 @@ nodes:
       looks.
     - C(database) is the ID of its database, which all nodes of a cluster share, and C(log_end) the end of its log. The
       ID is empty if it cannot be read, for example from encrypted data. Both are missing if there are no data.
+    - On Linux also C(history), which differs between data from before and after a restore, and C(hold), with
+      C(operation), C(owner) and C(since), if a playbook keeps the node stopped. C(restore) names a restore that has
+      not ended.
     - On Linux also C(insecure), the option Insecure of its configuration file, or null without a file. It tells whether
       nodes from 20.6 on use TLS.
     - On Linux also C(reason), why the node does not run or keeps exiting, if its manager or the node has printed that.
@@ -193,6 +204,8 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
             "only_version": {"type": "bool", "default": False},
             "accepted": {"type": "str", "default": ""},
             "new_cluster": {"type": "str", "default": ""},
+            "hold": {"type": "str", "default": ""},
+            "release_hold": {"type": "str", "default": ""},
         },
     },
 }

@@ -30,8 +30,9 @@ options:
       - V(restored) gives the node the data of the backup.
       - V(copied) copies the backup next to the data, so that V(restored) then takes only a moment. The node can run.
       - V(fetched) copies the backup from this machine to the directory O(fetch) on the controller.
+      - V(finished) notes that the restore O(history) has ended. It changes no data.
     type: str
-    choices: [fetched, copied, restored]
+    choices: [fetched, copied, restored, finished]
     default: restored
   backup:
     description: The name of the backup.
@@ -51,6 +52,18 @@ options:
   index:
     description: The directory of the node's index, C(Index). By default C(index) in O(data).
     type: path
+  config:
+    description: The node's configuration file. The module then fails unless O(data) and O(index) are the directories of
+      this node.
+    type: path
+    version_added: 2.1.0
+  history:
+    description:
+      - A name for this restore, without spaces, the same on all nodes. Set it if the whole cluster is restored.
+      - Nodes with data of another history are not started next to these. A node that has this history already is not
+        restored again, whatever it has written since.
+    type: str
+    version_added: 2.1.0
   version:
     description: The version that will start with the data.
     type: str
@@ -73,11 +86,11 @@ EXAMPLES = r"""
 RETURN = r"""
 position:
   description: The log position up to which the backup has all events.
-  returned: success
+  returned: unless O(state=finished)
   type: int
 size:
   description: The size of the backup in bytes.
-  returned: success
+  returned: unless O(state=finished)
   type: int
 previous:
   description: The directory of the old data, empty if they were those of the backup.
@@ -90,24 +103,26 @@ import os
 import typing as t
 from pathlib import Path
 
-from ansible.module_utils.basic import AnsibleModule
-
+from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import choice, copying, restoring, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election, query, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule, finish, require_yaml
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, history
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.policy import SWEEP_TIMEOUT_S
 from ansible_collections.eventstore.cluster.plugins.module_utils.work.backup import require_readable
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "name": {"type": "str", "required": True},
-    "state": {"type": "str", "choices": ["fetched", "copied", "restored"], "default": "restored"},
+    "state": {"type": "str", "choices": ["fetched", "copied", "restored", "finished"], "default": "restored"},
     "backup": {"type": "str", "required": True},
     "path": {"type": "path", "default": store.DIRECTORY},
     "fetch": {"type": "str"},  # read by the action plugin
     "data": {"type": "path", "required": True},
     "index": {"type": "path"},
+    "config": {"type": "path"},
+    "history": {"type": "str"},
     "version": {"type": "str", "required": True},
     "cluster": query.CLUSTER,
 }
@@ -115,11 +130,21 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
 
 def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     """The result of the module."""
+    db, config, name = params["data"], params["config"], params["history"]
+    index = params["index"] or os.path.join(db, copying.INDEX)
+    if params["state"] == "finished":
+        is_unfinished = bool(history.read_unfinished(config))
+        if not check:
+            history.note_unfinished(config, "")
+        return {"changed": is_unfinished}
+    if name and name.split() != [name]:
+        raise ServiceError(f"expected a name without spaces, found {name!r}", where="history")
+    if config:
+        data.require_own(config, db, index, refused="Nothing was restored")
     backups = store.Store(params["path"], params["cluster"]["name"])
     backup = choice.found(backups, params["backup"])
     require_readable(backup, params["version"])
-    db = params["data"]
-    restorer = restoring.Restorer(db, params["index"] or os.path.join(db, copying.INDEX), backup)
+    restorer = restoring.Restorer(db, index, backup)
     result: dict[str, t.Any] = {"position": backup.position, "size": backup.size}
     if backup.cluster != params["cluster"]["name"]:
         result["warnings"] = [
@@ -127,7 +152,9 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
             "their targets. Playbook eventstore.cluster.clone restores it without them"
         ]
     is_copied = params["state"] == "copied"
-    if restorer.is_done or (is_copied and restorer.is_copied):
+    mark = history.read_mark(db)
+    is_done = bool(mark and mark.history == name) if name else restorer.is_done
+    if is_done or (is_copied and restorer.is_copied):
         return {**result, "changed": False, **({} if is_copied or check else {"previous": ""})}
     if check:
         copying.require_whole(backup)
@@ -139,7 +166,27 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
         require_stopped(params, backup)
         restorer.copy()
         require_stopped(params, backup)
-        return {**result, "changed": True, "previous": restorer.put()}
+        return {**result, "changed": True, "previous": put(restorer, params)}
+
+
+def put(restorer: restoring.Restorer, params: t.Mapping[str, t.Any]) -> str:
+    """Put the copy in the place of the data and mark it; return where the old data are."""
+    db, config, name = params["data"], params["config"], params["history"]
+    mark = history.read_mark(db)
+    if not name:  # the other nodes give it their log, so its history stays
+        kept = mark or next(iter(history.read_noted(config) if config else ()), None)
+        previous = restorer.put()
+        if kept:
+            history.record(config, db, kept)
+        return previous
+    if config:
+        history.note_unfinished(config, name)
+    if data.find(db) and (not mark or mark.history == identity.ANY_HISTORY):
+        # Who copies the old data back then replaces the new mark, too.
+        history.record(config, db, history.make_mark(identity.ORIGINAL, params["version"]))
+    previous = restorer.put()
+    history.record(config, db, history.make_mark(name, params["version"]))
+    return previous
 
 
 def require_stopped(params: t.Mapping[str, t.Any], backup: store.Backup) -> None:
@@ -160,7 +207,10 @@ def require_stopped(params: t.Mapping[str, t.Any], backup: store.Backup) -> None
 
 
 def main() -> None:
-    module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
+    module = DiscreetModule(
+        argument_spec=ARGUMENTS, required_if=[("state", "finished", ["config"])], supports_check_mode=True
+    )
+    require_yaml(module)
     finish(module, lambda: run(module.params, check=module.check_mode))
 
 

@@ -151,8 +151,8 @@ options:
       - A voting node without data is started only if the other nodes have quorum, or if O(cluster.data) says that none
         has data. Servers count an empty node for a majority, so others could delete acknowledged events. On Windows,
         O(cluster.data) has to say which nodes of the host have data.
-      - A node is not started next to nodes with another database, because it would delete its own events to join them.
-        Windows hosts are not checked for this.
+      - A node is not started next to nodes with another database, or with data from before or after a restore,
+        because one side would delete its events to join the other. Windows hosts are not checked for this.
       - Without O(cluster), a running node of a cluster with several nodes is not stopped. A stopped service, or a node
         with C(ClusterSize) 1, does not need it.
     type: dict
@@ -209,6 +209,19 @@ options:
       break_lease:
         description: The owner of a lease to release. The refusal of a stop names the owner.
         type: str
+      hold:
+        description:
+          - The name of the operation, such as a playbook, for which the nodes are stopped.
+          - With O(state=stopped), the module first checks that the service could start again. The nodes then stay
+            stopped, also over a boot, until a task with the same name starts them. Other tasks are refused.
+          - Not on Windows.
+        type: str
+        version_added: 2.1.0
+      release_hold:
+        description: Whether to start nodes that another operation holds, because its run was killed.
+        type: bool
+        default: false
+        version_added: 2.1.0
       data:
         description:
           - Whether the nodes of O(cluster.endpoints) have data, or the id of their database, by their names, or else by

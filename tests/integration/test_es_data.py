@@ -71,8 +71,8 @@ def place(tmp_path: pathlib.Path) -> Place:
     return Place(tmp_path)
 
 
-def test_a_plain_directory_goes_with_everything_in_it(place: Place) -> None:
-    prepare = "mkdir -p db/index other; touch db/chunk-000000.000000 db/index/map other/file"
+def test_a_directory_goes_with_its_database(place: Place) -> None:
+    prepare = "mkdir -p db/index other; touch db/chunk-000000.000000 db/index/indexmap other/file"
     told = place.remove(prepare, "db", check=True)
     assert (told.result["changed"], len(told.left)) == (True, 6)
     done = place.remove("true", "db", "db/index")
@@ -83,7 +83,7 @@ def test_a_plain_directory_goes_with_everything_in_it(place: Place) -> None:
 
 @pytest.mark.parametrize("mount", ["mount -t tmpfs none db", "mkdir disk; mount --bind disk db"], ids=["disk", "bind"])
 def test_a_mount_is_emptied_and_stays(place: Place, mount: str) -> None:
-    prepare = f"mkdir -p db; {mount}; mkdir db/lost+found db/index; touch db/writer.chk db/index/map"
+    prepare = f"mkdir -p db; {mount}; mkdir db/lost+found db/index; touch db/writer.chk db/index/indexmap"
     done = place.remove(prepare, "db")
     assert done.result["changed"] is True, done.result
     assert done.result["kept"] == [str(place.folder / "db")]
@@ -93,7 +93,7 @@ def test_a_mount_is_emptied_and_stays(place: Place, mount: str) -> None:
 
 @pytest.mark.parametrize("directories", [("db",), ("db", "db/index")])
 def test_the_index_on_a_disk_of_its_own_is_emptied_too(place: Place, directories: tuple[str, ...]) -> None:
-    prepare = "mkdir -p db/index; mount -t tmpfs none db/index; touch db/index/map db/writer.chk"
+    prepare = "mkdir -p db/index; mount -t tmpfs none db/index; touch db/index/indexmap db/writer.chk"
     done = place.remove(prepare, *directories)
     assert done.left == ["db", "db/index"], done.result
 
@@ -129,9 +129,27 @@ def test_a_link_that_the_account_can_have_put_there_is_not_followed(place: Place
     assert "es/db" in refused.left
 
 
-def test_links_in_the_data_are_removed_and_not_followed(place: Place) -> None:
-    prepare = "mkdir -p db/index precious; touch precious/file; ln -s ../../precious db/index/a; ln -s ../precious db/b"
-    assert place.remove(prepare, "db").left == ["precious", "precious/file"]
+def test_links_in_the_data_are_not_followed(place: Place) -> None:
+    prepare = "mkdir db precious; touch precious/indexmap; ln -s ../precious db/index; ln -s ../precious db/writer.chk"
+    assert place.remove(prepare, "db").left == ["db", "db/index", "precious", "precious/indexmap"]
+
+
+def test_what_is_no_file_of_a_database_stays_and_is_named(place: Place) -> None:
+    prepare = "mkdir -p db/postgres db/db; touch db/writer.chk db/disk.chk db/postgres/table db/db/writer.chk"
+    done = place.remove(prepare, "db")
+    assert done.left == ["db", "db/db", "db/db/writer.chk", "db/disk.chk", "db/postgres", "db/postgres/table"]
+    assert done.result["left"] == [str(place.folder / "db" / name) for name in ("db", "disk.chk", "postgres")]
+    assert place.remove("true", "db").result["changed"] is False
+
+
+def test_a_process_is_seen_that_uses_the_data_under_another_name(place: Place) -> None:
+    prepare = (
+        "mkdir db alias; touch db/writer.chk; mount --bind db alias; exec 9<alias/writer.chk\n"
+        "sleep 60 & sleeper=$!; trap 'kill $sleeper' EXIT"
+    )
+    refused = place.remove(prepare, "db")
+    assert "is used by process" in refused.result["msg"]
+    assert "db/writer.chk" in refused.left
 
 
 def test_nothing_is_removed_while_a_process_has_a_file_open(place: Place) -> None:

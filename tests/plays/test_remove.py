@@ -55,7 +55,7 @@ def test_data_on_a_mount_are_removed_and_the_mount_stays(cluster: Site) -> None:
     site.play("playbooks/stop.yml", "-e", "stop_cluster=cluster1")
     site.play("playbooks/remove.yml")
     mounted = (
-        'cd "$1"; shift; mount -t tmpfs none node1/data; touch node1/data/chunk\n'
+        'cd "$1"; shift; mount -t tmpfs none node1/data; touch node1/data/writer.chk\n'
         "mv node2/data node2/disk; ln -s disk node2/data\n"
         '"$@"; status=$?; ls -A node1/data node2/disk >left; umount node1/data && exit $status'
     )

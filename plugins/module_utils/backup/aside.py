@@ -10,9 +10,10 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import ASIDE, COPY, NOTES, WRITER
+from ansible_collections.eventstore.cluster.plugins.module_utils import database
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import ASIDE, COPY, WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic, directories
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic, directories, gate
 
 # Where a node has its database and its index.
 DB, INDEX = "db", "index"
@@ -37,15 +38,21 @@ def now() -> str:
 
 
 def clear(rooms: Rooms, aside: Rooms, stays: t.Callable[[str, str], bool]) -> None:
-    """Move what a node has aside, writer.chk first, without which no node starts."""
+    """Move what a node has aside, writer.chk first, without which no node starts. What is not a node's stays."""
+    for path in rooms.values():
+        gate.require_unused(path, (name for name in gate.survey(path).known if not name.startswith((COPY, ASIDE))))
     for room, path in rooms.items():
-        inner = [os.path.relpath(rooms[INDEX], path).partition("/")[0]] if room == DB and INDEX in rooms else []
         for name in sorted(os.listdir(path), key=writer_last, reverse=True):
-            is_ours = name in (*directories.KEPT, *inner) or name.startswith((COPY, ASIDE, NOTES))
-            if not is_ours and not stays(room, name):
-                (path / name).rename(_free(aside[room] / name))
+            if _is_the_nodes(room, name) and not stays(room, name):
+                gate.move(path / name, _free(aside[room] / name))
         atomic.sync(aside[room])
         atomic.sync(path)
+
+
+def _is_the_nodes(room: str, name: str) -> bool:
+    if room == INDEX:
+        return bool(database.INDEX_FILE.fullmatch(name) or database.INDEX_DIRECTORY.fullmatch(name))
+    return name == database.MARK or bool(database.LOG_FILE.fullmatch(name))
 
 
 @contextlib.contextmanager

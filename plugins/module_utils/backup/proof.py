@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import contextlib
 import os
-import shutil
 import signal
 import socket
 import subprocess
@@ -25,7 +24,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.options 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.files import removal
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate
 from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import parse_json, printable
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import Target
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
@@ -113,9 +112,7 @@ def alone(scratch: Path) -> t.Iterator[None]:
 
 def clear(scratch: Path) -> None:
     """Remove what is left; DistributionError where the node of a killed run still works there."""
-    removal.require_unused(removal.look([str(scratch)]))
-    if scratch.exists():
-        shutil.rmtree(scratch)
+    gate.remove_scratch(scratch)
 
 
 def fill(scratch: Path, backup: Backup, owner: tuple[int, int]) -> None:

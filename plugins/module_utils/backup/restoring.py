@@ -11,14 +11,13 @@ from __future__ import annotations
 
 import collections
 import os
-import shutil
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import aside, copying, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.copying import DB, INDEX
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import ASIDE, COPY, WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic, directories
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic, directories, gate
 
 LAST = f"{DB}/{WRITER}"
 
@@ -113,16 +112,16 @@ class Restorer:
                 for name in sorted(set(os.listdir(copies[room])) - {store.MANIFEST}, key=aside.writer_last):
                     if name == WRITER:
                         atomic.sync(self._rooms[room])
-                    (copies[room] / name).rename(self._rooms[room] / name)
+                    gate.move(copies[room] / name, self._rooms[room] / name)
                 atomic.sync(self._rooms[room])
         self._drop(tag)
 
     def _drop(self, tag: str) -> None:
         """Remove a copy, the mark of a complete one first."""
         with self._opened(COPY, tag) as copies:
-            (copies[DB] / WRITER).unlink(missing_ok=True)
+            gate.remove_file(copies[DB] / WRITER)
         for room in (INDEX, DB):
-            shutil.rmtree(self._rooms[room] / f"{COPY}{tag}")
+            gate.remove_scratch(self._rooms[room] / f"{COPY}{tag}")
 
     def _opened(self, prefix: str, tag: str) -> t.ContextManager[aside.Rooms]:
         return aside.opened(self._rooms, f"{prefix}{tag}")

@@ -167,13 +167,28 @@ def writers(directory: str, pids: t.Iterable[int]) -> dict[int, list[str]]:
                 names[_inode(path)] = path
     found: dict[int, set[str]] = {}
     for pid in pids if names else ():
-        for descriptor, target in descriptors(pid):
-            if target.startswith("/") and not target.startswith("/dev/"):
-                with contextlib.suppress(OSError):  # closed by then
-                    name = names.get(_inode(f"{PROC}/{pid}/fd/{descriptor}"))
-                    if name and _writes(pid, descriptor):
-                        found.setdefault(pid, set()).add(name)
+        for opened in open_files(pid, names):
+            if opened.writes:
+                found.setdefault(pid, set()).add(names[opened.inode])
     return {pid: sorted(files) for pid, files in found.items()}
+
+
+class OpenFile(t.NamedTuple):
+    """A file that a process has open; ``path`` is its name for that process."""
+
+    inode: tuple[int, int]
+    path: str
+    writes: bool
+
+
+def open_files(pid: int, inodes: t.Container[tuple[int, int]]) -> t.Iterator[OpenFile]:
+    """Yield those of the files, given by device and inode, that the process has open, as far as that may be seen."""
+    for descriptor, target in descriptors(pid):
+        if target.startswith("/") and not target.startswith(("/dev/pts/", "/proc/")):
+            with contextlib.suppress(OSError):  # closed by then
+                inode = _inode(f"{PROC}/{pid}/fd/{descriptor}")
+                if inode in inodes:
+                    yield OpenFile(inode, target, _writes(pid, descriptor))
 
 
 def _inode(path: str) -> tuple[int, int]:
@@ -366,6 +381,7 @@ __all__ = [
     "is_running",
     "is_visible",
     "listening",
+    "open_files",
     "overlap",
     "parent",
     "program",

@@ -21,14 +21,15 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service import 
     data,
     ends,
     family,
+    holds,
     packaged,
     readiness,
     reload,
     states,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.admission import Admission
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import joining, permission
-from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.conditions import Stop
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import is_release
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
@@ -73,6 +74,7 @@ class Control:
         self._check_mode = check_mode
         self._enabled = enabled
         self._start_empty = start_empty
+        self._admission = Admission(running, cluster, check_mode=check_mode)
         self._later: list[data.Place] = []
         self._starts: dict[tuple[str, ...], set[tuple[int, int | None]]] = {}
         known = readiness.identity(running.effective) if cluster and running.effective else None
@@ -90,34 +92,70 @@ class Control:
             pids = self.running.pids()
             ends, stops, starts = states.steps(state, is_up=main is not None, runs=active or bool(pids))
             self._refuse_contradictions(main, pids)
+            comes_back = state == "stopped" and bool(self._cluster and self._cluster.hold)
+            if comes_back or state in ("started", "restarted"):
+                self._admission.refuse_held()
             if starts:
                 self._refuse_obstacles(result, pids, stops=stops)
+                if stops and not self._start_empty:  # of the nodes that a boot has refused
+                    self._refuse_strays()
+            elif comes_back and stops:
+                self._refuse_obstacles(None, pids, stops=stops)
             if not ends:
                 self.prepare(result, present=present)
             permitted = permission.Permission()
             if stops:
                 after = "stopped\n" if ends else "running, started again\n"
                 result.change(self._definition.name, "running\n", after)
-                result.warnings += self._scavenges(pids)
-                # It may take its whole timeout to stop, and again to start.
-                hold_s = 2 * self._definition.timeout_s + KILL_TIMEOUT_S
-                nodes = self.running.nodes()
-                permitted = held.enter_context(
-                    permission.permit(self._cluster, nodes, hold_s=hold_s, check_mode=self._check_mode)
-                )
-                self.stop(result, permitted.confirm)
-                result.warnings += permitted.warnings
+                permitted = self._stop_with_permission(result, held, comes_back=comes_back)
+            elif comes_back:
+                self._admission.hold()
             elif starts:
                 result.change(self._definition.name, "stopped\n", "running\n")
             if ends:  # what is to go is removed after the stop
                 self.install(result, present=present, enabled=self._enabled)
+            if state == "absent":
+                self._leave_notes(result)
             if starts:
-                self.begin(result, permitted, joins=not stops)
+                self.begin(result, permitted, joins=not stops or self._start_empty)
             elif main is not None and state == "started":
-                self._or_empty(result, lambda: self._check_running(result, main), joins=self._start_empty)
+                self._or_empty(result, lambda: self._check_running(result, main), joins=True)
             elif state == "reloaded":
                 self._reload(result, main)
             return result
+
+    def _stop_with_permission(
+        self, result: Outcome, held: contextlib.ExitStack, *, comes_back: bool
+    ) -> permission.Permission:
+        """Stop the service when the cluster permits it; the permission lasts as long as ``held``."""
+        result.warnings += self._scavenges(self.running.pids())
+        # It may take its whole timeout to stop, and again to start.
+        hold_s = 2 * self._definition.timeout_s + KILL_TIMEOUT_S
+        nodes = self.running.nodes()
+        permitted = held.enter_context(
+            permission.permit(self._cluster, nodes, hold_s=hold_s, check_mode=self._check_mode)
+        )
+        # Before the stop, so that no kill leaves the node stopped and free.
+        newly_held = self._admission.hold() if comes_back else []
+
+        def confirm() -> None:
+            try:
+                permitted.confirm()
+            except ServiceError:
+                for config in newly_held:
+                    holds.release(config)
+                raise
+
+        self.stop(result, confirm)
+        result.warnings += permitted.warnings
+        return permitted
+
+    def _leave_notes(self, result: Outcome) -> None:
+        """End the holds of a service that is removed, and note where its data are, as its configuration goes next."""
+        self._admission.release(result)
+        for place in () if self._check_mode else self.running.places():
+            if place.config and not place.in_memory and not data.noted(place.config) and data.find(place.db):
+                data.note(place.config, os.path.realpath(place.db))
 
     def prepare(self, result: Outcome, *, present: bool | None) -> None:
         """Do what comes before anything is stopped: write what is to run."""
@@ -176,7 +214,8 @@ class Control:
                 others[0], where=name, hint="Nothing was changed. Set provider and name of the running service"
             )
 
-    def _refuse_obstacles(self, result: Outcome, members: t.Sequence[int], *, stops: bool) -> None:
+    def _refuse_obstacles(self, result: Outcome | None, members: t.Sequence[int], *, stops: bool) -> None:
+        """Raise ServiceError if it could not start. Without ``result`` that is later, after work on its data."""
         definition = self._definition
         if self.running.effective:
             readiness.contact(self.running.effective)  # which refuses a port of 0
@@ -205,10 +244,10 @@ class Control:
         ]
         for node in nodes:
             problems += readiness.data_used_by_others(node.db, config=node.config, own=own)
-            if node.effective and not self._check_mode:  # an earlier task may bring the files
+            if node.effective and not (result and self._check_mode):  # an earlier task may bring the files
                 problems += filter(None, [readiness.certificate_fault(node.effective)])
         problems += self._surplus(stops=stops)
-        problems += self._lost_data(result)
+        problems += self._lost_data(result) if result else []
         if definition.is_dotnet:
             from ansible_collections.eventstore.cluster.plugins.module_utils.config import keyed
 
@@ -231,7 +270,7 @@ class Control:
             return
         alone = len(new) == len(voting)
         try:
-            joining.refuse_new(self._cluster, self._known_as(new), check_mode=self._check_mode, alone=alone)
+            joining.refuse_new(self._cluster, self._admission.name_nodes(new), check_mode=self._check_mode, alone=alone)
         except ServiceError:
             if alone or any(data.find(place.db) for place in new):  # of files without data, no note would hold it back
                 raise
@@ -241,16 +280,11 @@ class Control:
         """Let the manager start the nodes that it was kept from, once the others have quorum."""
         try:
             if self._cluster and self._later:
-                joining.refuse_new(self._cluster, self._known_as(self._later), check_mode=False)
+                joining.refuse_new(self._cluster, self._admission.name_nodes(self._later), check_mode=False)
             for place in self._later:
                 data.note_path(place.config).unlink()
         except ServiceError as refusal:
             result.warnings.append(f"{refusal}. {data.EMPTY_HINT}")
-
-    def _known_as(self, places: t.Sequence[data.Place]) -> Stop:
-        """These nodes of the service, by the addresses that the others know."""
-        known = (addresses.known_as(each.effective.by_name) for each in places if each.effective)
-        return Stop(self._definition.name, tuple(map(frozenset, known)))
 
     def _surplus(self, *, stops: bool) -> list[str]:
         """Why the cluster has no place for the node, or none with its new ClusterSize."""
@@ -266,20 +300,26 @@ class Control:
     def install(self, result: Outcome, *, present: bool | None, enabled: bool | None) -> None:
         self._provider.install(result, present=present, enabled=enabled, check_mode=self._check_mode)
 
+    def _find_stopped(self) -> list[data.Place]:
+        """Find the nodes of the service that have no database open."""
+        pids = self.running.pids()
+        return [place for place in self.running.places() if not data.used_for(place.config, pids)]
+
     def _strays(self) -> t.Iterator[tuple[data.Place, Problem]]:
-        """The nodes whose database is not that of the others."""
-        for place in self.running.places():
-            found = None if place.in_memory else data.find(place.db)
-            if found and self._cluster:
-                problem = joining.other_database(self._cluster, self._known_as([place]), found.identity)
-                yield from [(place, problem)] if problem else []
+        """Yield the nodes that would join with other data; with start_empty also those that run."""
+        return self._admission.find_strays(self.running.places() if self._start_empty else self._find_stopped())
+
+    def _refuse_strays(self) -> None:
+        for _place, problem in self._strays():
+            raise ServiceError.of(problem)
 
     def start(self, result: Outcome) -> None:
         if self._check_mode:
+            self._admission.release(result)
             return
         with self._without_lost_data(result):
-            for place in self.running.places():
-                data.follow(place)
+            self._admission.admit(self.running.places())
+            self._admission.release(result)
             for place in self._later:  # as if its data were lost
                 data.note(place.config, place.db)
             self._provider.start()
@@ -291,11 +331,11 @@ class Control:
     def _or_empty(self, result: Outcome, start: t.Callable[[], None], *, joins: bool) -> None:
         """Start; with start_empty, a database that prevents it goes aside, and the node copies all data."""
         try:
-            for _place, problem in self._strays() if joins else ():
-                raise ServiceError.of(problem)
+            if joins:
+                self._refuse_strays()
             start()
         except ServiceError as failure:
-            if not self._start_empty or not {DAMAGED, identity.TWO} & {*failure.codes}:
+            if not self._start_empty or not {DAMAGED, identity.TWO, "data-newer", "data-exchanged"} & {*failure.codes}:
                 raise
             joining.refuse_to_empty(self._cluster, self.running.nodes())
             places = [place for place, _problem in self._strays()] or self.running.places()
@@ -408,10 +448,12 @@ class Control:
         if self._start_empty:  # a manager that runs has not started a node whose data are gone
             self._lost_data(result)  # fails where the others have no quorum
         with self._without_lost_data(result) as starts_empty:
+            is_let_in = self._admission.admit(self._find_stopped())
+            is_let_in |= self._admission.release(result)
             if not self._check_mode:
                 self._provider.adopt(pid)
                 # Until the manager looks again, its last word is why it has not started the node.
-                self._note_data(result, timeout_s=NODES_TIMEOUT_S if starts_empty else 0.0)
+                self._note_data(result, timeout_s=NODES_TIMEOUT_S if starts_empty or is_let_in else 0.0)
             self._compare(result, pid)
 
     def _compare(self, result: Outcome, pid: int) -> None:
@@ -545,7 +587,7 @@ class Control:
             for place in self.running.places():
                 used = data.used_for(place.config, pids)
                 for directory in used:
-                    data.note(place.config, directory)
+                    self._admission.record(place, directory)
                 waits |= not used and not place.in_memory
             return not waits
 

@@ -17,11 +17,11 @@ import typing as t
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS, option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import CHUNK, EPOCH, WRITER
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import CHUNK, WRITER, Data, find
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, Problem, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import locations
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.programs import Program
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import family
@@ -32,31 +32,6 @@ EMPTY_HINT = (
     "To start a machine without its data and replicate from scratch, if the other nodes have quorum: -e "
     "start_empty=<the machine's name in the inventory>"
 )
-
-
-@dataclass(frozen=True)
-class Data:
-    """A database on the disk; ``writer``: up to where its log goes, ``epoch``: where the newest one begins.
-
-    ``header``: of its first chunk, with a GUID that only copies have. ``identity``: the same on all nodes, or empty.
-    """
-
-    directory: str
-    chunks: int
-    size: int
-    writer: int
-    epoch: int
-    header: bytes
-    identity: str
-
-    @property
-    def amount(self) -> str:
-        chunks = f"{self.chunks} chunk{'' if self.chunks == 1 else 's'}, " if self.chunks else ""
-        return f"{chunks}{self.size} bytes, log up to {self.writer}"
-
-    def holds(self, other: Data) -> bool:
-        """Whether it is the other one, moved or copied, and nothing is missing."""
-        return self.header == other.header and self.writer >= other.writer and self.epoch >= other.epoch
 
 
 @dataclass(frozen=True)
@@ -77,49 +52,6 @@ class Place:
     @property
     def name(self) -> str:
         return os.path.basename(self.config).partition(".")[0]
-
-
-def find(directory: str) -> Data | None:
-    """The database in a directory; None if there is none. ServiceError if that cannot be seen."""
-    try:
-        names = os.listdir(directory)
-        chunks = sorted(name for name in names if CHUNK.fullmatch(name))
-        if not chunks and WRITER not in names:
-            return None
-        stats = [path.stat() for path in Path(directory).iterdir() if path.is_file()]
-        head = _head(directory, chunks)
-        writer = _number(directory, WRITER, names, otherwise=1)  # without it no one knows how much is there
-        return Data(
-            directory,
-            len(chunks),
-            sum(each.st_blocks * 512 for each in stats),  # the last chunk is sparse
-            writer,
-            _number(directory, EPOCH, names, otherwise=-1),
-            head[: identity.HEADER_BYTES],
-            identity.of_chunk(head, writer),
-        )
-    except (FileNotFoundError, NotADirectoryError):
-        return None
-    except OSError as error:
-        raise ServiceError(
-            f"cannot be read: {error.strerror}, so it is not known whether it contains a database",
-            where=directory,
-            hint="Run the playbook with --become",
-        ) from None
-
-
-def _number(directory: str, name: str, names: t.Sequence[str], *, otherwise: int) -> int:
-    content = Path(directory, name).read_bytes() if name in names else b""
-    return int.from_bytes(content, "little", signed=True) if len(content) == 8 else otherwise
-
-
-def _head(directory: str, chunks: t.Sequence[str]) -> bytes:
-    """The beginning of the first chunk, in its newest version."""
-    first = [name for name in chunks if name.startswith(chunks[0].partition(".")[0])]
-    if not first:
-        return b""
-    with open(os.path.join(directory, first[-1]), "rb") as stream:
-        return stream.read(identity.HEAD_BYTES)
 
 
 def place_of(effective: layers.Effective, config: str) -> Place:
@@ -208,7 +140,7 @@ def note(config: str, directory: str) -> None:
 
 
 def follow(node: Place) -> None:
-    """Note where the data are that were moved; before a start, for ``start_check`` reads the note."""
+    """Note where the data are that were moved; before a start, for the check of its unit reads the note."""
     if noted(node.config) and not node.in_memory and find(node.db) and not losses(node):
         note(node.config, os.path.realpath(node.db))
 
@@ -255,17 +187,25 @@ def has_data(node: Place) -> bool | None:
     return None if noted(node.config) else False
 
 
-def start_check(config: str) -> list[str]:
-    """A command that ends with 1 where the note leads to no database: for a start that none of this code sees."""
-    return ["/bin/sh", "-c", _START_CHECK, "sh", str(note_path(config))]
+def require_own(config: str, db: str, index: str, *, refused: str) -> None:
+    """Raise ServiceError unless these are the directories of the node: the inventory may name others by mistake.
 
-
-_START_CHECK = (
-    '[ -e "$1" ] || exit 0; IFS= read -r dir <"$1"; '
-    f'for file in "$dir/{WRITER}" "$dir"/chunk-*; do [ -e "$file" ] && exit 0; done; '
-    'echo "There is no database in $dir, where this node had its data (as $1 says). Mount its disk; where the data were'
-    ' moved, start it with playbook eventstore.cluster.start" >&2; exit 1'
-)
+    ``refused``: what the hint begins with, such as "Nothing was removed".
+    """
+    in_use = place(["--config", config], {}) if os.path.exists(config) else None
+    was = noted(config) or (in_use.db if in_use else None)
+    if was is None:
+        problem = "has a database, and no node of this cluster is known to have used it" if find(db) else ""
+    elif not locations.is_same(was, db):
+        problem = f"is planned as the directory of the data, but the node has them in {was}"
+        problem = problem if find(was) or find(db) else ""
+    elif in_use and locations.is_same(in_use.db, db) and not locations.is_same(in_use.index, index):
+        db, problem = index, f"is planned as the directory of the index, but the node has it in {in_use.index}"
+    else:
+        problem = ""
+    if problem:
+        hint = f"{refused}. Correct eventstore_data_dir, data_dir in eventstore_nodes, or the option Index"
+        raise ServiceError.of(Problem("other-directory", problem, hint, db))
 
 
 def _is_kept(node: Place, here: Data | None, there: Data) -> bool:
@@ -324,7 +264,7 @@ __all__ = [
     "noted_beside",
     "place",
     "place_of",
-    "start_check",
+    "require_own",
     "used_by",
     "used_for",
 ]

@@ -49,13 +49,17 @@ class Process:
 
 
 def inspect(pids: t.Sequence[int]) -> list[Process]:
-    """The processes as they run."""
+    """Describe the processes, without those that have ended: nodes up to 5.x run ``df`` all the time."""
     held: dict[int, set[Endpoint]] = {}
     for pid, endpoint in procfs.listening(pids):
         held.setdefault(pid, set()).add(endpoint)
-    return [
-        Process(pid, procfs.parent(pid), is_manager(pid), frozenset(held.get(pid, ())), _named(pid)) for pid in pids
-    ]
+    found = []
+    for pid in pids:
+        runs_manager, named = is_manager(pid), _named(pid)
+        parent = procfs.parent(pid)  # last, so that all that was read is of a process that ran
+        if parent is not None:
+            found.append(Process(pid, parent, runs_manager, frozenset(held.get(pid, ())), named))
+    return found
 
 
 def is_manager(pid: int) -> bool:

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import InspectedMachine, ServicePlan
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import ends, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import ends, holds, systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.daemon import ProcessProvider
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import Definition
 
@@ -25,12 +25,13 @@ def reasons(machine: InspectedMachine, down: t.Collection[str]) -> dict[str, str
 
 
 def problems(nodes: t.Mapping[str, t.Mapping[str, t.Any]]) -> list[Problem]:
-    """One for each node that does not run, where someone has said why. ``nodes``: as es_preflight has seen them."""
-    return [
-        Problem("not-running", f"it {node['reason']}", "Fix the cause; then the node starts", name)
-        for name, node in nodes.items()
-        if node.get("reason")
-    ]
+    """Say of each node that does not run why, where that is known. ``nodes``: as es_preflight has seen them."""
+    found = holds.find_problems(nodes)
+    for name, node in nodes.items():
+        if node.get("reason") and not node.get("hold"):
+            hint = "Fix the cause. If the node does not start by itself then, run playbook eventstore.cluster.start"
+            found.append(Problem("not-running", f"it {node['reason']}", hint, name))
+    return found
 
 
 def _output(machine: InspectedMachine, service: ServicePlan, kind: str) -> str:

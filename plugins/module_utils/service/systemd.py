@@ -14,7 +14,7 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs, programs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import boot
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import (
     Definition,
     Provider,
@@ -75,14 +75,13 @@ def unit(definition: Definition, environment_file: Path | None, *, is_drop_in: b
     about = "" if is_drop_in else f"Description={definition.title} ({definition.name})\n{network}"
     # Without its data disk a node would begin an empty database below the mount point.
     mounts = f"RequiresMountsFor={_list(definition.writable)}\n" if definition.writable else ""
-    # A node from 20.6 on ends on a wrong option, and one that is surplus every 12 to 15 s (measured), without end. To
-    # cut its log, it ends twice within a minute, and wants to come back.
-    limit = "StartLimitIntervalSec=600\nStartLimitBurst=10" if definition.is_dotnet else "StartLimitIntervalSec=0"
+    # A unit that has reached a limit stays down, also when the disk has space again or the address has come.
+    limit = "StartLimitIntervalSec=0"
     # An empty value empties a list.
     empty = "PIDFile=\nEnvironment=\nEnvironmentFile=\nExecStart=\n" if is_drop_in else ""
-    boot = "" if is_drop_in else "\n[Install]\nWantedBy=multi-user.target\n"
+    install = "" if is_drop_in else "\n[Install]\nWantedBy=multi-user.target\n"
     service = _service(definition, environment_file)
-    return f"{MARK}[Unit]\n{about}{mounts}{limit}\n\n[Service]\n{empty}{service}{boot}"
+    return f"{MARK}[Unit]\n{about}{mounts}{limit}\n\n[Service]\n{empty}{service}{install}"
 
 
 def _service(definition: Definition, environment_file: Path | None) -> str:
@@ -105,13 +104,15 @@ def _service(definition: Definition, environment_file: Path | None) -> str:
     elif own_dir:
         writable.append(str(own_dir))
     if definition.kind == "database" and definition.config:
-        # At boot nothing else keeps a node from an empty database: its disk may be away, and then all others' too.
-        check = data.start_check(definition.config)
+        # At boot nothing else keeps a node from an empty or another database: its disk may be away, and all others'.
+        check = boot.make_check(definition.config)
         if definition.is_dotnet:  # what SuccessExitStatus= names is a success of this command, too (systemd 252)
             check = [word.replace("exit 1", "exit 78") for word in check]
         lines.append(f"ExecStartPre={exec_start(check)}")
     # A server that truncated its database exits 0 and wants to come back, so always.
-    lines += [f"ExecStart={exec_start(definition.argv)}", "Restart=always", "RestartSec=1"]
+    # One from 20.6 on takes seconds of the processor for each start, and exits without end on a wrong option.
+    pause_s = 5 if definition.is_dotnet else 1
+    lines += [f"ExecStart={exec_start(definition.argv)}", "Restart=always", f"RestartSec={pause_s}"]
     if definition.kind == "manager":
         # A manager that is stopped takes its nodes along itself. Of one that crashed the nodes have to live on: the
         # next manager adopts them. With any other mode systemd would kill them first.
@@ -144,9 +145,16 @@ def _list(paths: t.Iterable[str]) -> str:
 
 def exec_start(argv: t.Sequence[str]) -> str:
     """A command line as systemd reads it back: words, quotes, specifiers (%) and variables ($). systemd.service(5)."""
-    if "$" in argv[0]:
-        raise ServiceError(f"systemd cannot start a program with a '$' in its path: {argv[0]}", hint="Rename it")
+    problem = find_path_problem(argv[0])
+    if problem:
+        raise ServiceError(problem, hint="Rename it")
     return " ".join([_quote(argv[0]), *(_quote(argument).replace("$", "$$") for argument in argv[1:])])
+
+
+def find_path_problem(program: str) -> str:
+    """Say why systemd cannot start a program at this path; empty if it can."""
+    found = [character for character in "$'\"\\" if character in program]
+    return f"systemd cannot start a program with a {found[0]!r} in its path: {program}" if found else ""
 
 
 def _quote(argument: str) -> str:
@@ -266,7 +274,7 @@ class SystemdProvider(Provider):
 
     def start(self) -> None:
         provide_run_dir(self._definition)
-        if self._definition.is_dotnet:  # what the limit of starts has counted so far
+        if self._definition.is_dotnet:  # units of release 2.0.0 have a limit of starts
             with contextlib.suppress(ServiceError):  # systemd does not know the unit yet
                 _run("systemctl", "reset-failed", self._id)
         self.listen()
@@ -353,6 +361,7 @@ __all__ = [
     "SystemdProvider",
     "environment_file",
     "exec_start",
+    "find_path_problem",
     "installed_command",
     "runs",
     "show",

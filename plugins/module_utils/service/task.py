@@ -66,6 +66,8 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
             "calm": {"type": "float", "default": 2.0},
             "override": {"type": "str"},
             "break_lease": {"type": "str"},
+            "hold": {"type": "str"},
+            "release_hold": {"type": "bool", "default": False},
             "data": {"type": "dict"},
             "new": {"type": "str"},
             "owner": {"type": "str"},

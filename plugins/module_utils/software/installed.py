@@ -18,7 +18,7 @@ import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import DistributionError
-from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic, removal
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic, gate, locations
 from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import parse_json
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.software import archive
@@ -146,7 +146,7 @@ def _provide(home: Path, executable: str, checksum: str, size: int, fill: t.Call
         if is_complete(home, executable, checksum):  # by another run, while this one waited
             return
         temporary = home.with_name(f"{TEMPORARY}{home.name}")
-        shutil.rmtree(temporary, ignore_errors=True)
+        gate.remove_without_database(temporary)
         temporary.mkdir(mode=0o700)
         try:
             fill(temporary)
@@ -154,7 +154,7 @@ def _provide(home: Path, executable: str, checksum: str, size: int, fill: t.Call
             atomic.write(temporary / MARKER, json.dumps({"checksum": checksum}).encode(), mode=0o644)
             temporary.rename(home)
         except BaseException:
-            shutil.rmtree(temporary, ignore_errors=True)
+            gate.remove_without_database(temporary)
             raise
         atomic.sync(home.parent)
 
@@ -162,17 +162,17 @@ def _provide(home: Path, executable: str, checksum: str, size: int, fill: t.Call
 def remove(home: Path) -> None:
     """Remove a version; interrupted, it leaves nothing that looks complete."""
     with _lock(home.parent):
+        gate.require_no_database(home)
         temporary = home.with_name(f"{TEMPORARY}{home.name}")
-        shutil.rmtree(temporary, ignore_errors=True)
-        home.rename(temporary)
-        shutil.rmtree(temporary)
+        gate.remove_without_database(temporary)
+        gate.remove_without_database(gate.move(home, temporary))
 
 
 def clear(parent: Path) -> None:
     """Remove what interrupted runs left behind."""
     with _lock(parent):
         for path in leftovers(parent):
-            shutil.rmtree(path)
+            gate.remove_without_database(path)
 
 
 def leftovers(parent: Path) -> list[Path]:
@@ -189,7 +189,7 @@ def versions(parent: Path) -> list[Path]:
 
 def _is_operators(home: Path) -> bool:
     """Whether it is a link or a mount point: here a version is always a directory that was moved there."""
-    return home.is_symlink() or str(home.parent.resolve() / home.name) in removal.mounts()
+    return home.is_symlink() or str(home.parent.resolve() / home.name) in locations.read_mount_points()
 
 
 def oldest(found: t.Sequence[T], home: T, keep: int) -> list[T]:
@@ -199,8 +199,13 @@ def oldest(found: t.Sequence[T], home: T, keep: int) -> list[T]:
 
 
 def superfluous(home: Path, keep: int) -> list[Path]:
-    """The ``oldest`` versions that no process uses."""
-    return [path for path in oldest(versions(home.parent), home, keep) if not users(path)]
+    """The ``oldest`` versions that no process uses, and in which no one keeps a database."""
+    found = []
+    for path in oldest(versions(home.parent), home, keep):
+        with contextlib.suppress(DistributionError):
+            gate.require_no_database(path)
+            found += [] if users(path) else [path]
+    return found
 
 
 def is_removable(home: Path, *, check_mode: bool = False) -> bool:
@@ -210,7 +215,8 @@ def is_removable(home: Path, *, check_mode: bool = False) -> bool:
     """
     if _checksum(home) is None or _is_operators(home):
         return False
-    removal.refuse_users(str(home), [] if check_mode else users(home))
+    gate.refuse_users(str(home), [] if check_mode else users(home))
+    gate.require_no_database(home)
     return True
 
 

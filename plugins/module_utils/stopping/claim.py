@@ -20,10 +20,8 @@ import random
 import socket
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-
-if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 
 CONNECT_TIMEOUT_S = 1.0
 ATTEMPTS = 3  # a port can be in use, or have been a minute ago
@@ -48,13 +46,11 @@ class Claim:
 
     def rivals(self) -> list[Endpoint]:
         """Where others are that claim, each with the port from which it does."""
-        return sorted(
-            {
-                remote
-                for local, remote in procfs.connections()
-                if self._is_claim(local, remote) and any(procfs.overlap(local, endpoint) for endpoint in self._own)
-            }
-        )
+        found = set()
+        for local, remote in procfs.connections():
+            if self._is_claim(local, remote) and any(procfs.overlap(local, endpoint) for endpoint in self._own):
+                found.add(remote)
+        return sorted(found - {Endpoint(*connection.getsockname()[:2]) for connection in self._held})
 
     def _is_claim(self, local: Endpoint, remote: Endpoint) -> bool:
         if remote.port not in USER_PORTS:
@@ -75,6 +71,18 @@ class Claim:
             self.drop()
         return rivals
 
+    def renew(self, nodes: t.Sequence[Endpoint]) -> None:
+        """Extend the claim without a gap: the old connections are closed only when the new ones are there.
+
+        A kernel forgets a connection that its server has closed as soon as the client closes it, too (measured).
+        """
+        old, self._held = self._held, []
+        try:
+            self._connect(nodes)
+        finally:
+            for connection in old:
+                connection.close()
+
     def drop(self) -> None:
         """End the claim."""
         for connection in self._held:
@@ -82,7 +90,7 @@ class Claim:
         self._held.clear()
 
     def _connect(self, others: t.Sequence[Endpoint]) -> None:
-        for port in random.sample(PORTS, ATTEMPTS):
+        for port in random.sample([port for port in PORTS if port != self._port], ATTEMPTS):
             self.drop()
             self._port = port
             reached = {endpoint: self._reach(endpoint) for endpoint in others}

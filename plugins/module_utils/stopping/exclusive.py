@@ -19,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.lease 
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.policy import StopPolicy
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
-# The claim of a scavenge that has just ended on another machine is in the kernels for another 60 s.
+# The claim of a machine that has lost power is in the kernels for up to 70 s.
 CLAIM_WAIT_S = 75.0
 
 # The options of the modules that do such work with a node.
@@ -39,6 +39,7 @@ class Exclusive:
     def __init__(self, cluster: t.Mapping[str, t.Any], refused: str) -> None:
         self._policy, self._refused = StopPolicy(cluster), refused
         self.tls = self._policy.tls
+        self.warnings: list[str] = []
 
     def target(self, name: str) -> view.Target:
         """The endpoint of this name."""
@@ -72,33 +73,36 @@ class Exclusive:
     def held(self, node: view.Target) -> t.Iterator[t.Callable[[], None]]:
         """Keep stops away; the function that it gives has to be called again and again.
 
-        LeaseHeld if a stop is in progress. What comes later does not end the work: an operator may break a lease.
+        LeaseHeld if a stop is in progress. A later loss is only added to ``warnings``: an operator may break a lease.
         """
         lease, claim = self._policy.lease_client(self._refused), Claim([node.address])
-        others = [target.address for target in self._policy.targets if target.address != node.address]
-
-        def take() -> None:
-            if lease:
-                lease.take(LEASE_S)
-                return
-            claim.drop()  # a server closes a silent connection, and the new one is there before its kernel forgets it
-            waited = wait_until(lambda: claim.attempt(others), lambda rivals: not rivals, timeout_s=CLAIM_WAIT_S)
+        # Its own node too, where a stop and other work on the same machine look.
+        nodes = [target.address for target in self._policy.targets]
+        if lease:
+            if self._policy.break_lease:
+                lease.end(self._policy.break_lease)
+            lease.take(LEASE_S)
+        else:
+            waited = wait_until(lambda: claim.attempt(nodes), lambda rivals: not rivals, timeout_s=CLAIM_WAIT_S)
             if not waited.ok:
-                where = ", ".join(rival.host for rival in waited.last)
+                claim.drop()
+                where = ", ".join(dict.fromkeys(rival.host for rival in waited.last))
                 text = f"{self._refused}: a stop or other work with the data is in progress, on {where}"
                 raise LeaseHeld.of(Problem("lease-held", text, "Wait for it to end", node.name))
-
-        if lease and self._policy.break_lease:
-            lease.end(self._policy.break_lease)
-        take()
-        taken = time.monotonic()
+        renewed = time.monotonic()
 
         def keep() -> None:
-            nonlocal taken
-            if time.monotonic() - taken > LEASE_S / 3:
-                taken = time.monotonic()
-                with contextlib.suppress(LeaseHeld):
-                    take()
+            nonlocal renewed
+            pause_s = time.monotonic() - renewed
+            if pause_s <= LEASE_S / 3:
+                return
+            renewed = time.monotonic()
+            try:
+                lease.take(LEASE_S) if lease else claim.renew(nodes)
+            except LeaseHeld as loss:
+                self._warn(f"{node.name}: the lease was lost, so that nodes could be stopped meanwhile: {loss.problem}")
+            if pause_s > LEASE_S:
+                self._warn(f"{node.name}: the work was paused, so that nodes could be stopped meanwhile")
 
         try:
             yield keep
@@ -106,6 +110,10 @@ class Exclusive:
             claim.drop()
             if lease:
                 lease.release()
+
+    def _warn(self, text: str) -> None:
+        if text not in self.warnings:
+            self.warnings.append(text)
 
 
 __all__ = ["Exclusive"]

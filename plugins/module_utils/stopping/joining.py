@@ -49,12 +49,13 @@ def known_data(policy: StopPolicy, stop: conditions.Stop) -> tuple[dict[str, t.A
 def other_database(policy: StopPolicy, stop: conditions.Stop, database: str) -> Problem | None:
     """Why a node must not join the others with its database: they have another one, and it would delete its own."""
     own, known = known_data(policy, stop)
-    others = [name for name, has in known.items() if isinstance(has, str) and has != database]
-    if not database or not others or policy.new:
+    others = [name for name, has in known.items() if isinstance(has, str) and identity.are_different(has, database)]
+    if not others or policy.new:
         return None
     return Problem(
         identity.TWO,
-        f"{', '.join(own)} has another database than {', '.join(others)}; it would delete its own events to join",
+        f"{', '.join(own)} has another database than {', '.join(others)}, or one from before a restore; one side "
+        "would delete its events to join the other",
         "Playbook eventstore.cluster.site says how to keep either; -e start_empty=<machine> gives up the one there",
         f"{stop.service} of {policy.name} was not started",
     )

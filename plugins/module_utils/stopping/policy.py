@@ -42,7 +42,9 @@ class StopPolicy:
         self.break_lease: str = given.get("break_lease") or ""
         self.data: t.Mapping[str, t.Any] = given.get("data") or {}
         self.alarm = alarm
-        self._owner: str = given.get("owner") or ""
+        self.owner: str = given.get("owner") or ""
+        self.hold: str = given.get("hold") or ""
+        self.release_hold = bool(given.get("release_hold"))
         self._sweeper = query.sweeper(given.get("tls"))
         self.tls = self._sweeper.tls
         self._as_node = query.sweeper(given.get("tls")).tls
@@ -94,7 +96,7 @@ class StopPolicy:
     def lease_client(self, refused: str = "not stopped") -> LeaseClient | None:
         """None without managers. ``refused``: what a refusal begins with."""
         managers = [each.internal or each.address for each in self.targets if each.kind == view.MANAGER]
-        return LeaseClient(managers, self._owner, cluster=self.name, refused=refused) if managers else None
+        return LeaseClient(managers, self.owner, cluster=self.name, refused=refused) if managers else None
 
 
 def size_in(body: bytes) -> int | None:

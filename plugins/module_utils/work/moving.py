@@ -10,50 +10,53 @@ from __future__ import annotations
 
 import contextlib
 import os
-import re
-import stat
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import database
+from ansible_collections.eventstore.cluster.plugins.module_utils import database, identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import contents, copying, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, writing
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import WRITER
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import FORMER, WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic, directories
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic, directories, gate, locations
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, planned
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, history, planned
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import NodePlan
 
-# In the directory of a database: where it was before.
-FORMER = "moved-from"
-_NOT_THE_NODES = ("lost+found", database.COPY, database.ASIDE)
-_OF_A_DATABASE = re.compile(
-    r"chunk-|[^/]+\.chk$|indexmap|stream-existence/|scavenging/|kurrent\.ddb|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}"
-)
-
 
 class Room(t.NamedTuple):
-    """A directory that moves, with those in it unless it is ``flat``."""
+    """A directory that moves: that of the log, or that of the index. Both can be one, or lie in each other."""
 
     old: Path
     new: Path
-    flat: bool = False
+    is_index: bool = False
+
+    @property
+    def is_renamed(self) -> bool:
+        """Whether the new path is only another name of the old directory, as with a link or a bind mount."""
+        return locations.is_same(self.old, self.new)
 
     def files(self, directory: Path) -> dict[str, os.stat_result]:
-        """The files in the old or the new directory, by their path in it."""
+        """Find the node's files in the old or the new directory, by their path in it."""
         found = {}
-        for path, folders, names in os.walk(directory):
-            folders[:] = [] if self.flat else [name for name in folders if not name.startswith(_NOT_THE_NODES)]
-            for file in (Path(path, name) for name in names if name != FORMER):
+        for name in gate.survey(directory).known:
+            if self._has(name):
                 with contextlib.suppress(FileNotFoundError):  # a node that runs has replaced it
-                    status = file.lstat()
-                    if stat.S_ISREG(status.st_mode):
-                        found[str(file.relative_to(directory))] = status
+                    found[name] = (directory / name).lstat()
         return found
+
+    def _has(self, path: str) -> bool:
+        folder, name = os.path.split(path)
+        if self.is_index:
+            is_there = not folder or database.INDEX_DIRECTORY.fullmatch(folder)
+            return bool(is_there and database.INDEX_FILE.fullmatch(name))
+        return not folder and name != FORMER and any(kind.fullmatch(name) for kind in _WITH_THE_LOG)
+
+
+_WITH_THE_LOG = (database.LOG_FILE, database.OUR_FILE)
 
 
 class Mover:
@@ -61,28 +64,21 @@ class Mover:
 
     def __init__(self, was: data.Place, shall: data.Place) -> None:
         self._was, self._shall = was, shall
-        rooms = [Room(Path(was.db), Path(shall.db), flat=True), Room(Path(was.index), Path(shall.index))]
+        rooms = [Room(Path(was.db), Path(shall.db)), Room(Path(was.index), Path(shall.index), is_index=True)]
         is_there = not was.in_memory and not shall.in_memory and data.find(was.db) is not None
-        self.rooms = [room for room in rooms if is_there and os.path.realpath(room.old) != os.path.realpath(room.new)]
+        self.rooms = [room for room in rooms if is_there and room.old != room.new]
+        self._copied = [room for room in self.rooms if not room.is_renamed]
         self._final: set[str] = set()
         self._used: dict[str, int] = {}  # bytes of each chunk that are a part of the log
 
     def look(self) -> int:
-        """How many bytes are still to be copied; ServiceError where the data cannot move."""
+        """Count the bytes that are still to be copied; ServiceError where the data cannot move."""
         self._read_log()
-        for room in self.rooms:
-            here, there = data.find(str(room.old)), data.find(str(room.new))
-            is_copy = here and there and (here.header == there.header or (room.new / FORMER).exists())
-            if there and not (is_copy and there.writer <= t.cast("data.Data", here).writer):
-                raise ServiceError(
-                    f"there is another database ({there.amount})",
-                    where=str(room.new),
-                    hint="Nothing was moved. Plan an empty directory",
-                )
+        self._refuse_others()
         needed: dict[int, tuple[Path, int]] = {}
-        for room in self.rooms:
+        for room in self._copied:
             above = next(path for path in (room.new, *room.new.parents) if path.exists())
-            size = sum(min(each.st_size, each.st_blocks * 512) for each in self._missing(room).values())
+            size = sum(min(status.st_size, status.st_blocks * 512) for status in self._missing(room).values())
             device = above.stat().st_dev
             needed[device] = (above, needed.get(device, (above, 0))[1] + size)
         for above, size in needed.values():
@@ -93,26 +89,82 @@ class Mover:
         """Copy what the node does not change any more; if it does not run, all."""
         runs = self._runs()
         self._read_log()
+        self._refuse_others()
         owner = store.account(Path(self._was.db))
-        for room in reversed(self.rooms):  # writer.chk last
+        for room in self._copied:
             directories.give(str(room.new), owner, ())
-            (room.new / WRITER).unlink(missing_ok=True)
-            if room.flat:
-                atomic.write(room.new / FORMER, f"{room.old}\n".encode(), mode=0o644, owner=owner)
+            atomic.write(room.new / FORMER, self._describe_origin(room).encode(), mode=0o644, owner=owner)
+        self._remove_writer()
+        for room in reversed(self._copied):  # writer.chk last
             missing = self._missing(room)
             for name in sorted(missing, key=lambda name: (name == WRITER, name)):
                 if name in self._final or not runs:
                     self._copy(room, name, missing[name].st_size, owner)
             for name in room.files(room.new).keys() - room.files(room.old).keys():
-                if _OF_A_DATABASE.match(name):  # a merge or a scavenge has replaced it
-                    (room.new / name).unlink()
+                gate.remove_file(room.new / name)  # a merge or a scavenge has replaced it
             atomic.sync(room.new)
         if self._runs() and not runs:
-            for room in self.rooms:
-                (room.new / WRITER).unlink(missing_ok=True)
+            self._remove_writer()
             raise ServiceError(
                 "the node was started while its data were copied", where=self._was.name, hint="Run it again"
             )
+
+    def advise(self, in_use: t.Sequence[str]) -> list[str]:
+        """Say what the operator may remove after the move. ``in_use``: the directories of all nodes then."""
+        advice: list[str] = []
+        for room in self._copied:
+            files = "indexmap and the files named by a UUID" if room.is_index else "the files chunk-* and *.chk"
+            goes_with_the_log = advice == [self._was.db] and locations.is_inside(room.old, self._was.db)
+            if not goes_with_the_log:
+                advice.append(gate.advise_removal(str(room.old), in_use, files=files))
+        return advice
+
+    def _refuse_others(self) -> None:
+        """Raise ServiceError if a planned directory has data that are no copy of this node's."""
+        hint = "Nothing was moved. Plan an empty directory"
+        for room in self._copied:
+            there = None if room.is_index else data.find(str(room.new))
+            if there and not self._is_copy(room, there):
+                raise ServiceError(f"there is another database ({there.amount})", where=str(room.new), hint=hint)
+            if room.is_index and room.files(room.new) and not self._is_copy_of_index(room):
+                raise ServiceError("there is another index", where=str(room.new), hint=hint)
+            gate.require_unused(room.new, room.files(room.new))
+
+    def _is_copy(self, room: Room, there: data.Data) -> bool:
+        """Tell whether a database is an unfinished copy of the node's, or what the node has left in an earlier move."""
+        here = t.cast("data.Data", data.find(str(room.old)))
+        if there.writer > here.writer or identity.are_different(here.identity, there.identity):
+            return False
+        own, other = history.read_mark(str(room.old)), history.read_mark(str(room.new))
+        if other:
+            return own is not None and own.token == other.token
+        # Nodes that were restored from one backup have the same header, so it counts only where there is no mark.
+        return here.header == there.header or (self._has_begun(room) and not (room.new / WRITER).exists())
+
+    def _is_copy_of_index(self, room: Room) -> bool:
+        log = self._copied[0]
+        if not log.is_index and locations.is_same(room.new, log.new / "index"):
+            return bool(data.find(str(log.new))) or self._has_begun(log)  # and that was found to be a copy
+        return self._has_begun(room)
+
+    def _has_begun(self, room: Room) -> bool:
+        """Tell whether a move of this node has made the new directory. Release 2.0.0 has noted only the old path."""
+        try:
+            text = (room.new / FORMER).read_text("utf-8", "replace")
+        except FileNotFoundError:
+            return False
+        return text in (self._describe_origin(room), f"{room.old}\n")
+
+    def _describe_origin(self, room: Room) -> str:
+        mark = history.read_mark(self._was.db)
+        old = self._was.db if locations.is_same(room.new, self._shall.db) else room.old  # one file for log and index
+        return f"{old}\n{mark.token}\n" if mark else f"{old}\n"
+
+    def _remove_writer(self) -> None:
+        """Keep nodes from starting with a copy that is not complete."""
+        for room in self._copied:
+            if not room.is_index:
+                gate.remove_file(room.new / WRITER)
 
     def _runs(self) -> bool:
         return bool(procfs.writers(self._was.db, procfs.all_pids()))
@@ -121,14 +173,14 @@ class Mover:
         target = room.new / name
         if target.parent != room.new:
             directories.give(str(target.parent), owner, ())
-        target.unlink(missing_ok=True)
+        gate.remove_file(target)
         if name == WRITER:
             atomic.sync(room.new)
         with contextlib.suppress(FileNotFoundError):  # a node that runs has replaced it
             copying.copy_file(room.old / name, target, self._used.get(name, size))
 
     def _missing(self, room: Room) -> dict[str, os.stat_result]:
-        """The files that are not in the new directory, or not as they are."""
+        """Find the files that are not in the new directory, or not as they are."""
         there = room.files(room.new)
         return {
             name: status
@@ -140,13 +192,13 @@ class Mover:
         }
 
     def _read_log(self) -> None:
-        """Which files the node never changes again: full chunks, and the tables of the index."""
+        """Find the files that the node never changes again: full chunks, and the tables of the index."""
         db, names = Path(self._was.db), contents.listed(Path(self._was.index))
         self._final = {*names, *(f"{name}.bloomfilter" for name in names)}
         with contextlib.suppress(FormatError, FileNotFoundError, KeyError):  # a scavenge replaces them at this moment
             log = contents.log(db, contents.positions(db)[WRITER])
-            self._final |= {each.name for each in log if each.is_full}
-            self._used = {each.name: each.used for each in log}
+            self._final |= {chunk.name for chunk in log if chunk.is_full}
+            self._used = {chunk.name: chunk.used for chunk in log}
 
 
 def of(node: NodePlan) -> Mover | None:

@@ -13,4 +13,6 @@
       only_version: "{{ preflight_only_version | default(false) }}"
       accepted: "{{ upgrade_accept | default('') }}"
       new_cluster: "{{ new_cluster | default('') }}"
+      hold: "{{ services_hold | default('') }}"
+      release_hold: "{{ release_hold | default('') }}"
   run_once: true

@@ -11,7 +11,6 @@
       password: "{{ eventstore_admin_password | default(omit, true) }}"
       enable: "{{ quorum_health.running | default([]) }}"
       done: "{{ quorum_done }}"
-      finished: "{{ quorum_finished | default(omit) }}"
       version: "{{ quorum_version }}"
       show: "{{ quorum_show | default(true) }}"
     failure: "{{ quorum_refusal | default('') }}"

@@ -1,11 +1,16 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # For the rescue of a machine's turn: shows the cluster, and on which machines quorum_done is true (quorum_reached), and fails with what has failed.
+# Not end.yml: a task with run_once would fail for the other machines of the play, and count as rescued for this one.
 - name: Show the cluster after a failed turn
-  ansible.builtin.import_tasks: end.yml
-  vars:
-    quorum_until: none
-    quorum_finished: "{{ quorum_reached | difference([inventory_hostname]) }}"
-    quorum_show: true
-    quorum_refusal: "{{ inventory_hostname }} has failed at the task '{{ ansible_failed_task.name }}':
-      {{ ansible_failed_result | eventstore.cluster.es_problems }}"
+  eventstore.cluster.es_report:
+    wait:
+      until: none
+      user: "{{ eventstore_admin_user | default(omit) }}"
+      password: "{{ eventstore_admin_password | default(omit, true) }}"
+      enable: "{{ quorum_health.running | default([]) }}"
+      done: "{{ quorum_done }}"
+      finished: "{{ quorum_reached | difference([inventory_hostname]) }}"
+    failure: "{{ inventory_hostname }} has failed at the task '{{ ansible_failed_task.name }}': {{ ansible_failed_result | eventstore.cluster.es_problems }}"
+    path: "{{ eventstore_report | default(omit) }}"
+  any_errors_fatal: true

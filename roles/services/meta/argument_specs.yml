@@ -45,6 +45,11 @@ argument_specs:
         elements: path
         default: []
       start_empty: *start_empty
+      services_hold:
+        description: The name of the operation for which the services are stopped. Their nodes then stay stopped, also over a boot, until this entry point
+          starts them with the same name.
+      release_hold:
+        description: Names of machines, separated by commas, whose nodes start although a killed playbook still holds them.
       stop_cluster: &stop_cluster
         description: The name of the cluster, typed by the operator to stop its nodes even if that costs the quorum.
       break_lease: &break_lease

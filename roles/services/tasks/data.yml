@@ -26,7 +26,10 @@
 - name: Remove the data, or check that they can be removed
   eventstore.cluster.es_data:
     directories: "{{ __services_host.nodes | map(attribute='data') | flatten }}"
+    nodes: "{{ services_nodes | items2dict(key_name='config', value_name='data') | dict2items(key_name='config', value_name='data') }}" # no secrets
     state: absent
+  vars:
+    services_nodes: "{{ __services_host.nodes | selectattr('data') }}"
   when: database_remove_data | default('') != ''
   check_mode: "{{ services_check_data or ansible_check_mode }}"
   register: services_data
@@ -35,9 +38,9 @@
 # Without a record, a node can start with an empty directory.
 - name: Remove the records of the data directories
   ansible.builtin.file:
-    path: "{{ item }}.data"
+    path: "{{ item | join }}"
     state: absent
-  loop: "{{ __services_host.nodes | map(attribute='config') }}"
+  loop: "{{ __services_host.nodes | map(attribute='config') | product(['.history', '.restore', '.data']) }}"
   when:
     - database_remove_data | default('') != ''
     - not services_check_data

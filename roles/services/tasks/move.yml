@@ -9,3 +9,7 @@
 
 - name: Write the configuration of this machine
   ansible.builtin.import_tasks: files.yml
+
+- name: Let the timers use the planned directories
+  eventstore.cluster.es_timers:
+  when: __services_has_timers

@@ -16,7 +16,7 @@
       ansible.builtin.import_tasks: service.yml
       vars:
         services_state: started
-        services_writable: "{{ services_former | default([]) }}"
+        services_writable: "{{ services_moves | default([]) | map(attribute='from') }}" # its configuration can name either
       ignore_unreachable: true
 
     - name: End the turn

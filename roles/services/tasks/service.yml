@@ -15,7 +15,7 @@
     group: "{{ __services_host.group | default(omit, true) }}"
     run_dir: "{{ __services_host.run_dir | default(omit, true) }}"
     timeout: "{{ __services_host.timeout }}"
-    writable: "{{ __services_one.writable + services_writable }}"
+    writable: "{{ __services_writable + services_writable }}"
     cluster: "{{ __services_cluster }}"
     replaces: "{{ (services_replaces | default({}))[item] | default(omit) }}"
     start_empty: "{{ inventory_hostname in (start_empty | default('')).split(',') }}"

@@ -11,6 +11,14 @@
     update: "{{ eventstore_turn.patch | default([]) | length == 0 }}"
   register: services_patched
 
+# A reboot is a stop. If someone has started the node in the meantime, the guard decides again.
+- name: Make sure that the services are still stopped
+  ansible.builtin.import_tasks: service.yml
+  vars:
+    services_state: stopped
+    services_whole: true
+  when: services_patched.reboot | length > 0
+
 - name: Reboot the machine
   ansible.builtin.reboot:
     reboot_timeout: "{{ patch_reboot_timeout | default(600) }}"

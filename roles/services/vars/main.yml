@@ -5,12 +5,18 @@ __services_all: "{{ __services_host | eventstore.cluster.es_services }}"
 __services_names: "{{ __services_all | map(attribute='name') }}"
 __services_one: "{{ __services_all | selectattr('name', 'eq', item) | first }}"
 __services_configs: "{{ __services_all | map(attribute='files') | flatten }}"
+# Until its data have moved, a unit names their old directories: a boot without the new disk must start the node.
+__services_new: "{{ services_unmoved | default([]) | map(attribute='to') }}"
+__services_old: "{{ services_unmoved | default([]) | selectattr('to', 'in', __services_one.writable) | map(attribute='from') }}"
+__services_writable: "{{ __services_old + __services_one.writable | reject('in', __services_new) | list }}"
 # The option cluster of es_service; empty values are those that the operator did not give.
 __services_cluster: "{{ preflight_plan.cluster | combine(__services_policy) }}"
 __services_policy:
   override: "{{ services_override | default(stop_cluster | default('')) }}"
   new: "{{ new_cluster | default('') }}"
   break_lease: "{{ break_lease | default('') }}"
+  hold: "{{ services_hold | default('') }}"
+  release_hold: "{{ inventory_hostname in (release_hold | default('')).split(',') }}"
   wait: "{{ stop_wait | default(15) }}"
   whole: "{{ services_whole | default(false) }}"
   calm: "{{ 2 if rolling_last_turn | default(true) else 1 }}" # the next turn's stop waits for the rest

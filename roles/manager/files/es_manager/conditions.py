@@ -15,7 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import l
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS, option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import boot, data
 from ansible_collections.eventstore.cluster.plugins.module_utils.space import CHUNK_BYTES, MIB
 from es_manager import output
 
@@ -68,7 +68,7 @@ def _max_files() -> int:
 
 
 def _lost_data(arguments: t.Sequence[str]) -> str:
-    """The data that the node would be started without."""
+    """Say which data the node would be started without, or what else its files say against a start."""
     try:
         config = layers.config_file(option_set("database", VERSIONS[-1]), arguments)
         home = data.noted(config) or "" if config else ""
@@ -76,6 +76,8 @@ def _lost_data(arguments: t.Sequence[str]) -> str:
         # A look at each chunk of data that are where they were would only delay the start.
         is_home = node and os.path.realpath(node.db) == home and os.path.exists(os.path.join(home, WRITER))
         found = data.losses(node) if node and (node.in_memory or not is_home) else []
+        if config and not found:
+            return boot.find_obstacle(config)
     except EventStoreError as error:
         return str(error)
     return "; ".join(f"{loss.text}. {loss.hint}" for loss in found)

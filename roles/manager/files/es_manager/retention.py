@@ -7,9 +7,11 @@ import asyncio
 import datetime
 import logging
 import re
-import shutil
 import typing as t
 from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import DistributionError
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate
 
 log = logging.getLogger("es-manager")
 
@@ -35,7 +37,15 @@ def remove(directories: t.Iterable[Path], before: datetime.date) -> None:
         if _DAY.fullmatch(path.name) and path.name < before.isoformat() and path.is_dir() and not path.is_symlink()
     ]
     for path in sorted(old):
-        shutil.rmtree(path)
+        _remove_day(path)
+
+
+def _remove_day(path: Path) -> None:
+    try:
+        gate.remove_without_database(path)
+    except DistributionError as refusal:
+        log.warning("%s", refusal)
+    else:
         log.info("%s was removed, as it is older than LogDays", path)
 
 

@@ -1,0 +1,76 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import identity
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import aside, progress
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.machines import looks_of
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
+
+DOCUMENTATION = r"""
+name: es_restore_step
+version_added: 2.1.0
+short_description: Decide whether a restore begins, continues or was done before
+description:
+  - Internal. Reads what M(eventstore.cluster.es_preflight) has found on all machines, registered as C(preflight_look).
+positional: _input, hostvars, backup
+options:
+  _input:
+    description: The plan of the cluster.
+    type: dict
+    required: true
+  hostvars:
+    description: The variable C(hostvars).
+    type: dict
+    required: true
+  backup:
+    description: The name of the backup, as the operator has typed it.
+    type: str
+    required: true
+  again:
+    description: The name of the cluster, typed by the operator to restore the same backup once more.
+    type: str
+    default: ""
+  clone:
+    description: Whether the nodes get a copy of the backup that differs in each run.
+    type: bool
+    default: false
+"""
+
+EXAMPLES = r"""
+step: "{{ preflight_plan | eventstore.cluster.es_restore_step(hostvars, backup_name) }}"
+"""
+
+RETURN = r"""
+_value:
+  description: C(history), the name of the restore; C(is_put), whether all nodes have its backup already; C(problems).
+  type: dict
+"""
+
+
+def es_restore_step(
+    plan: Plan, hostvars: t.Mapping[str, t.Any], backup: object, again: object = "", clone: bool = False
+) -> dict[str, t.Any]:
+    """Decide what a run of playbook restore does."""
+    name = plan["cluster_name"]
+    found: progress.Step | Problem
+    if str(again) not in ("", name):
+        found = Problem(
+            "restored-before", f"restore_again is {again}, but the cluster is {name}", "Nothing was restored"
+        )
+    else:
+        nodes = identity.seen(looks_of(plan["hosts"], hostvars))
+        found = progress.decide(nodes, str(backup), aside.now(), again=bool(again), is_clone=clone)
+    if isinstance(found, Problem):
+        return {"history": "", "is_put": False, "problems": [found.facts()]}
+    return {**found, "problems": []}
+
+
+class FilterModule:
+    """The collection's filter es_restore_step."""
+
+    def filters(self) -> dict[str, t.Callable[..., t.Any]]:
+        return {"es_restore_step": es_restore_step}

@@ -1,0 +1,58 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""How far the restore of a whole cluster has come, so that "run it again" never takes away events written since.
+
+A restore has a name, which becomes the history of the data (service/history.py). ``CONFIG.restore`` has that name from
+before the stop until all nodes are in sync again.
+"""
+
+from __future__ import annotations
+
+import re
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import identity
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+
+
+class Step(t.TypedDict):
+    """``history``: the name of the restore to begin or to continue. ``is_put``: all nodes have its backup already."""
+
+    history: str
+    is_put: bool
+
+
+def name_restore(backup: str, time: str) -> str:
+    """Name a restore of this backup that begins at this time."""
+    return re.sub(r"[\s/]", "_", f"{backup}@{time}")
+
+
+def decide(
+    nodes: t.Mapping[str, t.Mapping[str, t.Any]], backup: str, time: str, *, again: bool, is_clone: bool
+) -> Step | Problem:
+    """Decide between a new restore and an unfinished one. ``nodes``: all of the cluster, as es_preflight has seen them.
+
+    An unfinished restore is continued also with ``again``: it may be the one that was asked for so, and was killed.
+    """
+    prefix = name_restore(backup, "")
+    histories = [str(node.get("history", "")) for node in nodes.values()]
+    unfinished = sorted(name for node in nodes.values() if (name := node.get("restore", "")).startswith(prefix))
+    if unfinished:
+        name = unfinished[-1]
+        # A node that has copied its data from the others may not know their history yet.
+        is_put = name in histories and {*histories} <= {name, identity.ANY_HISTORY}
+        # Each run of a clone makes another backup, which all nodes have to get.
+        if is_put or not is_clone:
+            return Step(history=name, is_put=is_put)
+    elif not again:
+        for name in (name for name in histories if name.startswith(prefix)):
+            return Problem(
+                "restored-before",
+                f"backup {backup} was restored at {name.removeprefix(prefix)}, and that restore has finished. Another "
+                "one takes away all events written since",
+                "Nothing was restored. To do it once more, add -e restore_again=<the cluster's name>",
+            )
+    return Step(history=name_restore(backup, time), is_put=False)
+
+
+__all__ = ["Step", "decide", "name_restore"]

@@ -1,0 +1,48 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""What keeps a node from a start that es_service does not see: at boot, after an exit, or by systemctl.
+
+A unit asks with a shell command, as it must not depend on Python; the built-in manager asks with a function.
+"""
+
+from __future__ import annotations
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import MARK, WRITER
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, history, holds
+
+_EXCHANGED = (
+    "are not those with which this node ran last. It could delete its own events, or those of the other nodes. Start "
+    "it with playbook eventstore.cluster.start, which compares the data of all nodes"
+)
+# $1: the node's configuration.
+_CHECK = (
+    f'[ ! -e "$1{holds.SUFFIX}" ] || {{ echo "This node is held until a playbook ends: $(cat "$1{holds.SUFFIX}")" >&2; '
+    "exit 1; }; "
+    f'[ -e "$1{data.NOTE_SUFFIX}" ] || exit 0; IFS= read -r dir <"$1{data.NOTE_SUFFIX}"; found=; '
+    f'for file in "$dir/{WRITER}" "$dir"/chunk-*; do [ -e "$file" ] && found=yes && break; done; '
+    '[ -n "$found" ] || { echo "There is no database in $dir, where this node had its data '
+    f"(as $1{data.NOTE_SUFFIX} says). Mount its disk; where the data were moved, start it with playbook "
+    'eventstore.cluster.start" >&2; exit 1; }; '
+    f'[ ! -e "$1{history.NOTE_SUFFIX}" ] || grep -qxF -e "$(head -n 1 "$dir/{MARK}" 2>/dev/null)" '
+    f'"$1{history.NOTE_SUFFIX}" || {{ echo "The data in $dir {_EXCHANGED}" >&2; exit 1; }}'
+)
+
+
+def make_check(config: str) -> list[str]:
+    """Make a command that ends with 1 where the node is held, has lost its data, or has other data."""
+    return ["/bin/sh", "-c", _CHECK, "sh", config]
+
+
+def find_obstacle(config: str) -> str:
+    """Say why a node that has its data must not start; empty if it may."""
+    hold = holds.read(config)
+    if hold:
+        problem = holds.explain(hold, "")
+        return f"{problem.text}. {problem.hint}"
+    directory = data.noted(config)
+    if directory and history.is_exchanged(config, directory) and data.find(directory):
+        return f"the data in {directory} {_EXCHANGED}"
+    return ""
+
+
+__all__ = ["find_obstacle", "make_check"]
