@@ -4,7 +4,7 @@
 #   default       the one of the first version that has the option, on Linux; later: version -> the default from it on
 #   since         the version that brought the option; earlier: patches with which older series got it too
 #   after         the last version known to be without it, where ``since`` is only the first one seen with it
-#   until         the last series that has it; later ones refuse to start with it. No until: 26.1 has it
+#   until         the last series that has it; later ones refuse to start with it. No until: the newest has it
 #   more          version -> what is allowed, too, from it on
 #   renamed       the name to write from the version ``deprecated`` on. Up to ``until`` the old name counts while the new
 #                 one has its default; a deprecated option without a new name has no effect, or is going to have none
@@ -14,7 +14,8 @@
 # Sources: ClusterNodeOptions.cs and Opts.cs in the tags oss-v3.4.0, oss-v4.0.3, oss-v4.1.4 and oss-v5.0.11; the release
 # notes of 3.5.0, 4.1.1, 5.0.0 and 5.0.10 for the options that have no ``after``.
 # ClusterNodeOptions.cs and ClusterVNodeOptions.cs in the tag of every release from 20.6.0 to 26.1.0, and in that
-# of 26.1.1-rc.1; 23.10.6, 24.10.4 and 26.1.0 were measured. Run scripts/options.py after a change.
+# of 26.1.1-rc.1; for 26.2, the main branch two months before its release.
+# 23.10.6, 24.10.4 and 26.1.0 were measured. Run scripts/options.py after a change.
 Sections:
   24.6.0: [Authorization, AutoScavenge, Connectors, EncryptionAtRest, Kestrel, LdapsAuth, Licensing, Metrics, OAuth, OpenTelemetry, TcpPlugin, UserCertificates]
   24.10.0: [Telemetry]
@@ -26,6 +27,7 @@ Default User Options:
 Dev Mode Options:
   Dev: {type: bool, default: false, since: 22.10.0, earlier: [21.10.9]}
   RemoveDevCerts: {type: bool, default: false, since: 22.10.0, earlier: [21.10.9]}
+  DevCertPath: {type: string, default: null, since: 26.2.0, path: true}
 Application Options:
   Help: {type: bool, default: false, since: 3.4.0, change: "none"}
   Version: {type: bool, default: false, since: 3.4.0, change: "none"}
@@ -42,6 +44,7 @@ Application Options:
   MaxAppendSize: {type: int, default: 1048576, later: {25.1.0: 268435456}, since: 20.6.0}
   MaxAppendEventSize: {type: int, default: 2147483647, later: {25.1.0: 16777216}, since: 24.10.4}
   Insecure: {type: bool, default: false, since: 20.6.1, change: cluster}
+  DisableTls: {type: bool, default: false, since: 26.2.0, change: cluster}
   AllowAnonymousEndpointAccess: {type: bool, default: false, since: 23.6.0}
   AllowAnonymousStreamAccess: {type: bool, default: false, since: 23.6.0}
   OverrideAnonymousEndpointAccessForGossip: {type: bool, default: true, since: 23.6.0}
@@ -73,6 +76,7 @@ Certificate Options (from store):
 Cluster Options:
   StreamInfoCacheCapacity: {type: int, default: 0, later: {25.1.0: 100000}, since: 20.10.3}
   ClusterSize: {type: int, default: 1, since: 3.4.0, change: cluster}
+  ClusterSecret: {type: string, default: "", since: 26.2.0, secret: true}
   NodePriority: {type: int, default: 0, since: 3.4.0}
   CommitCount: {type: int, default: -1, since: 3.4.0, until: "22.10", change: cluster}
   PrepareCount: {type: int, default: -1, since: 3.4.0, until: "22.10", change: cluster}

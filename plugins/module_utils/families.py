@@ -14,6 +14,7 @@ import typing as t
 from dataclasses import dataclass, replace
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError
+from ansible_collections.eventstore.cluster.plugins.module_utils.releases import SERIES
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import Version
 
 LEGACY, ESDB, KURRENT = "legacy", "esdb", "kurrent"
@@ -23,19 +24,14 @@ RAGS, KEYS, SECTIONS = "rags", "keys", "sections"
 BY_LOG, BY_CURRENT, BY_LAST = "log", "current", "last"
 CRASH = 134  # the exit code of a process that an exception ends
 
+# The newest release of every series.
+RELEASES = tuple(series.newest for series in SERIES)
 # The versions whose options and starts serve as samples of all.
 SAMPLES = (
     *("3.4.0", "4.0.3", "4.1.4", "5.0.11", "20.10.6", "21.10.11"),
-    *("22.10.5", "23.10.6", "24.10.4", "25.0.0", "25.1.4", "26.1.0"),
+    *("22.10.5", "23.10.6", "24.10.4", "25.0.0", "25.1.4", "26.1.0", RELEASES[-1]),
 )
-# The newest release of every series, by the vendor's tags of July 2026.
-RELEASES = (
-    *("3.0.5", "3.1.0", "3.2.2", "3.3.1", "3.4.0", "3.5.0", "3.6.3", "3.7.0", "3.8.1", "3.9.4"),
-    *("4.0.3", "4.1.4", "5.0.11"),
-    *("20.6.2", "20.10.6", "21.2.0", "21.6.0", "21.10.11", "22.6.0", "22.10.5", "23.6.0", "23.10.8"),
-    *("24.2.0", "24.6.0", "24.10.14", "25.0.1", "25.1.4", "26.0.3", "26.1.0"),
-)
-RANGE = "3.x to 5.x and 20.6 to 26.1"
+RANGE = f"3.x to 5.x and 20.6 to {SERIES[-1].name}"
 _VERSION = re.compile(
     r"(\d{1,4})\.(\d{1,4})(?:\.(\d{1,9}))?(?:\.\d{1,9})?(?:-hotfix(\d{1,4})|-[0-9A-Za-z.]+)?", re.ASCII
 )
@@ -62,6 +58,7 @@ class Traits:
     max_append_size: int = 16767216
     max_event_size: int = 0  # 0: not looked at. Later ones also refuse one above MaxAppendSize
     starts_alone: bool = True  # without seeds and DNS: logs an error and continues
+    licensed_clusters: bool = False  # a node of a cluster shuts down without a licence
     # -- the network
     managers: bool = True
     master: str = "master"  # the servers' word for the node that accepts writes
@@ -158,6 +155,7 @@ _CHANGES: tuple[tuple[str, dict[str, t.Any]], ...] = (
         },
     ),
     ("25.1.0", {"windows_service": True, "max_append_size": 256 * 1024**2, "max_event_size": 16 * 1024**2}),
+    ("26.2.0", {"licensed_clusters": True}),
 )
 
 

@@ -63,7 +63,7 @@ options:
         elements: list
   version:
     description:
-      - The version of the server, such as V(3.4.0) or V(24.10.4), from 3.x to 5.x and from 20.6 to 26.1. From 20.6 on
+      - The version of the server, such as V(3.4.0) or V(24.10.4), from 3.x to 5.x and from 20.6 to 26.2. From 20.6 on
         there is only O(kind=database). Required unless O(state=absent).
       - The module knows the options of 3.4.0, 4.0.3, 4.1.4, 5.0.11 and of every release from 20.6 on. It warns if it
         does not know whether another release has an option.
@@ -118,7 +118,7 @@ EXAMPLES = r"""
   eventstore.cluster.es_config:
     path: /etc/kurrentdb/kurrentdb.conf
     kind: database
-    version: 26.1.0
+    version: 26.1.2
     options:
       Db: /srv/kurrentdb
       Log: /var/log/kurrentdb

@@ -14,6 +14,7 @@ OPTIONS = json.loads("""[
 ["DefaultOpsPassword", "string", "changeit", {"since": "23.6.0", "environment_only": true, "secret": true}],
 ["Dev", "bool", false, {"since": "22.10.0", "earlier": ["21.10.9"]}],
 ["RemoveDevCerts", "bool", false, {"since": "22.10.0", "earlier": ["21.10.9"]}],
+["DevCertPath", "string", null, {"since": "26.2.0", "path": true}],
 ["Help", "bool", false, {"change": "none"}],
 ["Version", "bool", false, {"change": "none"}],
 ["Config", "string", "", {"later": {"21.10.0": "/etc/eventstore/eventstore.conf", "25.0.0":
@@ -30,6 +31,7 @@ OPTIONS = json.loads("""[
 ["MaxAppendSize", "int", 1048576, {"since": "20.6.0", "later": {"25.1.0": 268435456}}],
 ["MaxAppendEventSize", "int", 2147483647, {"since": "24.10.4", "later": {"25.1.0": 16777216}}],
 ["Insecure", "bool", false, {"since": "20.6.1", "change": "cluster"}],
+["DisableTls", "bool", false, {"since": "26.2.0", "change": "cluster"}],
 ["AllowAnonymousEndpointAccess", "bool", false, {"since": "23.6.0"}],
 ["AllowAnonymousStreamAccess", "bool", false, {"since": "23.6.0"}],
 ["OverrideAnonymousEndpointAccessForGossip", "bool", true, {"since": "23.6.0"}],
@@ -58,6 +60,7 @@ OPTIONS = json.loads("""[
 ["TrustedRootCertificateThumbprint", "string", "", {"since": "22.6.0", "change": "reload"}],
 ["StreamInfoCacheCapacity", "int", 0, {"since": "20.10.3", "later": {"25.1.0": 100000}}],
 ["ClusterSize", "int", 1, {"change": "cluster"}],
+["ClusterSecret", "string", "", {"since": "26.2.0", "secret": true}],
 ["NodePriority", "int", 0, {}],
 ["CommitCount", "int", -1, {"until": "22.10", "change": "cluster"}],
 ["PrepareCount", "int", -1, {"until": "22.10", "change": "cluster"}],

@@ -15,10 +15,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import a
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.doubts import client_doubt, doubts
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan import licence
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import PlannedServer, planned_servers
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Options, Plan, ServicePlan
+    from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan, ServicePlan
     from ansible_collections.eventstore.cluster.plugins.module_utils.plan.variables import HostVariables
 
 ENVIRONMENT, OPTIONS = "eventstore_environment", "eventstore_database_options"
@@ -64,6 +65,8 @@ def check(plan: Plan, known: t.Sequence[Problem], inventory: t.Sequence[HostVari
         else:
             problems += _plugins(service, server.label, notes, is_scavenged=server.host in scavenged)
             problems += _for_one_node(effective, server.label) if len(plan["endpoints"]) > 1 else []
+            problems += _unlicensed(plan["version"], service, server.label)
+            problems += _users_without_tls(effective, server.label)
             notes += effective.ignored
             if effective.value("DisableAdminUi"):
                 notes.append("DisableAdminUi takes away what playbooks scavenge, move_master and scale ask a node for")
@@ -108,11 +111,27 @@ def _for_one_node(effective: layers.Effective, label: str) -> t.Iterator[Problem
         yield Problem("dev-mode", text, hint, label)
 
 
+def _unlicensed(version: str, service: ServicePlan, label: str) -> t.Iterator[Problem]:
+    if licence.shuts_down(version, service):
+        text = f"a cluster of {version} needs a licence, and none is set: the node would start, and shut down"
+        hint = f"{licence.SET_KEY}, or set an earlier eventstore_version: {licence.LAST_WITHOUT}"
+        yield Problem("no-licence", text, hint, label)
+
+
+def _users_without_tls(effective: layers.Effective, label: str) -> t.Iterator[Problem]:
+    """From 20.6 on the collection sends passwords over TLS only, so it could not operate a node with DisableTls."""
+    if "DisableTls" in effective and effective.value("DisableTls") and not effective.value("Insecure"):
+        variable = ENVIRONMENT if "Environment" in effective["DisableTls"].source else OPTIONS
+        text = "DisableTls is true, with which a node wants passwords over plain HTTP; this collection sends none there"
+        hint = f"Remove DisableTls from {variable}. To run without certificates and users, set eventstore_tls: insecure"
+        yield Problem("wrong-option", text, hint, label)
+
+
 def acting(variables: HostVariables, node: PlannedServer) -> t.Iterator[Problem]:
     """What is to be off in a copy of another cluster, and is on: it would act on the systems of that cluster."""
     environment = {re.sub("_", "", name).lower(): value for name, value in variables["environment"].items()}
     for section in isolated.quiet(variables["version"]) if variables["clone_of"] else ():
-        given = [_setting(node.options, f"{section}.Enabled")]
+        given = [licence.setting(node.options, f"{section}.Enabled")]
         given += [value for name, value in environment.items() if name.endswith(f"{section.lower()}enabled")]
         if any(str(value).lower() != "false" for value in given):
             yield Problem(
@@ -127,16 +146,14 @@ def acting(variables: HostVariables, node: PlannedServer) -> t.Iterator[Problem]
 def _plugins(service: ServicePlan, label: str, notes: list[str], *, is_scavenged: bool) -> t.Iterator[Problem]:
     """Plugins that would end the node; adds notes of those that do nothing, or what another one does, too."""
     options = service["options"]
-    is_licensed = bool(_setting(options, "Licensing.LicenseKey")) or any(
-        name.upper().endswith("_LICENSING__LICENSE_KEY") for name in service["environment"]
-    )
+    is_licensed = licence.has_key(service)
     for section, names in _SWITCHES.items():
-        given = _setting(options, section)
-        values = [_setting(options, f"{section}.{name}") for name in names]
+        given = licence.setting(options, section)
+        values = [licence.setting(options, f"{section}.{name}") for name in names]
         is_on = any(str(value or False).lower() != "false" for value in values)
         if is_on and not is_licensed and section not in _WITHOUT_LICENCE:
             text = f"{section} needs a licence, and none is set: the node would start, and end by itself"
-            hint = f"Set LicenseKey in the section Licensing of {OPTIONS}, or remove {section}"
+            hint = f"{licence.SET_KEY}, or remove {section}"
             yield Problem("no-licence", text, hint, label)
         if is_on and is_licensed and is_scavenged and section == "AutoScavenge":
             notes.append(
@@ -146,15 +163,6 @@ def _plugins(service: ServicePlan, label: str, notes: list[str], *, is_scavenged
         if isinstance(given, dict) and all(value is None for value in values):
             found = ", ".join(map(str, given)) or "no setting"
             notes.append(f"{section} does nothing without {' or '.join(names)}; it has {found}")
-
-
-def _setting(options: Options, path: str) -> t.Any:
-    """What is below sections, whose names have any case; None where there is nothing."""
-    found: t.Any = options
-    for name in path.lower().split("."):
-        found = {str(key).lower(): value for key, value in found.items()} if isinstance(found, dict) else {}
-        found = found.get(name)
-    return found
 
 
 __all__ = ["acting", "check", "planned"]

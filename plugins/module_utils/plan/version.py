@@ -9,6 +9,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import families
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.releases import SERIES
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
@@ -16,6 +17,7 @@ if t.TYPE_CHECKING:
 NAME = "eventstore_version"
 # What was deployed where nobody said a version, and still is on machines that have run it.
 UNSAID = families.SAMPLES[0]
+_STATIONS = {series.newest for series in SERIES if series.is_station}
 
 # As the tag of a release, as apt and rpm print it, and as a server says it.
 _WRITTEN = re.compile(r"(?:oss-)?v?(\d+\.\d+\.\d+)(?:\.\d+)?(-[A-Za-z][0-9A-Za-z.]*)?(?:-\d[0-9A-Za-z._]*)?", re.ASCII)
@@ -60,7 +62,8 @@ def _example(given: object) -> str:
     meant = [each for each in families.RELEASES if isinstance(given, float) and float(series_of(each)) == given]
     near = meant or [each for each in families.RELEASES if each.startswith(f"{text}.")]
     near = near or [each for each in families.RELEASES if each.startswith(f"{text.partition('.')[0]}.")]
-    release = (near or families.RELEASES)[-1]
+    # A long-term release where there is the choice: the newest one can need a licence.
+    release = max(near or families.RELEASES, key=lambda newest: (newest in _STATIONS, families.parse(newest)))
     is_cut = meant and series_of(release) != text
     why = f". YAML reads {series_of(release)} as the number {given}" if is_cut else ""
     return f"Write {'all three numbers' if text else 'it'}, such as {NAME}: {release}{why}"

@@ -10,7 +10,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import l
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS, OptionSet, option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.translation import translated
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan import starts
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan import licence, starts
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import planned_servers
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import MachinePlan, Options, ServicePlan
 from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import grouped
@@ -33,6 +33,8 @@ def _of(kind: str, start: str, end: str, server: ServicePlan) -> t.Iterator[str]
     if not options.traits.managers:
         if kind == "database":
             yield from _translated(options, option_set(kind, start), server)
+            if licence.shuts_down(end, server):
+                yield "the node shuts down, because a cluster needs a licence and none is set"
         return
     options = option_set(kind, end)
     yield from _unknown(options, server["options"])

@@ -11,7 +11,8 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.families import RELEASES
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.licence import SET_KEY
+from ansible_collections.eventstore.cluster.plugins.module_utils.releases import SERIES
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import Span, Version, series, span
 
 ROLLING = "rolling"
@@ -43,7 +44,8 @@ class Crossing:
     """What a step passes that begins before ``reached`` and ends in it.
 
     ``one_way``: what cannot be undone then, ``going_back``: what it would cost; both not from ``prepared`` versions.
-    ``windows``: of machines with Windows. ``managers``: of clusters with managers.
+    ``windows``: of machines with Windows. ``managers``: of clusters with managers. ``clusters``: of more than one
+    node.
     """
 
     reached: Span
@@ -55,6 +57,7 @@ class Crossing:
     note: str = ""
     windows: bool = False
     managers: bool = False
+    clusters: bool = False
 
 
 # Up to 5.0.6 the release notes are posts on eventstore.org, the later ones on eventstore.com/blog; the guides are the
@@ -76,10 +79,11 @@ _LATER_5_0 = (
     "the posts on 5.0.2 to 5.0.6 say that the usual rolling upgrade is enough; no document for later ones was found"
 )
 _FROM_4_1 = "the vendor names 4.1.1-hotfix1 to start from; 4.1.2 to 4.1.4 are later and contain fixes from 5.0"
+_NO_PATCHES = "no document mentions patch releases of this series"
 _FROM_3_X = "the vendor's post names 3.9.x to start from; it does not mention 3.0 to 3.8"
 
 _ANY = "9999.0.0"
-_NEWEST = Version.parse(RELEASES[-1])
+_NEWEST = Version.parse(SERIES[-1].newest)
 _UNKNOWN = Span(Version(_NEWEST.major, _NEWEST.minor + 1, 0), Version.parse(_ANY))
 
 
@@ -141,10 +145,16 @@ EDGES: tuple[Edge, ...] = (
     Edge(series("26.0"), series("26.1"), MASTER_LAST, inferred="the guide of 26.1 names 25.1 and not 26.0"),
     Edge(series("22.10"), series("22.10"), MASTER_LAST, (_GUIDE.format("22.10"),)),
     *(
-        Edge(series(each), series(each), MASTER_LAST, inferred="no document mentions patch releases of this series")
+        Edge(series(each), series(each), MASTER_LAST, inferred=_NO_PATCHES)
         for each in ("20.6", "20.10", "21.10", "23.10", "24.10", "25.0", "25.1", "26.0", "26.1")
     ),
-    Edge(Span(series("26.0").first, _UNKNOWN.first), _UNKNOWN, MASTER_LAST, inferred="all upgrades from 21.10 on roll"),
+    # Every later series, also one that is only a row of SERIES, or not even that.
+    Edge(
+        Span(series("26.0").first, _UNKNOWN.first),
+        span("26.2.0", _ANY),
+        MASTER_LAST,
+        inferred="all upgrades from 21.10 on roll",
+    ),
 )
 
 _STOP_PROJECTIONS = (
@@ -259,6 +269,12 @@ CROSSINGS: tuple[Crossing, ...] = (
     ),
     Crossing(span("26.0.0", _ANY), _GUIDE.format("26.0"), note="YAML files now override JSON files"),
     Crossing(
+        span("26.2.0", _ANY),
+        "source code of 26.2",
+        before=f"Get a licence that includes MULTI_NODE_CLUSTER: without it, each node shuts down. {SET_KEY}",
+        clusters=True,
+    ),
+    Crossing(
         _UNKNOWN,
         "none that is known here",
         before="Read the vendor's upgrade guide: this collection knows nothing of this version, and configures it like "
@@ -268,14 +284,14 @@ CROSSINGS: tuple[Crossing, ...] = (
 
 # Where a way of several steps may stop: the newest release of each series, and the one release of 4.1 that the vendor
 # names to start from. From 20.x on long-term series only.
-_STATIONS = ("3.9", "4.0", "4.1", "5.0", "20.10", "21.10", "22.10", "23.10", "24.10", "26.0")
-WAYPOINTS: tuple[Version, ...] = tuple(
-    sorted(map(Version.parse, ("4.1.1-hotfix1", *(each for each in RELEASES if each.rpartition(".")[0] in _STATIONS))))
-)
+_STATIONS = ("4.1.1-hotfix1", *(row.newest for row in SERIES if row.is_station))
+WAYPOINTS: tuple[Version, ...] = tuple(sorted(map(Version.parse, _STATIONS)))
 
 
 def edge(start: Version, end: Version) -> Edge | None:
     """The edge that allows this step; one that a document has before one that is inferred."""
+    if start in _UNKNOWN and start.series == end.series and start < end:
+        return Edge(series(start.series), series(start.series), MASTER_LAST, inferred=_NO_PATCHES)
     found = [each for each in EDGES if start in each.starts and end in each.ends and start < end]
     return min(found, key=lambda each: bool(each.inferred), default=None)
 

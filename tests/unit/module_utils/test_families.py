@@ -110,7 +110,7 @@ def test_what_changed_within_the_families():
 @pytest.mark.parametrize("version", ["2.0.1", "6.0.0", "19.10.0", "20.5.9", "", "latest", "3"])
 def test_unknown_versions(version):
     assert not families.is_supported(version)
-    with pytest.raises(ConfigError, match=r"is not supported.*3\.x to 5\.x and 20\.6 to 26\.1"):
+    with pytest.raises(ConfigError, match=r"is not supported.*3\.x to 5\.x and 20\.6 to 26\.2"):
         traits(version)
 
 
@@ -133,17 +133,17 @@ def test_whether_a_version_has_something(version, since, after, until, expected)
 
 @pytest.mark.parametrize(
     ("version", "known"),
-    [("3.4.0", True), ("24.10.99", True), ("25.2.0", False), ("24.4.0", False), ("26.2.0", None), ("27.0.0", None)],
+    [("3.4.0", True), ("24.10.99", True), ("25.2.0", False), ("24.4.0", False), ("26.2.0", True), ("27.0.0", None)],
 )
 def test_a_later_series_can_be_asked_like_the_last_one(version, known):
     assert families.is_known(version) is known
     assert families.is_supported(version)
     if known is None:
-        assert traits(version) == traits("26.1.0")
+        assert traits(version) == traits("26.2.0")
 
 
 def test_newest():
-    assert [families.newest(family) for family in (LEGACY, ESDB, KURRENT)] == ["5.0.11", "24.10.4", "26.1.0"]
+    assert [families.newest(family) for family in (LEGACY, ESDB, KURRENT)] == ["5.0.11", "24.10.4", "26.2.2"]
 
 
 # Comparing versions: by their first letters, by their parts, by tuples of numbers.

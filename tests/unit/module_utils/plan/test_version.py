@@ -50,10 +50,10 @@ def test_what_is_understood(given, release):
             "is 24.1, and a release has three numbers. Write all three numbers, such as eventstore_version: 24.10.",
         ),
         (24.10, "YAML reads 24.10 as the number 24.1"),
-        (26.1, "such as eventstore_version: 26.1.0."),
-        (26, "such as eventstore_version: 26.1.0."),
+        (26.1, "such as eventstore_version: 26.1.2."),
+        (26, "such as eventstore_version: 26.0.4."),
         ("24.10", "is '24.10', and a release has three numbers"),
-        ("v26.1", "such as eventstore_version: 26.1.0."),
+        ("v26.1", "such as eventstore_version: 26.1.2."),
         ("", "eventstore_version is empty. Write it, such as eventstore_version: "),
         ("latest", "'latest'"),
         ("25.2.0", "there is no series 25.2. Write all three numbers, such as eventstore_version: 25.1."),
@@ -77,10 +77,10 @@ def test_without_a_version_the_plan_is_that_of_clusters_that_were_deployed_so():
     assert (made["version"], made["version_said"], made["problems"]) == ("3.4.0", False, [])
     assert "not set, so 3.4.0 is taken" in versions.note("3.4.0", said=False)
     refused = versions.refusal(made, SILENT, {"es1": {"last_versions": {}}})
-    assert (refused.code, refused.hint) == ("no-version", "Write it, such as eventstore_version: 26.1.0")
+    assert (refused.code, refused.hint) == ("no-version", "Write it, such as eventstore_version: 26.0.4")
 
 
-@pytest.mark.parametrize("version", [None, "26.2.0"])
+@pytest.mark.parametrize("version", [None, "27.0.0"])
 def test_machines_that_have_run_a_version_tell_it_themselves(version):
     answering = {"members": [{"es_version": ""}, {"es_version": "3.4.0.0"}]}
     assert versions.refusal(planned(version), answering, {}) is None
@@ -90,13 +90,13 @@ def test_machines_that_have_run_a_version_tell_it_themselves(version):
 
 @pytest.mark.parametrize(
     ("version", "accepted", "refused"),
-    [("26.2.0", "", True), ("26.2.0", "26.3.0", True), ("26.2.0", "26.2.0", False), ("26.1.9", "", False)],
+    [("27.0.0", "", True), ("27.0.0", "27.1.0", True), ("27.0.0", "27.0.0", False), ("26.1.9", "", False)],
 )
 def test_a_later_series_is_planned_and_deployed_only_by_name(version, accepted, refused):
-    made = planned(version)
+    made = planned(version, eventstore_database_options={"Licensing": {"LicenseKey": "the-key"}})
     assert made["problems"] == []
     assert bool(versions.refusal(made, SILENT, {}, accepted)) is refused
-    assert bool(versions.note(version, said=True)) is (version == "26.2.0")
+    assert bool(versions.note(version, said=True)) is (version == "27.0.0")
 
 
 @pytest.mark.parametrize(

@@ -22,28 +22,42 @@ def told(version: str, today: date) -> list[tuple[str, str]]:
         (
             "24.10.14",
             date(2026, 8, 16),
-            ["24.10 is supported until 2026-11-13, by the vendor's schedule of 2026-07-24"],
+            ["24.10 is supported at least until 2026-11-13, by the vendor's schedule of 2026-10-27"],
         ),
         (
             "24.10.14",
             date(2026, 11, 14),
-            ["24.10 was supported until 2026-11-13, by the vendor's schedule of 2026-07-24"],
+            ["24.10 was supported at least until 2026-11-13, by the vendor's schedule of 2026-10-27"],
         ),
-        ("25.1.4", date(2026, 1, 17), ["25.1 was supported until 2026-01-16, by the vendor's schedule of 2026-07-24"]),
-        ("26.1.0", date(2030, 1, 1), []),  # no later release was known
+        ("25.1.4", date(2026, 1, 17), ["25.1 was supported until 2026-01-16, by the vendor's schedule of 2026-10-27"]),
+        ("26.1.2", date(2026, 10, 1), ["26.1 was supported until 2026-09-30, by the vendor's schedule of 2026-10-27"]),
+        ("26.2.2", date(2030, 1, 1), []),  # no later release was known
         ("29.0.0", date(2030, 1, 1), []),
     ],
 )
 def test_the_end_of_support(version: str, today: date, expected: list[str]) -> None:
-    assert told(version, today) == [("support-ends", text) for text in expected]
+    assert [text for code, text in told(version, today) if code == "support-ends"] == expected
 
 
 @pytest.mark.parametrize(
-    ("version", "count"), [("26.0.0", 1), ("26.0.1", 0), ("25.1.0", 2), ("25.1.2", 1), ("25.1.3", 0), ("23.10.1.0", 1)]
+    ("version", "fixed_in"),
+    [
+        ("22.10.5", ["23.10.2"]),  # 22.10.6 was never released
+        ("23.10.1.0", ["23.10.2"]),
+        ("25.1.0", ["25.1.1", "25.1.3", "26.0.4"]),
+        ("25.1.3", ["26.0.4"]),
+        ("26.0.0", ["26.0.1", "26.0.4"]),
+        ("26.0.4", []),
+        ("26.1.0", ["26.1.2", "26.1.1"]),
+        ("26.1.1", ["26.1.2"]),
+        ("26.1.2", []),
+        ("26.2.0", ["26.2.1"]),
+        ("26.2.1", []),
+    ],
 )
-def test_known_defects_end_with_the_release_that_fixes_them(version: str, count: int) -> None:
-    found = [text for code, text in told(version, date(2020, 1, 1)) if code == "known-defect"]
-    assert len(found) == count
+def test_known_defects_end_with_the_release_that_fixes_them(version: str, fixed_in: list[str]) -> None:
+    hints = [problem.hint for problem in support.problems([version], date(2020, 1, 1))]
+    assert hints == [f"Upgrade to {release} or later" for release in fixed_in]
 
 
 def test_the_table_is_in_order() -> None:

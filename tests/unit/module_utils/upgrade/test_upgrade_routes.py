@@ -64,7 +64,10 @@ CELLS = [
     ("26.0.3", "26.1.0", MASTER_LAST, INFERRED),
     ("26.1.0", "26.2.0", MASTER_LAST, INFERRED),
     ("26.0.3", "27.0.1", MASTER_LAST, INFERRED),
-    *((f"{each}.0", f"{each}.1", MASTER_LAST, INFERRED) for each in ("20.6", "20.10", "23.10", "24.10", "26.1")),
+    *(
+        (f"{each}.0", f"{each}.1", MASTER_LAST, INFERRED)
+        for each in ("20.6", "20.10", "23.10", "24.10", "26.1", "26.2")
+    ),
 ]
 
 # In no guide, but seen on real servers: acknowledged writes that were looked up on every node afterwards.
@@ -207,8 +210,16 @@ def test_path(running, target, expected):
 
 def test_a_later_series_than_any_known_one_has_to_be_accepted():
     first, last = plan_route({"node1": "22.10.5"}, "27.0.0").hops
-    assert (str(first.end), str(last.end)) == ("26.0.3", "27.0.0")
-    assert ["Read the vendor's upgrade guide" in each.before for each in last.crossings] == [True]
+    assert (str(first.end), str(last.end)) == ("26.0.4", "27.0.0")
+    assert ["Read the vendor's upgrade guide" in each.before for each in last.crossings] == [False, True]
+
+
+def test_a_series_that_is_not_known_yet_rolls_to_its_own_patch_releases_only():
+    (hop,) = plan_route({"node1": "27.0.0"}, "27.0.1").hops
+    assert (hop.edge.mode, hop.crossings) == (MASTER_LAST, ())
+    assert plan_route({"node1": "27.0.0", "node2": "27.0.1"}, "27.0.1").interrupted
+    with pytest.raises(UpgradeError, match="no upgrade document allows"):
+        plan_route({"node1": "27.0.0"}, "27.1.0")
 
 
 def test_rolling_comes_first_and_the_full_stop_is_named_beside_it():
@@ -393,7 +404,7 @@ def test_what_5_0_leaves_open_without_a_user():
 
 @pytest.mark.parametrize(
     ("version", "instead"),
-    [("26.1.0", "26.0.3"), ("25.0.0", "24.10.14"), ("24.10.1", None), ("26.0.0", None), ("5.0.11", None)],
+    [("26.1.0", "26.0.4"), ("25.0.0", "24.10.14"), ("24.10.1", None), ("26.0.0", None), ("5.0.11", None)],
 )
 def test_a_release_for_months_names_the_long_term_one_before_it(version, instead):
     found = long_term(Version.parse(version))
