@@ -57,12 +57,14 @@ class Appends:
         if page:
             return self._page(page[1], int(page[2]), int(page[3]))
         stream, _slash, number = request.path[len("/streams/") :].partition("/")
+        if number == "metadata":
+            return Response.of_json(self._node.streams.last(f"$${stream}") or {})
         first, count = number or request.query.get("from", "0"), "1" if number else request.query.get("count", "100")
         if not re.fullmatch(r"[0-9]{1,15}", first) or not re.fullmatch(r"[0-9]{1,15}", count):
             return Response(400 if not number else 404)
         if stream not in self._node.streams:
             return Response(404)
-        if request.query.get("embed") == "body" and not number:
+        if request.query.get("embed") in ("body", "tryharder") and not number:
             return self._page(stream, 0, MAX_PAGE)
         events = self._node.streams.events(stream, int(first), int(count))
         if number:
@@ -78,7 +80,7 @@ class Appends:
         return Response.of_json({"streamId": stream, "entries": entries})
 
     async def write(self, request: Request) -> Response:
-        stream = request.path[len("/streams/") :]
+        stream = re.sub("^(.+)/metadata$", r"$$\1", request.path[len("/streams/") :])
         if not stream or "/" in stream:
             return Response(404)
         if request.headers.get("content-type", "").partition(";")[0].strip().lower() != EVENTS_TYPE:

@@ -6,6 +6,7 @@ from __future__ import annotations
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin import queries
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.definitions import NODES, DefinitionsAction
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.query_files import wanted_projections
 
 
 class ActionModule(DefinitionsAction):
@@ -17,4 +18,4 @@ class ActionModule(DefinitionsAction):
     }
 
     def wanted(self, params: Result) -> list[queries.Query]:
-        return [queries.Query(entry, may_reset=entry["name"] in params["reset"]) for entry in params["projections"]]
+        return wanted_projections(self, params["projections"], params["reset"])

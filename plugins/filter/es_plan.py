@@ -26,6 +26,8 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.vaulted import 
 # Before, a template with something undefined stays as it is; from then on braces that are left are text.
 UNDEFINED_STAY = tuple(int(part) for part in ANSIBLE_VERSION.split(".")[:2]) < (2, 19)
 
+DEFINITIONS = frozenset(f"{PREFIX}{name}" for name in ("default_acl", "projections", "subscriptions"))
+
 # What a template names that needs the module setup: ansible_default_ipv4, or default_ipv4 of ansible_facts.
 FACT = re.compile(
     r"'ansible_(?!host'|port'|user'|connection')\w+' is undefined"
@@ -102,9 +104,10 @@ def _variables(host: str, hostvars: t.Mapping[str, t.Mapping[str, t.Any]]) -> di
     if host not in hostvars:
         raise TopologyError(f"there is no host {host!r} in the inventory", hint="Use host names of the inventory")
     variables = hostvars[host]
-    # The plan needs no secret, and the template or the vault behind one may be out of reach.
+    # The plan needs neither secrets nor definitions, and the template, file or vault behind one may be out of reach.
+    unread = SECRETS | DEFINITIONS
     wanted = [
-        name for name in variables if (name.startswith(PREFIX) and name not in SECRETS) or name in ANSIBLE_VARIABLES
+        name for name in variables if (name.startswith(PREFIX) and name not in unread) or name in ANSIBLE_VARIABLES
     ]
     return {str(name): _value(host, name, variables) for name in wanted}
 

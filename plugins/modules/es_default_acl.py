@@ -14,7 +14,11 @@ description:
     the controller, and changes only what differs.
   - Rights that you do not give stay as they are. In a new database everyone has all rights to the streams of users, and
     C($admins) to those of the system. Members of C($admins) always have all rights.
-  - Nodes from 20.6 on need C(EnableAtomPubOverHttp=true).
+  - Nodes from 20.6 on need C(EnableAtomPubOverHttp=true). The module refuses nodes that run with C(Insecure), which
+    enforce no ACL.
+  - Who may write the metadata of a stream can give it an ACL of its own, or truncate it. The module warns if
+    O(user_streams.write_metadata) is wider than another right, if a name is no user or group, and if stream policies
+    replace ACLs.
 options:
   user_streams:
     description: The default rights to all streams whose name does not begin with C($).

@@ -15,12 +15,14 @@ description:
   - After a change of its query, a projection continues from its last checkpoint. It cannot do that if the query changes
     from streams to C(fromAll), or from C(fromAll) to streams. Then the module changes nothing, unless O(reset) names
     the projection.
+  - Refuses an empty query, settings with which nodes cannot start a projection, and the removal of a system projection,
+    before it changes anything.
   - The nodes need C(RunProjections=All).
 options:
   projections:
     description: The projections. Others stay as they are, and so do options that you do not give. Apart from name,
-      query, emit and state, these are settings that the vendor's documentation describes. Nodes of 3.x do not have
-      them. To change one, the module stops the projection for a moment.
+      query, file, emit and state, these are settings that the vendor's documentation describes. Nodes of 3.x do not
+      have them. To change one, the module stops the projection for a moment.
     type: list
     elements: dict
     required: true
@@ -31,8 +33,13 @@ options:
         type: str
         required: true
       query:
-        description: The JavaScript of the projection; required for a new one.
+        description: The JavaScript of the projection. A new one needs this or O(projections[].file).
         type: str
+      file:
+        description: A file on the controller with the JavaScript, in UTF-8 or with a byte order mark. A relative path
+          starts at the directory of the inventory, or else where Ansible looks for the files of a task.
+        type: str
+        version_added: 2.1.0
       emit:
         description: Whether the query may write events. By default this does not change, and a new projection may not.
         type: bool
@@ -47,10 +54,11 @@ options:
         description: The least number of milliseconds between two checkpoints.
         type: int
       checkpoint_handled_threshold:
-        description: The number of handled events after which a checkpoint is written.
+        description: The number of handled events after which a checkpoint is written, 1 or more.
         type: int
       checkpoint_unhandled_bytes_threshold:
-        description: The number of bytes of other events after which a checkpoint is written.
+        description: The number of bytes of other events after which a checkpoint is written, at least
+          O(projections[].checkpoint_handled_threshold).
         type: int
       pending_events_threshold:
         description: The number of waiting events at which reading pauses.
@@ -68,8 +76,12 @@ options:
         choices: [present, disabled, absent]
         default: present
   reset:
-    description: Names of projections that may start again from the first event, if they cannot continue from their last
-      checkpoint. They then emit their events again.
+    description:
+      - Names of projections that may start again from the first event, if they cannot continue from their last
+        checkpoint. They then emit their events again.
+      - At its first write to a stream after a reset, a projection truncates that stream, and removes its ACL and its
+        other metadata. The module writes the metadata again if the query names the stream as a plain text, the nodes
+        have AtomPub, and that write comes within 30 seconds. For a moment the stream has the default ACL.
     type: list
     elements: str
     default: []
@@ -86,7 +98,7 @@ EXAMPLES = r"""
     password: "{{ vaulted_password_of_admin }}"
     projections:
       - name: order-count
-        query: "{{ lookup('ansible.builtin.file', 'projections/order_count.js') }}"
+        file: projections/order_count.js
       - name: old-order-count
         state: absent
   run_once: true

@@ -18,7 +18,8 @@ description:
 options:
   subscriptions:
     description: The persistent subscriptions. Others stay as they are, and so do settings that you do not give. A new
-      subscription gets those of the server.
+      subscription gets the server's defaults for HTTP, which differ from those of the vendor's clients. It starts at
+      the first event, takes at most 10 consumers, and sends an event again after 10 seconds.
     type: list
     elements: dict
     required: true
@@ -92,6 +93,7 @@ EXAMPLES = r"""
     subscriptions:
       - stream: orders
         group: invoicing
+        start_from: -1
         max_retry_count: 5
   run_once: true
 """

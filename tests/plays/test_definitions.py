@@ -13,10 +13,8 @@ PROJECTION = {"name": "order-count", "query": QUERY, "projection_execution_timeo
 DEFINED = {
     "eventstore_projections": [PROJECTION],
     "eventstore_subscriptions": [{"stream": "orders", "group": "invoicing", "max_retry_count": 5}],
-    "eventstore_default_acl": {"user_streams": {"write": ["orders"]}},
 }
 MADE = (
-    "default ACL of streams: user_streams.write",
     "projection order-count: created",
     "persistent subscription orders::invoicing: created",
 )
@@ -25,7 +23,7 @@ MADE = (
 @pytest.mark.parametrize("cluster", ["modern"], indirect=True)
 def test_definitions_are_shown_made_and_made_again(cluster: Site) -> None:
     cluster.change(**DEFINED)
-    assert "EnableAtomPubOverHttp" in cluster.refused("playbooks/definitions.yml")
+    assert "RunProjections" in cluster.refused("playbooks/definitions.yml")
     cluster.change(eventstore_database_options=OPTIONS)
     cluster.deploy()
     cluster.done("playbooks/rolling_restart.yml")
@@ -44,7 +42,7 @@ def test_definitions_are_shown_made_and_made_again(cluster: Site) -> None:
     done = cluster.done("playbooks/definitions.yml", "--diff")
     assert "- $init: () => ({count: 0}) + $init: () => ({count: 1})" in done
     assert "projection order-count: query" in done
-    assert MADE[2] in done
+    assert MADE[1] in done
 
     cluster.change(eventstore_projections=[{"name": "order-count", "state": "absent"}])
     assert "projection order-count: stopped, removed" in cluster.done("playbooks/definitions.yml")

@@ -4,8 +4,8 @@
 They process nothing. A file ``lab-projections`` in Db tells what breaks when this node begins to lead: the name of a
 projection is one that was too slow, ``*`` is the fault in which all stand still. Both last until someone acts.
 
-Measured are the statuses, the lists, ``restart`` and ``enable``. How one is created, changed and removed was read in
-the vendor's source of 3.4.0 to 26.1.
+Also as measured: faults by a query or a threshold, the late end of a removal, and what a reset does to the metadata of
+the streams that a query names in ``emit`` or ``linkTo``.
 """
 
 from __future__ import annotations
@@ -13,8 +13,10 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import json
+import re
 import typing as t
 from pathlib import Path
+from urllib.parse import unquote
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.server import Request, Response
 from lab.node.modern.leader import SILENCE_S, ask_leader, keep
@@ -31,9 +33,15 @@ TOO_SLOW = (
     "allowed: 00:00:00.2500000)"
 )
 OTHER_CHECKPOINT = "Conversion from {} to {} position tag is not supported"
+NO_SOURCE = "None of streams and categories are included"
+OTHER_WRITER = "Multiple projections emitting to the same stream detected.  Stream: '{}'."
+WRITERS = "$lab-writers"  # output stream -> name of the projection that has written it; "" once that is removed
+# After DELETE, so many requests still find the projection.
+LINGERS = 1
 # For so long after an election real nodes do not answer requests about projections at all.
 STARTING_S = 1.0
 RUNNING, FAULTED, STOPPED = "Running", "Faulted (Enabled)", "Stopped"
+NOT_STARTED, LOADED = "Stopped (Enabled)", "Loaded"
 SETTINGS = {
     "checkpointAfterMs": 0,
     "checkpointHandledThreshold": 4000,
@@ -51,6 +59,7 @@ class Projections:
         self._term = -1
         self._asked_first = 0.0
         self._found: dict[str, tuple[str, str]] = {}  # name -> status and reason
+        self._going: dict[str, int] = {}  # name -> how many requests still find it
 
     async def answer(self, request: Request) -> Response:
         """Every request about projections; a follower sends it on."""
@@ -63,10 +72,19 @@ class Projections:
         if request.path.startswith("/projections/"):
             if request.method == "POST":
                 return await self._create(request)
-            return Response.of_json({"projections": [self._shown(each) for each in self._found]})
+            return Response.of_json(
+                {"projections": [self._shown(name) for name in self._found if name not in self._going]}
+            )
         name, _slash, part = request.path[len("/projection/") :].partition("/")
+        name = unquote(name)  # for the second time
+        if name in self._going:
+            self._going[name] -= 1
+            if self._going[name] < 0:
+                del self._going[name], self._found[name]
         if name not in self._found:
             return Response.of_text("Not Found", 404)
+        if self._found[name][0] == LOADED and request.method != "GET":
+            return Response(500 if part in ("", "config") else 408)
         return await self._about(name, part, request)
 
     def _is_starting(self) -> bool:
@@ -82,7 +100,8 @@ class Projections:
             broken = Path(self._node.options.value("Db"), FAULTS).read_text(encoding="utf-8").split()
         stored = [stream[len(PREFIX) :] for stream in self._node.streams.names() if stream.startswith(PREFIX)]
         names = [*NAMES, *(name for name in stored if name not in NAMES and self._data(name))]
-        self._found = {name: self._status(name) for name in names}
+        self._found, self._going = {name: self._status(name) for name in names}, {}
+        self._found.update((name, (LOADED, "")) for name in names if _cannot_start(self._data(name)))
         if "*" in broken:
             self._found = dict.fromkeys(names, (FAULTED, ALL_STOPPED))
         self._found.update((name, (FAULTED, TOO_SLOW)) for name in broken if name in names)
@@ -94,15 +113,23 @@ class Projections:
 
     def _status(self, name: str) -> tuple[str, str]:
         data = self._data(name)
-        if data["query"].count("(") != data["query"].count(")"):
-            return "Faulted", "SyntaxError: Unexpected end of input"
+        is_cut = data["query"].count("(") != data["query"].count(")")
+        if is_cut or not (data["query"] or name in NAMES):
+            status = f"Faulted/Stopped{' (Enabled)' * data['enabled']}" if data.get("has_run") else "Faulted"
+            return status, "Unexpected end of input (<anonymous>:1:53)" if is_cut else NO_SOURCE
         if not data["enabled"]:
             return STOPPED, ""
-        if name not in NAMES and str(self._node.named["RunProjections"]).lower() == "system":
-            return "Stopped (Enabled)", ""
+        if _cannot_start(data) or (name not in NAMES and str(self._node.named["RunProjections"]).lower() == "system"):
+            return NOT_STARTED, ""
+        for stream in _outputs(data):
+            if self._writers().get(stream, name) != name:
+                return FAULTED, OTHER_WRITER.format(stream)
         if data["from"] not in ("", _source(data["query"])):
             return FAULTED, OTHER_CHECKPOINT.format(data["from"], _source(data["query"]))
         return RUNNING, ""
+
+    def _writers(self) -> dict[str, str]:
+        return self._node.streams.last(WRITERS) or {}
 
     def _restart(self, request: Request) -> Response:
         if "json" not in request.headers.get("content-type", ""):
@@ -111,7 +138,9 @@ class Projections:
         return Response.of_json("Restarting")
 
     async def _create(self, request: Request) -> Response:
-        query, name, text = request.query, request.query.get("name", ""), request.body.decode()
+        query, name, text = request.query, request.query.get("name", ""), request.body.decode("utf-8-sig")
+        if self._going.pop(name, None) is not None:
+            del self._found[name]
         if name in self._found:
             return Response.of_text(f"Duplicate projection names : {name}", 409)
         config = {**SETTINGS, "emitEnabled": _is_on(query.get("emit", ""))}
@@ -126,13 +155,27 @@ class Projections:
             data["from"] = _source(data["query"])
         await keep(self._node, PREFIX + name, "$ProjectionUpdated", data)
         self._found[name] = self._status(name)
-        return Response.of_json({"name": name})
+        if self._found[name][0] == RUNNING:
+            await self._run(name, data)
+        return Response(408) if change.get("enabled") and _cannot_start(data) else Response.of_json({"name": name})
+
+    async def _run(self, name: str, data: dict[str, t.Any]) -> None:
+        """What a running projection leaves behind, as if each stream that it names got an event at once."""
+        outputs = _outputs(data)
+        for stream in outputs if data.get("is_reset") else ():
+            await keep(self._node, f"$${stream}", "$metadata", {"$tb": 3, "$acl": {}})
+        if outputs:
+            await keep(self._node, WRITERS, "writers", {**self._writers(), **dict.fromkeys(outputs, name)})
+        if data.get("is_reset") or not data.get("has_run"):
+            await keep(self._node, PREFIX + name, "$ProjectionUpdated", {**data, "has_run": True, "is_reset": False})
 
     async def _about(self, name: str, part: str, request: Request) -> Response:
-        data, is_on = self._data(name), not self._found[name][0].startswith((STOPPED, "Faulted"))
+        data = self._data(name) or {"query": "", "config": {}}  # while it is being removed
+        is_on = not self._found[name][0].startswith((STOPPED, "Faulted"))
         if part.startswith("command/"):
             command = part.partition("/")[2]
-            return await self._change(name, {"from": ""} if command == "reset" else {"enabled": command == "enable"})
+            change = {"from": "", "is_reset": True} if command == "reset" else {"enabled": command == "enable"}
+            return await self._change(name, change)
         if request.method == "GET":
             if part == "query":
                 shown = {"name": name, "query": data["query"], "emitEnabled": data["config"].get("emitEnabled")}
@@ -142,7 +185,8 @@ class Projections:
             return Response.of_json({"projections": [self._shown(name)]} if part else self._shown(name))
         if part == "query":
             emit = {"emitEnabled": _is_on(request.query["emit"])} if "emit" in request.query else {}
-            return await self._change(name, {"query": request.body.decode(), "config": {**data["config"], **emit}})
+            text = request.body.decode("utf-8-sig")
+            return await self._change(name, {"query": text, "config": {**data["config"], **emit}})
         if is_on:
             doing = "update the config of" if part else "delete"
             return Response.of_text(f"Cannot {doing} a projection that hasn't been stopped or faulted.", 500)
@@ -151,13 +195,25 @@ class Projections:
         if name in NAMES:
             return Response.of_text("We currently don't allow for the deletion of System Projections.", 500)
         await keep(self._node, PREFIX + name, "$ProjectionDeleted", {})
-        del self._found[name]
+        writers = {stream: "" if writer == name else writer for stream, writer in self._writers().items()}
+        await keep(self._node, WRITERS, "writers", writers)
+        self._going[name] = LINGERS
         return Response.of_json({"name": name})
 
     def _shown(self, name: str) -> dict[str, t.Any]:
         status, reason = self._found[name]
         progress = -1.0 if reason == ALL_STOPPED else 100.0
         return {"name": name, "status": status, "stateReason": reason, "progress": progress, "mode": "Continuous"}
+
+
+def _cannot_start(data: dict[str, t.Any]) -> bool:
+    """Whether it is enabled with thresholds that a server stores, and cannot run."""
+    handled = data["config"].get("checkpointHandledThreshold", 0)
+    return bool(data["enabled"]) and not 0 < handled <= data["config"].get("checkpointUnhandledBytesThreshold", 0)
+
+
+def _outputs(data: dict[str, t.Any]) -> list[str]:
+    return re.findall(r"(?:emit|linkTo)\('([^']+)',", data["query"]) if data["config"].get("emitEnabled") else []
 
 
 def _source(query: str) -> str:

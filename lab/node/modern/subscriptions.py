@@ -1,21 +1,25 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Persistent subscriptions: they are created, changed and removed, and deliver nothing.
 
-Read in the vendor's source and documents of 3.4.0 to 26.1, not measured.
+Defaults, the twice decoded path and how a time of 0 is shown were measured on 24.10.14 and 26.1.0.
 """
 
 from __future__ import annotations
 
 import json
 import typing as t
+from urllib.parse import unquote
 
+from ansible_collections.eventstore.cluster.plugins.module_utils import families
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.server import Request, Response
 from lab.node.modern.leader import ask_leader, keep
+from lab.node.version import VERSION
 
 if t.TYPE_CHECKING:
     from lab.node.modern.node import ModernNode
 
 STREAM = "$persistentSubscriptionConfig"
+NO_TIME = 2**31 - 1 if families.has(VERSION, "26.0.0") else -(2**31)
 DEFAULTS: dict[str, t.Any] = {
     "resolveLinktos": False,
     "startFrom": 0,
@@ -47,11 +51,12 @@ class Subscriptions:
         if request.path == "/subscriptions":
             return Response.of_json([_shown(key) for key in found])
         stream, group, *_info = request.path[len("/subscriptions/") :].split("/")
-        key = f"{stream}::{group}"
+        key = unquote(f"{stream}::{group}")
         if request.method != "PUT" and key not in found:
             return Response(404)
         if request.method == "GET":
-            return Response.of_json({"config": found[key], **_shown(key)})
+            after = found[key]["checkPointAfterMilliseconds"] or NO_TIME
+            return Response.of_json({"config": {**found[key], "checkPointAfterMilliseconds": after}, **_shown(key)})
         if request.method == "DELETE":
             del found[key]
         else:

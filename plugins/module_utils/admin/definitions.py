@@ -8,6 +8,7 @@ afterwards, because servers answer 200 to some values that they do not take (rea
 
 from __future__ import annotations
 
+import functools
 import json
 import textwrap
 import time
@@ -27,32 +28,93 @@ AGREE_S = 15.0
 # as disabled, and stands still after the next election (read in ManagedProjection.cs of 4.0.3 to 26.1).
 STORED_S = 2.0
 AGAIN = "Earlier changes stay, and a projection can be stopped. Correct the entry if needed, and run it again"
+UNCHANGED = "Nothing was changed. "
 MOST_ROUNDS = 4
 
 State = dict[str, t.Any]
-Ask = t.Callable[[str], t.Any]
+
+
+class Leader:
+    """The node that is asked, as one administrator sees it.
+
+    ``version``: of the nodes. ``new_names``: users and groups that the same run creates.
+    """
+
+    def __init__(self, target: Target, admin: Admin, version: str, new_names: t.Collection[str] = ()) -> None:
+        self._target, self._admin = target, admin
+        self.label, self.version, self.new_names = target.label, version, new_names
+        self.has_users = bool(admin.user)
+
+    def ask(self, path: str) -> t.Any:
+        """The answer to GET ``path``; None if there is no such thing."""
+        return self._admin.ask(self._target, path, patience_s=AGREE_S)
+
+    def send(self, change: Change) -> None:
+        self._admin.change(self._target, change, AGAIN)
+        if change.path.endswith("/config"):
+            time.sleep(STORED_S)  # nothing that a node answers shows that they are stored
+
+    @functools.cached_property
+    def _info(self) -> dict[str, t.Any]:
+        return self.ask("/info") or {}
+
+    def has(self, feature: str) -> bool:
+        """Whether ``/info`` does not show this feature as off."""
+        features = self._info.get("features") or {"projections": self._info.get("projectionsMode") != "None"}
+        return bool(features.get(feature, True))
+
+    @functools.cached_property
+    def projections_mode(self) -> str:
+        """``all``, ``system`` or ``none``; empty if the node does not say."""
+        mode = self._info.get("projectionsMode")
+        for option in () if mode else self.ask("/info/options") or ():
+            mode = option["value"] if option["name"] == "RunProjections" else mode
+        return str(mode or "").lower()
 
 
 class Definition:
-    """One definition. ``given``: what its entry says of it; the rest stays as it is, or as the servers have it."""
+    """One definition. ``given``: what its entry says of it; the rest stays as it is, or as the servers have it.
+
+    ``warnings``: what the operator has to know of it, once it is checked or changed.
+    """
 
     kind: t.ClassVar[str]
     # What has to be on in /info, what it means if it is off, and how to turn it on.
     needs: t.ClassVar[tuple[str, str, str]] = ("", "", "")
-    version = ""  # of the node
 
     def __init__(self, name: str, entry: t.Mapping[str, t.Any]) -> None:
         self.label = f"{self.kind} {name}"
         self.state = entry.get("state", PRESENT)
         self.given = {key: value for key, value in {**entry, "state": self.state}.items() if value is not None}
+        self.warnings: list[str] = []
 
-    def look(self, ask: Ask) -> State | None:
+    def look(self, leader: Leader) -> State | None:
         """The definition as the node has it; None if it has none of this name."""
         raise NotImplementedError
+
+    def check(self, leader: Leader, found: State | None) -> None:
+        """Before the first change of a run: ConfigError if the cluster would not do what the entry says."""
 
     def changes(self, found: State | None) -> list[Change]:
         """The requests to a node that has it as ``found``; ConfigError if there is no way from there."""
         raise NotImplementedError
+
+    def finish(self, leader: Leader) -> None:
+        """Do what is left after its changes."""
+
+    def failure(self, found: State | None) -> GossipError:
+        """The error for a node that has it as ``found`` after all changes."""
+        is_so, shall = found or {}, self.wanted(found) or {}
+        names = [name for name in shall if is_so.get(name) != shall[name]]
+        return GossipError(
+            "this was changed, and the node still has "
+            + (", ".join(f"{name} {is_so.get(name)} and not {shall[name]}" for name in names) or "it"),
+            where=self.label,
+            hint="Correct the entry, or leave out what this version does not take, and run it again",
+        )
+
+    def refusal(self, problem: str, hint: str) -> ConfigError:
+        return ConfigError(problem, where=self.label, hint=f"{UNCHANGED}{hint}")
 
     def wanted(self, found: State | None) -> State | None:
         return None if self.state == ABSENT else {**(found or {}), **self.given}
@@ -68,74 +130,96 @@ def camel(name: str) -> str:
     return first + "".join(map(str.capitalize, others))
 
 
+class Step(t.NamedTuple):
+    """A definition that differs: how the node has it, and the first requests to change that."""
+
+    definition: Definition
+    found: State | None
+    changes: list[Change]
+
+
 def bring(master: Target, admin: Admin, wanted: t.Sequence[Definition], *, check: bool) -> dict[str, t.Any]:
-    """Change what differs; the result of a module. Nothing is changed before all is looked at; ``check``: nothing."""
-    labels = [each.label for each in wanted]
-    for label in labels:
-        if labels.count(label) > 1:
-            raise ConfigError("this is listed twice", where=label, hint="Remove one of the entries")
-
-    def ask(path: str) -> t.Any:
-        return admin.ask(master, path, patience_s=AGREE_S)
-
-    def send(change: Change) -> None:
-        admin.change(master, change, AGAIN)
-        if change.path.endswith("/config"):
-            time.sleep(STORED_S)  # nothing that a node answers shows that they are stored
-
-    if wanted:
-        info, (feature, problem, hint) = ask("/info") or {}, wanted[0].needs
-        features = info.get("features") or {"projections": info.get("projectionsMode") != "None"}
-        if not features.get(feature, True):
-            raise ConfigError(problem, where=master.label, hint=hint)
-    for each in wanted:
-        each.version = admin.version
-    found = [each.look(ask) for each in wanted]
-    planned = [(each, state, made) for each, state in zip(wanted, found) if (made := each.changes(state))]
-    for each, _state, made in planned if not check else ():
-        _make(each, made, ask, send)
-    return {
-        "changed": bool(planned),
-        "changes": [f"{each.label}: {', '.join(change.text for change in made)}" for each, _state, made in planned],
-        "diff": [
-            {
-                "before_header": each.label,
-                "after_header": each.label,
-                "before": as_text(state),
-                "after": as_text(each.wanted(state)),
-            }
-            for each, state, _made in planned
-        ],
-    }
+    """Change what differs; the result of a module. Nothing is changed before all is checked; ``check``: nothing."""
+    leader = Leader(master, admin, admin.version)
+    steps = prepare(leader, wanted)
+    if not check:
+        carry_out(leader, steps)
+    return result(wanted, steps)
 
 
-def _make(one: Definition, made: list[Change], ask: Ask, send: t.Callable[[Change], None]) -> None:
+def prepare(leader: Leader, wanted: t.Sequence[Definition]) -> list[Step]:
+    """The steps to what is wanted, found without a change; ConfigError if one of them cannot be taken."""
+    labels = [definition.label for definition in wanted]
+    steps = []
+    for definition in wanted:
+        if labels.count(definition.label) > 1:
+            raise definition.refusal("this is listed twice", "Remove one of the entries")
+        feature, problem, hint = definition.needs
+        if not leader.has(feature):
+            raise ConfigError(problem, where=leader.label, hint=hint)
+        found = definition.look(leader)
+        definition.warnings = []
+        definition.check(leader, found)
+        changes = definition.changes(found)
+        if changes:
+            steps.append(Step(definition, found, changes))
+    return steps
+
+
+def carry_out(leader: Leader, steps: t.Iterable[Step]) -> None:
+    """Take the steps in their order. An error has the warnings of those that were begun, as no result follows."""
+    begun = []
+    for definition, _found, changes in steps:
+        begun.append(definition)
+        try:
+            _make(definition, changes, leader)
+            definition.finish(leader)
+        except GossipError as error:
+            hint = ". ".join(filter(None, [error.hint, *_warnings(begun)]))
+            raise GossipError(error.problem, where=error.where, hint=hint) from None
+
+
+def result(wanted: t.Iterable[Definition], steps: t.Sequence[Step]) -> dict[str, t.Any]:
+    """The result of a module that has taken these steps, or would."""
+    lines, diff = [], []
+    for definition, found, changes in steps:
+        lines.append(f"{definition.label}: {', '.join(change.text for change in changes)}")
+        headers = dict.fromkeys(("before_header", "after_header"), definition.label)
+        diff.append({**headers, "before": as_text(found), "after": as_text(definition.wanted(found))})
+    return {"changed": bool(steps), "changes": lines, "diff": diff, "warnings": list(_warnings(wanted))}
+
+
+def _warnings(wanted: t.Iterable[Definition]) -> t.Iterator[str]:
+    for definition in wanted:
+        yield from (f"{definition.label}: {warning}" for warning in definition.warnings)
+
+
+def _make(definition: Definition, made: list[Change], leader: Leader) -> None:
     """Make the changes, and those that show only after them; GossipError if the node has it otherwise in the end."""
     found: State | None = None
 
     def left() -> list[Change]:
         nonlocal found
-        found = one.look(ask)
-        return one.changes(found)
+        found = definition.look(leader)
+        return definition.changes(found)
+
+    def has_moved_on(changes: list[Change]) -> bool:
+        # Nodes answer DELETE before a projection is gone, and a second one would fail.
+        return not changes if definition.state == ABSENT else _requests(changes) != _requests(made)
 
     for _round in range(MOST_ROUNDS):
         for change in made:
-            send(change)
-        sent = _requests(made)
-        waited = wait_until(left, lambda left: _requests(left) != sent, timeout_s=AGREE_S)  # noqa: B023 (called at once)
+            leader.send(change)
+        try:
+            waited = wait_until(left, has_moved_on, timeout_s=AGREE_S)
+        except ConfigError as error:  # its hint says that nothing was changed
+            raise GossipError(error.problem, where=error.where, hint=error.hint.removeprefix(UNCHANGED)) from None
         made = waited.last
         if not made:
             return
         if not waited.ok:
             break
-    is_so, shall = found or {}, one.wanted(found) or {}
-    names = [name for name in {**is_so, **shall} if is_so.get(name) != shall.get(name)]
-    raise GossipError(
-        "this was changed, and the node still has "
-        + (", ".join(f"{name} {is_so.get(name)} and not {shall.get(name)}" for name in names) or "it"),
-        where=one.label,
-        hint="Correct the entry, or leave out what this version does not take, and run it again",
-    )
+    raise definition.failure(found)
 
 
 def _requests(made: list[Change]) -> list[tuple[str, str]]:
@@ -149,4 +233,18 @@ def as_text(state: State | None) -> str:
     return text + (f"query: |\n{textwrap.indent(state['query'], '  ')}\n" if state and "query" in state else "")
 
 
-__all__ = ["ABSENT", "DISABLED", "PRESENT", "Ask", "Definition", "State", "as_text", "bring", "camel"]
+__all__ = [
+    "ABSENT",
+    "DISABLED",
+    "PRESENT",
+    "Definition",
+    "Leader",
+    "State",
+    "Step",
+    "as_text",
+    "bring",
+    "camel",
+    "carry_out",
+    "prepare",
+    "result",
+]

@@ -72,8 +72,17 @@ def look(nodes: t.Sequence[Target], leader: Target | None, admin: Admin, plan: P
     health.add_disks(nodes, answers)
     health.problems += _scavenges_that_never_begin(nodes, admin, plan)
     if leader:
-        _look_at_projections(health, projections.Projections(leader, admin), enable)
+        asked = projections.Projections(leader, admin, only_system=_runs_only_system_projections(plan))
+        _look_at_projections(health, asked, enable)
     return health
+
+
+def _runs_only_system_projections(plan: Plan) -> bool:
+    for machine in plan["hosts"].values():
+        for node in machine["nodes"]:
+            if str(node["options"].get("RunProjections")).lower() == "system":
+                return True
+    return False
 
 
 def _look_at_projections(health: Health, asked: projections.Projections, enable: t.Sequence[str]) -> None:

@@ -9,6 +9,7 @@ asks the leader, any user may ask, and there is no answer at all in the first se
 
 from __future__ import annotations
 
+import re
 import typing as t
 from urllib.parse import quote
 
@@ -27,6 +28,7 @@ ANSWER_S = 3.0
 CONFIRM_S = 10.0
 LONGEST_PAUSE_S = 1.0
 ALL_STOPPED = "EventReaderCoreService is stopped"
+LOADED, ENABLED = "Loaded", "(Enabled)"
 ENABLE = "Run playbook eventstore.cluster.status with -e enable_projections=true"
 
 
@@ -39,18 +41,36 @@ class Projection(t.NamedTuple):
 
     @property
     def is_faulted(self) -> bool:
-        """It is wanted, and does not go on. An operator's own stop is ``Stopped``, also after a fault."""
-        return self.status.startswith("Faulted")
+        """Whether it is wanted, and has stopped at an error."""
+        return self.status.startswith("Faulted") and not self.is_disabled
+
+    @property
+    def is_disabled(self) -> bool:
+        """Whether an operator has stopped it. One with a syntax error stays ``Faulted/Stopped`` then."""
+        return self.status.startswith(("Stopped", "Faulted/Stopped")) and ENABLED not in self.status
+
+    @property
+    def is_stuck(self) -> bool:
+        """Whether it is enabled, and nodes do not start it. On its way to Running, each passes these in a moment."""
+        return self.status == LOADED or (self.status.startswith("Stopped") and ENABLED in self.status)
+
+    @property
+    def is_settled(self) -> bool:
+        """Whether it runs, or is not meant to."""
+        return self.is_disabled or self.status.startswith(("Running", "Completed", "Aborted"))
 
 
 Found = t.Optional[list[Projection]]
 
 
 class Projections:
-    """Those of one cluster, asked at its leader. ``read`` gives None where that gives no answer."""
+    """Those of one cluster, asked at its leader. ``read`` gives None where that gives no answer.
 
-    def __init__(self, leader: Target, admin: Admin) -> None:
-        self._leader, self._admin = leader, admin
+    ``only_system``: the nodes are planned to run system projections only, so the others are left out.
+    """
+
+    def __init__(self, leader: Target, admin: Admin, *, only_system: bool = False) -> None:
+        self._leader, self._admin, self._only_system = leader, admin, only_system
         self.needs_user = False
 
     def read(self) -> Found:
@@ -60,10 +80,13 @@ class Projections:
             return []
         if result.error:
             return None
-        return parse(result.body)
+        found = parse(result.body)
+        if found and self._only_system:
+            return [projection for projection in found if projection.name.startswith("$") or not projection.is_stuck]
+        return found
 
     def settled(self) -> Found:
-        """What is faulted in it is so for ``CONFIRM_S`` under one leader."""
+        """The projections; one that does not run in it has not run for ``CONFIRM_S`` under one leader."""
         found = wait_until(self.read, _all_go_on, timeout_s=CONFIRM_S, longest_pause_s=LONGEST_PAUSE_S).last
         return found if _all_go_on(found) or self._leads() else None
 
@@ -95,10 +118,12 @@ def read(answer: object) -> Found:
     listed = _field(answer, "projections")
     if not isinstance(listed, list):
         return None
-    return [
-        Projection(*(printable(str(_field(each, key) or ""), 300) for key in ("name", "status", "stateReason")))
-        for each in listed
-    ]
+    return [Projection(*(_text(entry, key) for key in ("name", "status", "stateReason"))) for entry in listed]
+
+
+def _text(entry: object, key: str) -> str:
+    """The field on one line: the reason of a fault has several."""
+    return printable(re.sub(r"[\r\n\t]+", " ", str(_field(entry, key) or "")), 300)
 
 
 def _field(value: object, key: str) -> object:
@@ -106,7 +131,7 @@ def _field(value: object, key: str) -> object:
 
 
 def _all_go_on(found: Found) -> bool:
-    return found is not None and not any(each.is_faulted for each in found)
+    return found is not None and all(projection.is_settled for projection in found)
 
 
 def problems(found: Found, enabled: t.Collection[str] = ()) -> t.Iterator[Problem]:
@@ -130,6 +155,9 @@ def problems(found: Found, enabled: t.Collection[str] = ()) -> t.Iterator[Proble
             yield Problem(
                 "projections-faulted", f"{each.name} is {each.status}: {each.reason or 'no reason given'}", _hint(each)
             )
+    yield from (
+        _not_started(projection) for projection in found if not (projection.is_settled or projection.is_faulted)
+    )
     again = [each.name for each in found if each.name in enabled and not each.is_faulted]
     if again:
         yield Problem(
@@ -139,10 +167,35 @@ def problems(found: Found, enabled: t.Collection[str] = ()) -> t.Iterator[Proble
         )
 
 
+def _not_started(projection: Projection) -> Problem:
+    text = f"{projection.name} is {projection.status} after {CONFIRM_S:g} s, neither running nor stopped"
+    if not projection.is_stuck:
+        return Problem(
+            "projections-unknown",
+            text,
+            "That is normal for a minute after an election: check again. If it stays, run playbook "
+            "eventstore.cluster.move_master",
+        )
+    hint = (
+        "Check that RunProjections is All. Then give it a checkpoint_unhandled_bytes_threshold that is at least its "
+        "checkpoint_handled_threshold, with playbook eventstore.cluster.definitions, before the next election"
+    )
+    return Problem("projections-stuck", text, way_out(projection.name) if projection.status == LOADED else hint)
+
+
+def way_out(name: str) -> str:
+    """What to do for a projection that stays ``Loaded`` (seen to work on 26.1.0)."""
+    return (
+        f"Its stored thresholds are wrong. Append the last event of the stream $projections-{name} again, with the "
+        "same type and a checkpointUnhandledBytesThreshold of at least checkpointHandledThreshold. Then run playbook "
+        "eventstore.cluster.move_master"
+    )
+
+
 def _hint(projection: Projection) -> str:
     if "took too long" in projection.reason:
         return f"{ENABLE}. If it comes back, set a larger ProjectionExecutionTimeout"
     return f"Correct its script or the events that it fails at. {ENABLE}"
 
 
-__all__ = ["Projection", "Projections", "parse", "problems", "read"]
+__all__ = ["LOADED", "Projection", "Projections", "parse", "problems", "read", "way_out"]

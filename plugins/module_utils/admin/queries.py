@@ -2,7 +2,7 @@
 # Private to this collection: may change in any release.
 """Continuous projections as they shall be: their query, their settings, and whether they run.
 
-Statuses were measured on 24.10.14 and 26.1.0; the requests were read in the source of 3.4.0 to 26.1, not measured. A
+Statuses and requests were measured on 24.10.14 and 26.1.0, and read in the source of the versions from 3.4.0 on. A
 node stops a projection with a changed query, and starts it from its last checkpoint. Checkpoints of ``$all`` and of
 streams do not fit each other: such a projection would be faulted until it starts again from the first event.
 """
@@ -13,19 +13,20 @@ import re
 import typing as t
 from urllib.parse import quote, urlencode
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.admin import projections
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin import outputs, projections
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Change
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.definitions import (
     ABSENT,
     AGREE_S,
     DISABLED,
     PRESENT,
-    Ask,
     Definition,
+    Leader,
     State,
     camel,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.names import in_path
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
 SETTINGS: dict[str, dict[str, t.Any]] = {
@@ -41,6 +42,7 @@ SETTINGS: dict[str, dict[str, t.Any]] = {
 SPEC: dict[str, dict[str, t.Any]] = {
     "name": {"type": "str", "required": True},
     "query": {"type": "str"},
+    "file": {"type": "str"},
     "emit": {"type": "bool"},
     **SETTINGS,
     "state": {"type": "str", "choices": [PRESENT, DISABLED, ABSENT], "default": PRESENT},
@@ -50,7 +52,13 @@ RUN_ALL = (
 )
 # Otherwise a projection is on its way. It stays stopped and enabled where nodes run only those of the system.
 LASTING = re.compile(r"Running|Faulted|(Stopped|Aborted)(?!.*\(Enabled\))")
+SYSTEM = ("$by_category", "$by_correlation_id", "$by_event_type", "$stream_by_category", "$streams")
 OF_THE_SYSTEM = "/projection/$streams"
+HANDLED, UNHANDLED = "checkpoint_handled_threshold", "checkpoint_unhandled_bytes_threshold"
+THRESHOLDS = {HANDLED: 4000, UNHANDLED: 10_000_000}  # of a new projection
+# Nodes store smaller values, and then cannot start the projection (ProjectionConfig.cs). The others may be 0.
+LEAST = {HANDLED: 1, "projection_execution_timeout": 1}
+OTHER_WRITER = "Multiple projections emitting to the same stream"
 NO_WAY_ON = "position tag is not supported"
 ALL_EVENTS = re.compile(r"\b(?:fromAll|fromStreamsMatching)\s*\(")
 COMMENT = re.compile(r"/\*.*?\*/|(?<!:)//[^\n]*", re.DOTALL)
@@ -65,43 +73,114 @@ class Query(Definition):
     def __init__(self, entry: t.Mapping[str, t.Any], *, may_reset: bool = False) -> None:
         super().__init__(entry["name"], entry)
         self.name = self.given.pop("name")
+        file = self.given.pop("file", "")
+        self._path = f"/projection/{in_path(self.name, self.label)}"
+        self._may_reset = may_reset
+        self._saved: dict[str, outputs.Metadata] = {}  # of its output streams, before a reset
+        if self.state == ABSENT:
+            self.given = {"state": ABSENT}
+            if self.name in SYSTEM:
+                raise self.refusal("a system projection cannot be removed", "To stop it, write state: disabled")
         if "query" in self.given:
             self.given["query"] = _lines(self.given["query"])
-        self._may_reset = may_reset
-        self._path = f"/projection/{quote(self.name, safe='$')}"
+            if not COMMENT.sub("", self.given["query"]).strip():
+                problem = f"{f'the file {file}' if file else 'the query'} has no JavaScript"
+                raise self.refusal(problem, "Give the query; to keep the one that the projection has, leave it out")
+        for name in filter(self.given.__contains__, SETTINGS):
+            least = LEAST.get(name, 0)
+            if self.given[name] < least:
+                raise self.refusal(f"{name} is {self.given[name]}", f"Set it to {least} or more")
 
-    def look(self, ask: Ask) -> State | None:
-        query = ask(f"{self._path}/query?config=yes")
-        config = None
-        if self.given.keys() & SETTINGS.keys():
-            config = ask(f"{self._path if query else OF_THE_SYSTEM}/config")
-            if config is None:
-                raise ConfigError(
-                    "nodes of 3.x have no settings for single projections",
-                    where=self.label,
-                    hint="Leave only name, query, emit and state",
-                )
-        if query is None:
+    def look(self, leader: Leader) -> State | None:
+        """A projection that is being removed can go between any two of the requests."""
+        query = leader.ask(f"{self._path}/query?config=yes")
+        settings = self._settings(leader) if self.given.keys() & SETTINGS.keys() else {}
+        state = None if query is None else self._status(leader)
+        if state is None or settings is None:
             return None
-        found = {
-            "state": self._status(ask),
-            "emit": query.get("emitEnabled", False),
-            "query": _lines(query.get("query") or ""),
-        }
-        return {**found, **{name: config.get(camel(name)) for name in SETTINGS}} if config else found
+        found = {"state": state, "emit": query.get("emitEnabled", False), "query": _lines(query.get("query") or "")}
+        return {**found, **settings}
 
-    def _status(self, ask: Ask) -> str:
-        """``present`` if it runs, ``disabled``, or the status of one that should run and does not."""
+    def _settings(self, leader: Leader) -> State | None:
+        config = leader.ask(f"{self._path}/config")
+        if config is None and leader.ask(f"{OF_THE_SYSTEM}/config") is None:
+            raise self.refusal(
+                "nodes of 3.x have no settings for single projections", "Leave only name, query, emit and state"
+            )
+        return None if config is None else {name: config.get(camel(name)) for name in SETTINGS}
 
-        def read() -> projections.Projection:
-            return (projections.read(ask(f"{self._path}/statistics")) or [projections.Projection(self.name, "")])[0]
-
-        waited = wait_until(read, lambda found: LASTING.match(found.status) is not None, timeout_s=AGREE_S)
-        now = waited.last
-        if now.status.startswith("Running"):
+    def _status(self, leader: Leader) -> str | None:
+        """``present`` if it runs, ``disabled``, the status of one that should run and does not; None if it is gone."""
+        found = wait_until(
+            lambda: projections.read(leader.ask(f"{self._path}/statistics")),
+            lambda found: not found or LASTING.match(found[0].status) is not None,
+            timeout_s=AGREE_S,
+        ).last
+        if not found:
+            return None
+        if found[0].status.startswith("Running"):
             return PRESENT
-        is_off = waited.ok and now.status.startswith("Stopped")  # one that was aborted cannot be changed as it is
-        return DISABLED if is_off else f"{now.status}: {now.reason}".rstrip(": ")
+        return DISABLED if found[0].is_disabled else f"{found[0].status}: {found[0].reason}".rstrip(": ")
+
+    def check(self, leader: Leader, found: State | None) -> None:
+        if found and found["state"] == projections.LOADED:
+            raise self.refusal(
+                "it is Loaded, in which nodes neither start, change nor remove it", projections.way_out(self.name)
+            )
+        if self.state == ABSENT:
+            return
+        if self.state == PRESENT and self.name not in SYSTEM and leader.projections_mode == "system":
+            raise self.refusal("nodes run only system projections", RUN_ALL)
+        if self.given.keys() & SETTINGS.keys():
+            wanted = {**(found or THRESHOLDS), **self.given}
+            handled, unhandled = wanted[HANDLED] or 0, wanted[UNHANDLED] or 0
+            if not 0 < handled <= unhandled:
+                raise self.refusal(
+                    f"{HANDLED} would be {handled} and {UNHANDLED} {unhandled}, with which nodes cannot start it",
+                    f"Set {HANDLED} to 1 or more, and {UNHANDLED} to at least as much",
+                )
+        if found and self._needs_reset(found):
+            self._prepare_reset(leader, found)
+
+    def _prepare_reset(self, leader: Leader, found: State) -> None:
+        """Save the metadata that the reset would remove; ConfigError unless the operator has allowed it."""
+        query = f"{found['query']}\n{self.given.get('query', '')}"
+        writes = found["emit"] or self.given.get("emit") or "output" in query
+        self._saved = outputs.read(outputs.named_in(query), leader.ask) if writes and leader.has("atomPub") else {}
+        loss = f"a reset {outputs.LOSS}" + (f" ({outputs.shown(self._saved)})" if self._saved else "")
+        if not self._may_reset:
+            other = "another name and with other output streams" if writes else "another name"
+            raise self.refusal(
+                "the query changes from streams to fromAll, or from fromAll to streams. The projection cannot continue "
+                "from its last checkpoint: it would start again from the first event"
+                + (f" and emit its events again, and {loss}" if writes else ""),
+                f"Define it under {other}, or allow this: -e reset_projections={self.name}",
+            )
+        if writes:
+            again = (
+                "A run that succeeds writes these metadata again; those of other streams" if self._saved else "These"
+            )
+            self.warnings.append(f"{loss}. {again} you have to set again yourself")
+
+    def finish(self, leader: Leader) -> None:
+        waiting = outputs.restore(self._saved, leader.ask, leader.send)
+        if waiting:
+            self.warnings.append(
+                "it has not written to these streams yet, and will remove their metadata when it does. Set them again "
+                f"then: {outputs.shown(waiting)}"
+            )
+
+    def failure(self, found: State | None) -> GossipError:
+        status, _colon, reason = (found["state"] if found else "").partition(": ")
+        if self.state == ABSENT or not status.startswith("Faulted"):
+            return super().failure(found)
+        hint = "Correct the query, or the events that it fails at, and run it again"
+        if OTHER_WRITER in reason:
+            hint = (
+                "A projection with a new name, or one that was removed and created again, cannot write to the streams "
+                "of the former one. Let it write to other streams, or soft-delete that stream, and run it again"
+            )
+        return GossipError(f"it was written, and is faulted: {reason}", where=self.label, hint=hint)
 
     def changes(self, found: State | None) -> list[Change]:
         if self.state == ABSENT:
@@ -115,11 +194,14 @@ class Query(Definition):
         if found is None:
             return [self._creation()]
         has_settings = self.differs(found, *SETTINGS)
-        begins_again = self._begins_again(found)
+        begins_again = self._may_reset and self._needs_reset(found)
         pauses = has_settings or begins_again
         is_on, shall_be_on = found["state"] != DISABLED, self.state == PRESENT
-        if shall_be_on and found["state"].startswith("Stopped"):
-            raise ConfigError("nodes run only projections of the system", where=self.label, hint=RUN_ALL)
+        if shall_be_on and found["state"].startswith("Stopped") and not has_settings:
+            raise self.refusal(
+                "it is enabled, and nodes do not start it",
+                f"{RUN_ALL}. If that is set, give {HANDLED} and {UNHANDLED}, the latter at least as large",
+            )
         made = self._command("disable", is_on and (pauses or not shall_be_on))
         made += self._command("reset", begins_again)
         wanted = {**found, **self.given}
@@ -140,31 +222,22 @@ class Query(Definition):
 
     def _creation(self) -> Change:
         if not self.given.get("query"):
-            raise ConfigError("there is no such projection yet, and a new one needs a query", where=self.label)
+            raise self.refusal("there is no such projection yet, and a new one needs a query", "Set file or query")
         # One with settings gets them before it starts.
         is_on = self.state == PRESENT and not self.given.keys() & SETTINGS.keys()
         options = {"name": self.name, "type": "JS", "enabled": _yes(is_on), "emit": _yes(self.given.get("emit"))}
         path = f"/projections/continuous?{urlencode(options, quote_via=quote)}"
         return Change("POST", path, self.given["query"], "created")
 
-    def _begins_again(self, found: State) -> bool:
-        """ConfigError unless it may."""
+    def _needs_reset(self, found: State) -> bool:
+        """Whether the query does not fit its checkpoints. An empty query has none, so it tells nothing of them."""
         query = str(self.given.get("query", found["query"]))
-        if _reads_all(query) == _reads_all(found["query"]) and NO_WAY_ON not in found["state"]:
-            return False
-        if not self._may_reset:
-            raise ConfigError(
-                "the query changes from streams to fromAll, or from fromAll to streams. The projection cannot continue "
-                "from its last checkpoint: it would start again from the first event, and emit its events again",
-                where=self.label,
-                hint=f"Define it under another name, or allow this: -e reset_projections={self.name}",
-            )
-        return True
+        return NO_WAY_ON in found["state"] or bool(found["query"] and _reads_all(query) != _reads_all(found["query"]))
 
 
 def _lines(text: str) -> str:
-    """Without what editors and YAML change at the ends of a text."""
-    return "\n".join(text.splitlines()).strip()
+    """The text without what editors and YAML change. Nodes drop a byte order mark, and keep all other characters."""
+    return re.sub(r"\r\n?", "\n", text.lstrip("\ufeff")).strip()
 
 
 def _reads_all(query: str) -> bool:

@@ -11,10 +11,10 @@ from __future__ import annotations
 import re
 import typing as t
 from dataclasses import dataclass, field
-from urllib.parse import quote
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import families
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import TIMEOUT_S, Admin, Change
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.names import in_path
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import default_password
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
@@ -54,7 +54,7 @@ class Wanted:
 
     @property
     def path(self) -> str:
-        return f"/users/{quote(self.name, safe='$')}"
+        return f"/users/{in_path(self.name, 'users')}"
 
     def after(self, found: State) -> State:
         """The user as it shall be, in the form of what was ``found``."""
@@ -76,6 +76,7 @@ def read(entries: t.Sequence[t.Mapping[str, t.Any]], admin: str) -> list[Wanted]
         where = f"users, entry {number}, {user.name}"
         if not user.name or ":" in user.name or not user.name.isprintable():  # a colon ends the name (RFC 7617)
             raise ConfigError("expected a name without a colon", where=where)
+        in_path(user.name, where)
         if user.password == "":
             raise ConfigError(
                 "the password is empty, and nodes would take it", where=where, hint="Give one, or leave password out"
@@ -146,6 +147,11 @@ class Users:
         self._tls = tls
         self._admin = Admin(tls, user, password)
 
+    @property
+    def admin(self) -> Admin:
+        """The administrator with the password that the nodes take now."""
+        return self._admin
+
     def log_in(self) -> bool:
         """Whether the nodes know the administrator with this password; False if with the default one, used from now on.
 
@@ -160,16 +166,20 @@ class Users:
         return False
 
     def bring(self, wanted: t.Sequence[Wanted], *, check: bool) -> dict[str, t.Any]:
-        """Change what differs, one user after the other; the result of es_user. ``check``: only say it."""
-        before, after, lines = {}, {}, []
+        """Change what differs, after a check of all users; the result of es_user. ``check``: only say it."""
+        before, after, lines, steps = {}, {}, [], []
+        last_with_password = {user.name: user for user in wanted if user.password}
         for user in wanted:
+            if user.password and user is not last_with_password[user.name]:  # the administrator, who is also listed
+                continue
             found = self._look(user, self._targets[0])
             made = changes(user, found)
             if made:
                 lines.append(f"{user.name}: {', '.join(change.text for change in made)}")
                 before[user.name], after[user.name] = found, user.after(found)
-            if made and not check:
-                self._change(user, made)
+                steps.append((user, made))
+        for user, made in () if check else steps:
+            self._change(user, made)
         safe = {name for name, user in after.items() if check and (user["state"] != PRESENT or "password" in user)}
         return {
             "changed": bool(lines),

@@ -76,6 +76,7 @@ class Nodes:
         self.events: list[tuple[float, t.Any]] = []
         self.definitions = definitions.Definitions()
         self.features: dict[str, bool] = {}
+        self.policy = ""  # the type of stream policy, if one was chosen
 
     def __enter__(self) -> Nodes:
         for ip in self.states:
@@ -120,6 +121,8 @@ class Nodes:
         open_to_all = {"/gossip": self._gossip, "/info": self._info}
         if asked.path in open_to_all:
             return 200, open_to_all[asked.path](asked.ip)
+        if asked.path == "/info/options":
+            return 200, [{"name": name, "value": str(value)} for name, value in self.definitions.named.items()]
         if asked.path.startswith(definitions.PATHS):
             return self.definitions.answer(asked.method, asked.path, body)
         if asked.path.startswith("/streams/"):
@@ -140,6 +143,9 @@ class Nodes:
 
     def _streams(self, asked: Asked, body: t.Any) -> Answer:
         """Events over HTTP; ``acknowledges``: whether a majority would have them."""
+        if asked.path.startswith("/streams/$authorization-policy-settings"):
+            entries = [{"data": json.dumps({"streamAccessPolicyType": self.policy})}]
+            return (200, {"entries": entries}) if self.policy else (404, None)
         if self.is_modern:
             return 404, None  # without EnableAtomPubOverHttp
         if asked.method == "POST":
@@ -156,6 +162,8 @@ class Nodes:
             return (200, {"data": known[asked.user].shown(asked.user)}) if asked.user else UNAUTHORIZED
         if not is_admin and (asked.method != "GET" or self.is_modern):
             return UNAUTHORIZED
+        if asked.method == "GET" and not login:
+            return 200, {"data": [user.shown(name) for name, user in known.items()]}
         if asked.method == "GET":
             return (200, {"data": known[login].shown(login)}) if login in known else (404, {"error": "NotFound"})
         status = self._change(asked.method, login, command, body or {})

@@ -15,7 +15,7 @@ from lab.node.modern import projections
 from lab.node.modern.subscriptions import Subscriptions
 from lab.node.streams import Streams
 
-PATHS = ("/projection/", "/projections/", "/subscriptions/", "/streams/$settings")
+PATHS = ("/projection/", "/projections/", "/subscriptions/", "/streams/$settings", "/streams/output")
 HERE = Endpoint("127.0.0.1", 2113)
 
 
@@ -47,9 +47,14 @@ class Definitions:
 
     def __init__(self) -> None:
         node: t.Any = _Node()
+        self._node = node
         self.named: dict[str, t.Any] = node.named
         self._projections, self._subscriptions = projections.Projections(node), Subscriptions(node)
         self._appends = Appends(node, "")
+
+    def elect(self) -> None:
+        """Let the node begin to lead anew."""
+        self._node.term += 1
 
     def answer(self, method: str, path: str, body: t.Any) -> tuple[int, t.Any]:
         """A status, and what the body says."""

@@ -119,7 +119,7 @@ def test_a_projection_starts_only_after_its_settings_are_stored(there: Nodes, mo
 
 
 def test_a_query_that_fails_is_told_and_can_be_corrected(there: Nodes) -> None:
-    with pytest.raises(EventStoreError, match=r"projection totals: .* state Faulted: SyntaxError"):
+    with pytest.raises(EventStoreError, match="projection totals: it was written, and is faulted: Unexpected end"):
         bring(there, Query({"name": "totals", "query": COUNT[:-1]}))
     assert bring(there, Query({"name": "totals", "query": COUNT})) == ["projection totals: query"]
 

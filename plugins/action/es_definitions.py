@@ -1,0 +1,49 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The whole of es_definitions, on the controller."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import keys
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin import everything, nodes, queries, streams, users
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.definitions import Definition
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import ControllerAction, Result, Spec
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.definitions import NODES
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.query_files import wanted_projections
+
+DEFINED: Spec = {
+    "users": {"type": "list", "elements": "dict", "default": [], "options": users.SPEC},
+    "default_acl": {"type": "dict", "options": streams.ACL},
+    "projections": {"type": "list", "elements": "dict", "default": [], "options": queries.SPEC},
+    "subscriptions": {"type": "list", "elements": "dict", "default": [], "options": streams.SUBSCRIPTION},
+}
+
+
+class ActionModule(ControllerAction):
+    """Brings users, the default ACL, projections and subscriptions to the wanted state, after a check of all."""
+
+    spec = NODES | DEFINED | {"reset": {"type": "list", "elements": "str", "default": []}}
+    rules = query.RULES
+
+    def act(self) -> Result:
+        keys.require_known(self._unknown_keys())
+        return super().act()
+
+    def _unknown_keys(self) -> t.Iterator[str]:
+        for name, option in DEFINED.items():
+            yield from keys.unknown(self._task.args.get(name), option["options"], name, streams.SERVER_NAMES)
+
+    def work(self, params: Result) -> Result:
+        wanted_users = users.read(params["users"], params["user"])
+        has_acl = any((params["default_acl"] or {}).values())
+        wanted: list[Definition] = [streams.DefaultAcl(params["default_acl"])] if has_acl else []
+        wanted += wanted_projections(self, params["projections"], params["reset"])
+        wanted += map(streams.Subscription, params["subscriptions"])
+        if not wanted_users and not wanted:
+            return {"changed": False, "changes": []}
+        context = self.trusted(params["tls"])
+        login = users.Wanted(params["user"], params["password"] or "")
+        living = nodes.living(params["endpoints"], context)
+        return everything.bring(living, context, login, wanted_users, wanted, check=self._task.check_mode)

@@ -1,0 +1,59 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Keys of a dictionary that the collection does not define, each with the key that was probably meant."""
+
+from __future__ import annotations
+
+import difflib
+import re
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError
+
+Spec = t.Mapping[str, t.Mapping[str, t.Any]]
+
+
+def nearest(key: str, spec: Spec) -> str:
+    """The key of the spec that is most like this one, whatever its case and punctuation; "" if none is near."""
+    by_letters = {_letters(name): name for name in spec}
+    close = difflib.get_close_matches(_letters(key), by_letters, n=1, cutoff=0.6)
+    return by_letters[close[0]] if close else ""
+
+
+def unknown(given: object, spec: Spec, place: str, meant: t.Mapping[str, str] | None = None) -> t.Iterator[str]:
+    """One sentence for each unknown key of a dictionary or a list of dictionaries, at any depth.
+
+    ``meant``: other programs' names for keys, which are too far from the right ones to be guessed.
+    """
+    if isinstance(given, (list, tuple)):
+        for index, item in enumerate(given):
+            yield from unknown(item, spec, f"{place}[{index}]", meant)
+    for key, value in given.items() if isinstance(given, t.Mapping) else ():
+        if key not in spec:
+            yield _sentence(str(key), spec, place, meant or {})
+        elif "options" in spec[key]:
+            yield from unknown(value, spec[key]["options"], f"{place}.{key}", meant)
+
+
+def require_known(sentences: t.Iterable[str]) -> None:
+    """ConfigError with all of these sentences, if there is one."""
+    found = "; ".join(sentences)
+    if found:
+        raise ConfigError(found, hint="Nothing was changed")
+
+
+def _sentence(key: str, spec: Spec, place: str, meant: t.Mapping[str, str]) -> str:
+    # In {password:abc} and {password: ab,c}, YAML reads the password or a part of it as a key.
+    has_secret = any(option.get("no_log") for option in spec.values())
+    word = re.split("[:=]", key)[0] if has_secret else key
+    right = meant[key] if meant.get(key) in spec else nearest(word, spec)
+    if right:
+        return f"{place} has the unknown key {word if word == key else word + '...'}: write {right}"
+    return f"{place} has {'an unknown key' if has_secret else 'the unknown key ' + key}: there are {', '.join(spec)}"
+
+
+def _letters(key: str) -> str:
+    return re.sub("[^a-z0-9]", "", key.lower())
+
+
+__all__ = ["nearest", "require_known", "unknown"]
