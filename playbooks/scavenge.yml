@@ -16,6 +16,10 @@
   serial: 1
   vars: &vars
     scavenge_node: "{{ preflight_plan.hosts[inventory_hostname].nodes | selectattr('name', 'eq', item) | first }}"
+    # The first node that is scavenged writes a scavenge point, and the others follow it.
+    scavenge_outcomes: >-
+      {{ ansible_play_hosts_all | map('extract', hostvars) | selectattr('scavenge_done', 'defined') | map(attribute='scavenge_done.results', default=[])
+         | flatten | selectattr('outcome', 'defined') | map(attribute='outcome') | list }}
   tasks:
     - name: Ask which node is master
       eventstore.cluster.es_gossip_facts:
@@ -28,6 +32,8 @@
         name: "{{ inventory_hostname }}/{{ item }}"
         state: "{{ 'stopped' if scavenge_stop | default(false) | bool else 'scavenged' }}"
         data: "{{ scavenge_node.options.Db }}"
+        index: "{{ scavenge_node.options.Index | default(omit, true) }}"
+        sync_only: "{{ 'success' in scavenge_outcomes or 'ended' in scavenge_outcomes }}"
         log: "{{ scavenge_node.log | default(omit, true) }}"
         every: "{{ scavenge_every | default(omit) }}"
         user: "{{ eventstore_admin_user | default(omit) }}"

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Scavenges that free nothing: they take their time, can be asked for and stopped, and are told in ``$scavenges``.
 
-Measured on 3.4.0, 4.1.4, 5.0.11, 23.10.6, 24.10.4 and 26.1.0.
+Measured on 3.4.0, 4.1.4, 5.0.11, 23.10.6, 24.10.4 and 26.1.0. From 22.10 on a run goes up to a scavenge point: the last
+one if the node has not reached it, else a new one (measured on 24.10.14 and 26.1.0).
 """
 
 from __future__ import annotations
@@ -24,9 +25,11 @@ if t.TYPE_CHECKING:
     from lab.node.node import Node
 
 STREAM = "$scavenges"
+POINTS = "$scavengePoints"
 # The seconds that one takes.
 DURATION = "LAB_SCAVENGE_S"
 HAS_STREAM = bool(families.has(VERSION, "4.0.0"))
+HAS_POINTS = families.traits(VERSION).scavenge_points
 UNKNOWN, RUNNING, SUCCESS, STOPPED = "Unknown", "InProgress", "Success", "Stopped"
 
 
@@ -39,6 +42,8 @@ class Scavenges:
         self._running: asyncio.Task[None] | None = None
         self.last, self.result = EMPTY_ID, UNKNOWN
         self._directory = Path(node.options.value("Db"))
+        index = Path(node.options.value("Index") or self._directory / "index") if HAS_POINTS else self._directory
+        self._reached = index / "scavenging/scavenging.db"  # here just the number of the point
         for path in self._directory.glob("*.scavenge.tmp"):
             log(f"Deleting temporary file {path}...")
             path.unlink()
@@ -48,12 +53,12 @@ class Scavenges:
         """The id of the one that runs; "" for none."""
         return self.last if self._running is not None else ""
 
-    def start(self) -> str:
+    def start(self, *, sync_only: bool = False) -> str:
         """The id of the new one; "" if one runs already."""
         if self._running is not None:
             return ""
         self.last, self.result = str(uuid.uuid4()), RUNNING
-        self._running = asyncio.get_running_loop().create_task(self._run(self.last))
+        self._running = asyncio.get_running_loop().create_task(self._run(self.last, sync_only))
         return self.last
 
     async def stop(self, scavenge: str) -> bool:
@@ -65,13 +70,27 @@ class Scavenges:
         await running
         return True
 
-    async def _run(self, scavenge: str) -> None:
+    async def _run(self, scavenge: str, sync_only: bool) -> None:
+        last = (self._node.streams.last(POINTS) or {"number": -1})["number"]
+        is_behind = last > (int(self._reached.read_text()) if self._reached.is_file() else -1)
+        if sync_only and not is_behind:
+            self._log("SCAVENGING: No existing scavenge point to sync with, nothing to do.")
+            self.result, self._running = SUCCESS, None
+            return
+        point = last if is_behind else last + 1
         self._log("SCAVENGING: started scavenging of DB.")
         await self._tell("$scavengeStarted", scavenge)
         temporary = self._directory / f"{uuid.uuid4()}.scavenge.tmp"
         temporary.touch()
         try:
+            if HAS_POINTS:
+                self._log(f"SCAVENGING: {'Using existing' if is_behind else 'Adding new'} scavenge point {point}")
+            if HAS_POINTS and not is_behind:
+                await self._write(POINTS, "$scavengePoint", {"number": point})
             await asyncio.sleep(float(os.environ.get(DURATION, "1")))
+            if HAS_POINTS:
+                self._reached.parent.mkdir(parents=True, exist_ok=True)
+                self._reached.write_text(str(point))
             self.result = SUCCESS
         except asyncio.CancelledError:
             self.result = STOPPED
@@ -86,9 +105,12 @@ class Scavenges:
         data: dict[str, t.Any] = {"scavengeId": scavenge, "nodeEndpoint": str(self._node.membership.own.external_http)}
         if kind == "$scavengeCompleted":
             data |= {"result": self.result, "error": None, "timeTaken": "00:00:01", "spaceSaved": 0}
+        await self._write(STREAM, kind, data)
+
+    async def _write(self, stream: str, kind: str, data: dict[str, t.Any]) -> None:
         event = {"eventId": str(uuid.uuid4()), "eventType": kind, "data": data}
         with contextlib.suppress(NotReady, WriteTimeout):
-            await self._node.append(to_payload(STREAM, json.dumps([event]).encode()))
+            await self._node.append(to_payload(stream, json.dumps([event]).encode()))
 
 
 __all__ = ["Scavenges"]

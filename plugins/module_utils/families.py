@@ -65,7 +65,7 @@ class Traits:
     one_http_port: bool = False
     names_as_addresses: bool = False  # in seeds and in what is advertised
     tls: bool = False  # of HTTP, and on unless Insecure says otherwise
-    cluster_dns_in_certificates: bool = False  # nodes that find another one by ClusterDns accept it under that name
+    cluster_dns_in_certificates: bool = False  # with DNS discovery, nodes take ClusterDns in place of an address
     shared_name: bool = True  # without CertificateReservedNodeCommonName, nodes are those named eventstoredb-node
     encrypted_keys: bool = False
     key_usages: bool = False  # a certificate whose usages are not those of a node is another client's
@@ -90,6 +90,8 @@ class Traits:
     unread_in_passwords: str = ""  # a pattern: with such a character no one can log in
     scavenge: str = BY_LOG  # how it is seen whether one runs
     scavenges_any_chunk_size: bool = True
+    scavenges_index: bool = False
+    scavenge_points: bool = False  # a node scavenges up to a point in the log, which all nodes share
     consumer_limit: bool = False  # a persistent subscription shows its own; else 10, whatever it is
 
 
@@ -98,7 +100,7 @@ _CHANGES: tuple[tuple[str, dict[str, t.Any]], ...] = (
     ("3.0.0", {}),
     ("3.6.0", {"consumer_limit": True}),
     ("4.0.0", {"failed_start": 0, "unreadable_file": 0, "starts_alone": False}),
-    ("5.0.0", {"references": True}),
+    ("5.0.0", {"references": True, "scavenges_index": True}),
     (
         "20.6.0",
         {
@@ -125,8 +127,9 @@ _CHANGES: tuple[tuple[str, dict[str, t.Any]], ...] = (
             "unreadable_file": 1,
         },
     ),
-    ("21.10.0", {"cluster_dns_in_certificates": True, "unread_in_passwords": r"[^\x00-\x7f]"}),
-    ("22.10.0", {"scavenge": BY_CURRENT}),
+    ("21.10.0", {"unread_in_passwords": r"[^\x00-\x7f]"}),
+    ("21.10.3", {"cluster_dns_in_certificates": True}),
+    ("22.10.0", {"scavenge": BY_CURRENT, "scavenge_points": True}),
     (
         "23.10.0",
         {"shared_name": False, "encrypted_keys": True, "lock_in_home": True, "unread_in_passwords": ""},

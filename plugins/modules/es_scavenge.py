@@ -11,8 +11,10 @@ version_added: 2.0.0
 description:
   - A scavenge frees the disk space of deleted events. Each node scavenges only itself, so run this on all of them, one
     after the other and the master last. The playbook C(eventstore.cluster.scavenge) does that.
-  - Fails at once if the disk has no space for the new chunks, if the cluster could not do without this node, or if the
-    version scavenges wrongly with the C(ChunkSize) of the node.
+  - Fails at once if the disk has no space for the new chunks and the largest table of the index, if the cluster could
+    not do without this node, or if the version scavenges wrongly with the C(ChunkSize) of the node.
+  - It removes what was deleted until now. From 22.10 on, a node first catches up with the scavenges of the other nodes,
+    as after a restore, and then writes a new scavenge point. That can take two passes.
   - Until the scavenge ends, M(eventstore.cluster.es_service) stops no node of the cluster.
   - A scavenge can take hours. If the node is restarted meanwhile, the module starts the scavenge again.
   - Every run reads all data again, so the task reports a change each time, unless O(every) is set.
@@ -23,13 +25,23 @@ attributes:
   check_mode: {details: Makes all checks and starts nothing.}
   diff_mode: {support: none}
 options:
+  index:
+    description: The directory of the node's index, C(Index), by default C(index) in O(data).
+    type: path
+    version_added: 2.1.0
+  sync_only:
+    description: From 22.10 on, whether to scavenge only up to the last scavenge point. Set it if another node has just
+      been scavenged, to save a pass. Earlier versions ignore it.
+    type: bool
+    default: false
+    version_added: 2.1.0
   log:
     description: The directory of the node's logs, C(Log), by default that of the server. Up to 21.10, only the logs
       show when the scavenge has ended.
     type: path
   state:
     description:
-      - V(scavenged) scavenges, or waits for a scavenge that already runs.
+      - V(scavenged) scavenges, after it has waited for a scavenge that already runs. Up to 21.10 it only waits then.
       - V(stopped) stops a running scavenge, from 22.10 on. Chunks that are done stay done.
     type: str
     choices: [scavenged, stopped]
@@ -90,6 +102,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.work import sca
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     **exclusive.ARGUMENTS,
+    "index": {"type": "path"},
+    "sync_only": {"type": "bool", "default": False},
     "log": {"type": "path"},
     "state": {"type": "str", "choices": ["scavenged", "stopped"], "default": "scavenged"},
     "every": {"type": "float", "default": 0},

@@ -290,7 +290,7 @@ class ModernWeb:
         problem = _scavenge_problem(request.query)
         if problem:
             return _refused(problem)
-        started = self._scavenges.start()
+        started = self._scavenges.start(sync_only=request.query.get("syncOnly", "").lower() == "true")
         if not started:
             return Response.of_text("Scavenge is already running", 400)
         return _told(request, scavengeId=started)

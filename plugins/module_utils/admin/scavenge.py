@@ -4,6 +4,10 @@
 
 A node scavenges itself alone, one run at a time. What it says of a run differs with its version (measured on 3.4.0,
 4.1.4, 5.0.11, 23.10.6, 24.10.4 and 26.1.0); a run that a restart has cut off does not go on by itself on any.
+
+From 22.10 on, a run removes what was deleted before a scavenge point in the log. It does the first of these that
+applies (Scavenger.cs; measured on 24.10.14 and 26.1.0): finish an interrupted run; catch up with the last point, as
+after a restore; write a new point. Each reports success. With ``syncOnly`` a run never does the third.
 """
 
 from __future__ import annotations
@@ -24,6 +28,7 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import Target
 
 PATH = "/admin/scavenge"
+SYNC_ONLY = f"{PATH}?syncOnly=true"
 CHUNK_BYTES = 256 * 1024 * 1024
 # One result next to its sources, from 22.10 on also a new active chunk, and a tenth more.
 NEEDED_BYTES = 2 * CHUNK_BYTES * 11 // 10
@@ -60,6 +65,15 @@ def _said_since(directory: Path, sizes: t.Mapping[Path, int]) -> bytes:
     return said
 
 
+def _largest_file(directory: Path) -> int:
+    """The size of the largest table of an index: a scavenge writes each anew beside the old one, one at a time."""
+    sizes = [0]
+    for path in directory.glob("*"):
+        with contextlib.suppress(FileNotFoundError):  # the node has merged it meanwhile
+            sizes += [path.stat().st_size] if path.is_file() else []
+    return max(sizes)
+
+
 class Scavenge:
     """``data``, ``log``: the node's directories on this machine. ``notes``: for the operator."""
 
@@ -75,15 +89,25 @@ class Scavenge:
 
     # -- before ------------------------------------------------------------------------------------------------------
 
-    def require_space(self) -> None:
-        """ServiceError where the file system of the data is too full."""
-        found = os.statvfs(self._data)
+    def require_space(self, index: Path) -> None:
+        """ServiceError where the file system of the data, or that of the directory ``index``, is too full."""
+        tables = _largest_file(index) * 11 // 10 if self._traits.scavenges_index else 0
+        if not tables:
+            self._require_free(self._data, NEEDED_BYTES, "new chunks")
+        elif index.stat().st_dev == self._data.stat().st_dev:
+            self._require_free(self._data, NEEDED_BYTES + tables, "new chunks and tables of the index")
+        else:
+            self._require_free(self._data, NEEDED_BYTES, "new chunks")
+            self._require_free(index, tables, "new tables of the index")
+
+    def _require_free(self, directory: Path, needed: int, purpose: str) -> None:
+        found = os.statvfs(directory)
         free = found.f_bavail * found.f_frsize
-        if free < NEEDED_BYTES:
+        if free < needed:
             raise self._refusal(
-                f"{free // 2**20} MiB are free in {self._data}, and {NEEDED_BYTES // 2**20} MiB are needed for "
-                "new chunks next to the old ones",
-                "Add space first: a node whose disk is full ends",
+                f"{free // 2**20} MiB are free in {directory}, and {needed // 2**20} MiB are needed for {purpose} "
+                "next to the old ones",
+                "Add space first: a node whose disk is full exits",
             )
 
     def require_chunk_size(self) -> None:
@@ -104,13 +128,25 @@ class Scavenge:
 
     # -- a run -------------------------------------------------------------------------------------------------------
 
-    def run(self, keep: t.Callable[[], None]) -> str:
-        """Scavenge, or wait for the run that is under way; begin again after a restart of the node. How it ended.
+    def run(self, keep: t.Callable[[], None], *, sync_only: bool = False) -> str:
+        """Remove what was deleted until now; how the scavenge ended. With real data, that can take hours.
 
-        ``keep`` is called until then. With real data, that can take hours.
+        ``keep`` is called until then. ``sync_only``: only up to the last scavenge point, which another node has just
+        written.
         """
+        if not self._traits.scavenge_points:
+            return self._run(PATH, keep)
+        # A run with nothing to finish or to catch up with ends at once.
+        for path in (SYNC_ONLY, SYNC_ONLY) if sync_only else (SYNC_ONLY, SYNC_ONLY, PATH):
+            outcome = self._run(path, keep)
+            if outcome not in (SUCCESS, ENDED):
+                break
+        return outcome
+
+    def _run(self, path: str, keep: t.Callable[[], None]) -> str:
+        """Start one run, or wait for the one that is under way; begin again after a restart of the node."""
         for _attempt in range(ATTEMPTS):
-            self._begin()
+            self._begin(path)
 
             def look() -> str:
                 keep()
@@ -123,16 +159,21 @@ class Scavenge:
                 raise self._refusal(
                     "the scavenge that was under way was stopped, and none was started", "Run this again"
                 )
+            if self._traits.scavenge_points and outcome in (SUCCESS, ENDED):
+                # The result is known a moment before the node takes the next request.
+                wait_until(self.current, lambda now: not now or now != self._id, timeout_s=STOP_S)
+                if self._has_waited:  # for a run up to a point of unknown age
+                    continue
             if outcome != CUT_OFF:
                 return outcome
             self.notes.append("a restart of the node ended the scavenge, which does not continue without a new start")
         return CUT_OFF
 
-    def _begin(self) -> None:
+    def _begin(self, path: str) -> None:
         self._process, self._seen = self._ask_process(), time.monotonic()
         self._log_sizes = _log_sizes(self._log)
         is_running = self._traits.scavenge == families.BY_LOG and self._has_temporary_file()
-        answer = self._admin.send("POST", self._node, PATH)
+        answer = self._admin.send("POST", self._node, path)
         is_running = is_running or answer.status == 400
         if not is_running and answer.status != 200:
             raise self._refusal(f"HTTP status {answer.status}", "Read the log of the node")
@@ -160,7 +201,7 @@ class Scavenge:
             return self._look_at_files(now)
         self._seen = now
         if self._traits.scavenge == families.BY_CURRENT:
-            return RUNNING if self.current() == self._id else ENDED
+            return RUNNING if self._id and self.current() == self._id else ENDED
         last = self._admin.ask(self._node, f"{PATH}/last")
         return _RESULTS.get(last["scavengeResult"], FAILED) if last["scavengeId"] == self._id else ENDED
 

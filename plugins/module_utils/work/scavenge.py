@@ -29,13 +29,13 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     if hours < params["every"]:
         return {"changed": False, "notes": [f"scavenged {hours:.1f} hours ago"], "before": work.size()}
     stops.require_spare(node)
-    work.require_space()
+    work.require_space(Path(params.get("index") or Path(params["data"], "index")))
     work.require_chunk_size()
     before = work.size()
     if check:
         return {"changed": True, "notes": [], "before": before}
     with stops.held(node) as keep:
-        outcome = work.run(keep)
+        outcome = work.run(keep, sync_only=bool(params.get("sync_only")))
     if outcome in (scavenge.FAILED, scavenge.CUT_OFF):
         raise ServiceError(
             f"the scavenge has {outcome if outcome == scavenge.FAILED else 'been cut off by restarts of the node'}",

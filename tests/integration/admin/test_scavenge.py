@@ -8,7 +8,10 @@ from __future__ import annotations
 
 import functools
 import json
+import re
+import shutil
 import signal
+import tempfile
 import threading
 import time
 import typing as t
@@ -146,6 +149,37 @@ def test_who_has_only_waited_for_one_that_was_stopped_has_scavenged_nothing(star
     assert done["failed"]
     assert "the scavenge that was under way was stopped, and none was started" in done["msg"]
     assert not (single.data / LAST_SCAVENGE).exists()
+
+
+def points(single: Single) -> list[str]:
+    return re.findall(r"(?:Using existing|Adding new) scavenge point \d+", single.said())
+
+
+@pytest.mark.parametrize("version", ["23.10.6", "24.10.4"])
+def test_a_node_that_has_lost_its_progress_scavenges_up_to_a_new_point(start, run_module, version: str) -> None:
+    single = start(version, 0.0)
+    assert run_module("es_scavenge", single.task())["notes"] == []
+    assert points(single) == ["Adding new scavenge point 0"]
+    shutil.rmtree(single.data / "index/scavenging")  # as after restore, clone or replace
+    assert run_module("es_scavenge", single.task())["notes"] == []
+    assert points(single)[1:] == ["Using existing scavenge point 0", "Adding new scavenge point 1"]
+    shutil.rmtree(single.data / "index/scavenging")
+    assert run_module("es_scavenge", single.task(sync_only=True))["changed"]
+    assert points(single)[3:] == ["Using existing scavenge point 1"]
+
+
+@pytest.mark.parametrize("is_apart", [False, True])
+def test_nothing_begins_without_space_for_the_largest_table(start, run_module, tmp_path: Path, is_apart: bool) -> None:
+    single = start("24.10.4")
+    with tempfile.TemporaryDirectory(dir="/dev/shm" if is_apart else tmp_path) as other:  # noqa: S108 (another disk)
+        index = Path(other) if is_apart else single.data / "index"
+        index.mkdir(exist_ok=True)
+        with (index / "a-table").open("wb") as table:
+            table.truncate(2 * shutil.disk_usage(index).free)  # sparse
+        refused = run_module("es_scavenge", single.task(index=str(index) if is_apart else None))
+        (index / "a-table").unlink()
+    assert "tables of the index next to the old ones" in refused["msg"]
+    assert "SCAVENGING" not in single.said()
 
 
 def silent(send: t.Callable[..., object]) -> t.Callable[..., t.NoReturn]:
