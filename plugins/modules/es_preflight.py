@@ -180,7 +180,7 @@ import typing as t
 from ansible.module_utils.basic import AnsibleModule
 
 OLDEST_PYTHON = (3, 9)
-ARGUMENTS: dict[str, dict[str, t.Any]] = {
+ARGUMENTS: "dict[str, dict[str, t.Any]]" = {
     "plan": {"type": "dict"},
     "controller_time": {"type": "float"},
     "certificates": {"type": "bool", "default": False},

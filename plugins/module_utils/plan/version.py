@@ -104,7 +104,7 @@ def refusal(
     if answers or any(look.get("last_versions") for look in looks.values()):
         return None
     version = plan["version"]
-    if not plan["version_said"]:
+    if not plan["version_said"] and not _may_be_default(plan):
         return Problem("no-version", f"{NAME} is not set, and no database node has run here", _example(""))
     if families.is_known(version) is None and accepted != version:
         newest = families.RELEASES[-1]
@@ -114,6 +114,15 @@ def refusal(
         )
         return Problem("unknown-series", text, hint)
     return None
+
+
+def _may_be_default(plan: Plan) -> bool:
+    """Whether each machine has an archive whose name has no other version. Its content is checked before it is used."""
+    for machine in plan["hosts"].values():
+        name = re.split(r"[/\\]", machine["software"]["archive"] or "")[-1]
+        if not name or set(re.findall(r"\d+\.\d+\.\d+", name)) - {UNSAID}:
+            return False
+    return True
 
 
 __all__ = ["NAME", "UNSAID", "missing", "note", "problems", "read", "refusal"]

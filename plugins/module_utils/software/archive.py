@@ -37,6 +37,19 @@ MAX_LINK_BYTES = 4096
 REFUSED = (
     "Nothing was unpacked. Download the archive again from its vendor, and compare its checksum with the published one"
 )
+MAX_LINK_HOPS = 40  # as Linux
+_REPACK = "Unpack it, and pack its files as tar.gz or zip"
+# The first bytes of a whole file that is not unpacked here -> what it is, and what to do.
+_OTHER_FORMATS = {
+    b"\xed\xab\xee\xdb": (
+        "an rpm package",
+        "Give the vendor's Debian package of this version, which is unpacked on any distribution. Or put the rpm "
+        "into a repository of the machines, and set eventstore_archive: package",
+    ),
+    b"\xd0\xcf\x11\xe0": ("a Windows installer", "Give the vendor's zip archive of this version"),
+    b"\x28\xb5\x2f\xfd": ("packed with zstd", _REPACK),
+    b"7z\xbc\xaf": ("a 7z archive", _REPACK),
+}
 # What the standard library raises for damaged content; zipfile and tarfile IndexError for odd names and fields.
 _DAMAGED = (
     *(EOFError, IndexError, KeyError, NotImplementedError, OverflowError, RuntimeError, ValueError),
@@ -83,6 +96,10 @@ class Archive:
             raise DistributionError(
                 f"unpacks to {self.size} bytes; at most {MAX_BYTES} are accepted", where=path, hint=REFUSED
             )
+        links = {entry.path: entry for entry in self.entries if entry.kind == "link"}
+        for link in links.values():
+            if _leads_outside(link, links):
+                raise _refused(path, str(link), f"is a link to {link.target!r}, which leads elsewhere")
 
     def top_level(self) -> list[str]:
         """Names of what will lie in the directory; those of directories end in a slash."""
@@ -157,6 +174,7 @@ def open_archive(path: str, package: str = "") -> t.Iterator[Archive]:
     ``package``: name and version, if it has the files of one. A Debian package says both itself.
     """
     with _reading(path, "it as zip, tar.gz or deb"):
+        _refuse_other_formats(path)
         opened: zipfile.ZipFile | tarfile.TarFile
         if deb.is_package(path):
             opened, package = deb.open_package(path)
@@ -168,6 +186,36 @@ def open_archive(path: str, package: str = "") -> t.Iterator[Archive]:
         with _reading(path, "its entries"):
             archive = Archive(path, opened, package)
         yield archive
+
+
+def _refuse_other_formats(path: str) -> None:
+    with open(path, "rb") as file:
+        found = _OTHER_FORMATS.get(file.read(4))
+    if found:
+        kind, remedy = found
+        raise DistributionError(
+            f"is {kind}; expected zip, tar.gz or deb", where=path, hint=f"Nothing was unpacked. {remedy}"
+        )
+
+
+def _leads_outside(link: Entry, links: t.Mapping[tuple[str, ...], Entry]) -> bool:
+    """Whether the file system would leave the directory on its way along this link, also through other links."""
+    place: list[str] = []
+    ahead, hops = list(link.path), 0
+    while ahead and hops <= MAX_LINK_HOPS:
+        part = ahead.pop(0)
+        if part == "..":
+            if not place:
+                return True
+            place.pop()
+        elif (*place, part) in links:
+            target = links[(*place, part)].target
+            if target.startswith("/"):
+                return True
+            ahead[:0], hops = target.split("/"), hops + 1
+        elif part not in ("", "."):
+            place.append(part)
+    return False
 
 
 def check_url(address: str) -> None:

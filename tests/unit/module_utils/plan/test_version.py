@@ -80,6 +80,19 @@ def test_without_a_version_the_plan_is_that_of_clusters_that_were_deployed_so():
     assert (refused.code, refused.hint) == ("no-version", "Write it, such as eventstore_version: 26.0.4")
 
 
+@pytest.mark.parametrize(
+    ("archive", "is_deployed"),
+    [
+        ("files/EventStore-OSS-Ubuntu-v3.4.0.tar.gz", True),
+        ("1.0.0/es.zip", True),
+        ("kurrentdb_26.1.2_amd64.deb", False),
+    ],
+)
+def test_the_default_version_is_deployed_from_an_archive_that_names_no_other(archive, is_deployed):
+    made = planned(None, eventstore_archive=archive, eventstore_archive_checksum=f"sha256:{'0' * 64}")
+    assert (versions.refusal(made, SILENT, {"es1": {}}) is None) == is_deployed
+
+
 @pytest.mark.parametrize("version", [None, "27.0.0"])
 def test_machines_that_have_run_a_version_tell_it_themselves(version):
     answering = {"members": [{"es_version": ""}, {"es_version": "3.4.0.0"}]}

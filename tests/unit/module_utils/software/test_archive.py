@@ -213,6 +213,30 @@ def test_a_zip_that_lies_about_a_size_writes_no_more_than_it_says(tmp_path: Path
     assert (tmp_path / "out/bomb").stat().st_size <= 10
 
 
+@pytest.mark.parametrize("name", ["absolute link", "link to the parent", "link above in steps", "link through a link"])
+@in_both_formats
+def test_a_link_that_leads_outside_is_refused_without_unpacking(tmp_path: Path, suffix: str, name: str) -> None:
+    """Check mode only opens the archive."""
+    path = WRITERS[suffix](tmp_path / "a", HOSTILE[name])
+    with pytest.raises(DistributionError, match="which leads elsewhere"), open_archive(str(path)):
+        pass
+
+
+@pytest.mark.parametrize(
+    ("beginning", "said"),
+    [
+        (b"\xed\xab\xee\xdb\x03\x00", "is an rpm package; .* Debian package .* eventstore_archive: package"),
+        (b"\x28\xb5\x2f\xfd", "is packed with zstd; .* as tar.gz or zip"),
+    ],
+)
+def test_another_format_is_named_with_a_remedy_that_works(tmp_path: Path, beginning: bytes, said: str) -> None:
+    path = tmp_path / "a"
+    path.write_bytes(beginning + bytes(4000))
+    with pytest.raises(DistributionError, match=said) as raised, open_archive(str(path)):
+        pass
+    assert "Download" not in str(raised.value)
+
+
 @pytest.mark.parametrize("content", [b"", b"<html>404</html>", b"PK\x03\x04", b"\x1f\x8b\x08\x00garbage"])
 def test_refuses_what_is_no_archive(tmp_path: Path, content: bytes) -> None:
     path = tmp_path / "a.zip"
