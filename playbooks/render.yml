@@ -35,7 +35,9 @@
       when: render_manager is mapping
       delegate_to: localhost
 
-    - name: Show the path of the files
+    - name: Show advice about the plan, and the path of the files
       eventstore.cluster.es_report:
-        outcome: ["{{ 'Would be written to' if ansible_check_mode else 'Written to' }} {{ render_folder }}: {{ ansible_play_hosts | join(', ') }}"]
+        outcome: "{{ ansible_play_hosts | eventstore.cluster.es_notes(hostvars) + [render_told] }}"
+      vars:
+        render_told: "{{ 'Would be written to' if ansible_check_mode else 'Written to' }} {{ render_folder }}: {{ ansible_play_hosts | join(', ') }}"
       run_once: true

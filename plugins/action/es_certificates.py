@@ -136,9 +136,9 @@ def _of_machine(plan: Plan, host: str) -> Result:
         "group": machine["group"],
         "key_password": machine["nodes"][0]["options"].get("CertificatePrivateKeyPassword"),
         "peers": [
-            {name: each[name] for name in ("name", "address", "server_name")}
-            for each in plan["endpoints"]
-            if each["host"] != host
+            {"name": endpoint["name"], "address": endpoint["address"], "server_name": tls.server_names(endpoint)}
+            for endpoint in plan["endpoints"]
+            if endpoint["host"] != host
         ],
     }
 

@@ -17,7 +17,7 @@ version_added: 2.0.0
 short_description: Format advice about machines
 description:
   - Formats the C(notes) that M(eventstore.cluster.es_preflight) returned for each machine, registered as
-    C(preflight_look).
+    C(preflight_look). Without that, they are the notes of C(preflight_plan).
 extends_documentation_fragment: eventstore.cluster.filters.machines
 positional: _input, hostvars
 """
@@ -36,6 +36,8 @@ _value:
 
 def es_notes(hosts: Hosts, hostvars: HostVars) -> list[str]:
     looks = looks_of(hosts, hostvars)
+    if not looks:
+        looks = {host: hostvars[host].get("preflight_plan", {}).get("hosts", {}).get(host, {}) for host in hosts}
     return summary.note_lines({host: [str(note) for note in look.get("notes", [])] for host, look in looks.items()})
 
 

@@ -13,9 +13,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import C
 Spec = t.Mapping[str, t.Mapping[str, t.Any]]
 
 
-def nearest(key: str, spec: Spec) -> str:
-    """The key of the spec that is most like this one, whatever its case and punctuation; "" if none is near."""
-    by_letters = {_letters(name): name for name in spec}
+def nearest(key: str, known: t.Iterable[str]) -> str:
+    """The known key that is most like this one, whatever its case and punctuation; "" if none is near."""
+    by_letters = {_letters(name): name for name in known}
     close = difflib.get_close_matches(_letters(key), by_letters, n=1, cutoff=0.6)
     return by_letters[close[0]] if close else ""
 

@@ -44,6 +44,7 @@ class Folder:
         self._root = root
         self._version = plan["version"]
         self._machines = {host: machine for host, machine in plan["hosts"].items() if machine["certificates"]}
+        self._cluster_dns = {endpoint["host"]: endpoint.get("cluster_dns", "") for endpoint in plan["endpoints"]}
         self._read = read
         files = self._files(FOLDER)
         self._authority_key = files.pop(AUTHORITY_KEY, "")
@@ -72,6 +73,7 @@ class Folder:
             client_names=tuple(dict.fromkeys(filter(None, client_names))),
             reserved_name=str(options.get("CertificateReservedNodeCommonName") or ""),
             server_only=bool(options.get("DisableClientAuthEkuValidation")),
+            cluster_dns=self._cluster_dns.get(host, ""),
         )
 
     def problems(self) -> list[Problem]:

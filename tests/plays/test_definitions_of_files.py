@@ -8,7 +8,7 @@ from pathlib import Path
 from tests.doubles.admin import Nodes
 from tests.integration.admin.test_users import OTHER, SECRET, playbook
 
-STATES = {"127.0.122.11": "Slave", "127.0.122.12": "Master", "127.0.122.13": "Slave"}
+STATES = {"127.0.213.11": "Slave", "127.0.213.12": "Master", "127.0.213.13": "Slave"}
 QUERY = "fromStream('bücher').when({})"
 DEFINED = {
     "eventstore_admin_password": SECRET,

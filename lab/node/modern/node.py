@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import functools
 import json
 import os
 import socket
@@ -13,7 +14,7 @@ import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import certificate
-from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
+from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint, is_ip
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.families import traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import discovery, members, membership
@@ -102,7 +103,6 @@ class ModernNode(Node):
         self._reread = reread
         self.identity = identity
         self._misnamed: set[str] = set()
-        self._found_by_dns: set[Endpoint] = set()
         self._resigning = False
         self._resigns_in_vain = os.environ.get(RETURNING)
         self._gossips: dict[Endpoint, Peer] = {}
@@ -305,7 +305,9 @@ class ModernNode(Node):
         """
         if self.identity is None or not shown:
             return self.identity is None
-        why = tls.denial(certificate.parse(shown), self.identity.reserved, named)
+        parsed = certificate.parse(shown)
+        known_as = next((name for name in self._names_of(named) if tls.carries(parsed, name)), named)
+        why = tls.denial(parsed, self.identity.reserved, known_as)
         if why:
             self.log(f"Connection from node was denied because {why}", WARNING, source="ClusterVNode")
         return not why
@@ -375,7 +377,7 @@ class ModernNode(Node):
         opened = await self._connect(Endpoint(member.internal_tcp.host, port), self.named["ReplicationIp"], context)
         if context:
             shown = certificate.parse(opened[1].get_extra_info("ssl_object").getpeercert(True))
-            is_right = tls.carries(shown, member.internal_http.host)
+            is_right = any(tls.carries(shown, known_as) for known_as in self._names_of(member.internal_http.host))
             (self._misnamed.discard if is_right else self._misnamed.add)(name)
         return opened
 
@@ -385,15 +387,19 @@ class ModernNode(Node):
             return
         await super()._ask(name, to_send)
 
-    async def _connect(
-        self, endpoint: Endpoint, own_ip: str, context: ssl.SSLContext | None, known_as: str = ""
-    ) -> Connection:
-        """``known_as``: the name or address that the certificate must carry, if it is not that of the endpoint."""
+    def _names_of(self, host: str) -> list[str]:
+        """The names of which the certificate of a node at this host must carry one (read in EndpointExtensions.cs)."""
+        takes_cluster_dns = self.traits.cluster_dns_in_certificates and self.named["DiscoverViaDns"] and is_ip(host)
+        return [host, self.named["ClusterDns"]] if takes_cluster_dns else [host]
+
+    async def _connect(self, endpoint: Endpoint, own_ip: str, context: ssl.SSLContext | None) -> Connection:
         host = await self._address(endpoint.host)
-        name = known_as or endpoint.host if context else None
-        return await asyncio.open_connection(
-            host, endpoint.port, local_addr=(own_ip, 0), ssl=context, server_hostname=name
-        )
+        connect = functools.partial(asyncio.open_connection, host, endpoint.port, local_addr=(own_ip, 0), ssl=context)
+        *names, last = self._names_of(endpoint.host)
+        for name in names if context else ():
+            with contextlib.suppress(ssl.SSLCertVerificationError):
+                return await connect(server_hostname=name)
+        return await connect(server_hostname=last if context else None)
 
     async def _address(self, host: str) -> str:
         if not self._nameservers:
@@ -409,22 +415,14 @@ class ModernNode(Node):
 
     async def _call(self, target: Endpoint) -> Connection:
         context = self.identity.asking if self.identity else None
-        try:
-            return await self._connect(target, self.named["NodeIp"], context)
-        except ssl.SSLCertVerificationError:
-            # Of a node that was found by the name of the cluster, that name will do.
-            if target not in self._found_by_dns or not self.traits.cluster_dns_in_certificates:
-                raise
-            return await self._connect(target, self.named["NodeIp"], context, self.named["ClusterDns"])
+        return await self._connect(target, self.named["NodeIp"], context)
 
     async def ask_master(self, method: str, path: str, body: bytes, headers: t.Mapping[str, str]) -> Answer:
         if self.master is None:
             raise GossipError("no leader is known")
         context = self.identity.asking if self.identity else None
-        timeout_s = FORWARD_TIMEOUT_S
-        return await request(
-            method, self.master.key, path, body=body, headers=headers, timeout_s=timeout_s, tls=context
-        )
+        how = {"timeout_s": FORWARD_TIMEOUT_S, "server_name": ",".join(self._names_of(self.master.key.host))}
+        return await request(method, self.master.key, path, body=body, headers=headers, tls=context, **how)
 
     async def _send_gossip(self) -> None:
         target = self.membership.target()
@@ -450,7 +448,6 @@ class ModernNode(Node):
                     None, lambda: discovery.resolve(name, nameservers=self._nameservers)
                 )
                 port = self.named.get("ClusterGossipPort", self.named["NodePort"])
-                self._found_by_dns = {Endpoint(ip, port) for ip in found}
                 return [Endpoint(ip, port) for ip in found]
             except GossipError as error:
                 self.log(f"Error while retrieving cluster members through DNS: {error}", ERROR)

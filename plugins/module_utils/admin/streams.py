@@ -97,7 +97,7 @@ class DefaultAcl(Definition):
 
     def look(self, leader: Leader) -> State | None:
         last = _last_event(leader, SETTINGS_STREAM)
-        found = {}
+        found: State = {}
         for streams, (acl, owner) in STREAMS.items():
             rights = last[acl] if isinstance(last.get(acl), dict) else {}
             found |= {f"{streams}.{right}": _listed(rights.get(key), owner) for right, key in RIGHTS.items()}

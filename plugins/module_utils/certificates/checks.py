@@ -15,6 +15,7 @@ from dataclasses import dataclass, replace
 from ansible_collections.eventstore.cluster.plugins.module_utils import families
 from ansible_collections.eventstore.cluster.plugins.module_utils.certificate import ENDS_SOON_S
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
+from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import is_ip
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
 
 if t.TYPE_CHECKING:
@@ -78,7 +79,8 @@ class Node:
     """What one node is to have. ``bundle``: its certificate and the intermediates; ``key_fault``: "" if the key fits.
 
     ``names``: those by which the others dial it, ``client_names``: clients. ``reserved_name``: its
-    CertificateReservedNodeCommonName, if any. ``server_only``: SERVER_ONLY.
+    CertificateReservedNodeCommonName, if any. ``server_only``: SERVER_ONLY. ``cluster_dns``: a name that the others
+    take in place of its addresses, if there is one.
     """
 
     where: str
@@ -88,6 +90,7 @@ class Node:
     client_names: tuple[str, ...] = ()
     reserved_name: str = ""
     server_only: bool = False
+    cluster_dns: str = ""
 
     @property
     def leaf(self) -> Seen:
@@ -253,7 +256,8 @@ def _missing(node: Node, names: t.Iterable[str]) -> list[str]:
 
 
 def _names(_cluster: Cluster, node: Node) -> t.Iterator[Problem]:
-    missing = _missing(node, node.names)
+    has_cluster_dns = bool(node.cluster_dns) and not _missing(node, [node.cluster_dns])
+    missing = [name for name in _missing(node, node.names) if not (has_cluster_dns and is_ip(name))]
     if missing or not node.leaf.certificate.names:
         yield Problem(
             DENIED,
@@ -263,7 +267,7 @@ def _names(_cluster: Cluster, node: Node) -> t.Iterator[Problem]:
         )
 
 
-def _client_names(_cluster: Cluster, node: Node) -> t.Iterator[Problem]:
+def _client_names(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
     """The nodes find each other then, and status is green, while no client can connect that checks certificates."""
     missing = _missing(node, node.client_names)
     if missing:
@@ -272,6 +276,14 @@ def _client_names(_cluster: Cluster, node: Node) -> t.Iterator[Problem]:
             f"clients are told to connect to {', '.join(missing)} (AdvertiseHostToClientAs), which the "
             f"{node.leaf.certificate} does not name: they refuse it",
             "Get a certificate that has this name, too, or change the option",
+        )
+    addresses = [name for name in _missing(node, node.names) if is_ip(name)]
+    if addresses and not node.client_names and not any(_names(cluster, node)):
+        yield Problem(
+            CLIENTS,
+            f"clients are told to connect to {', '.join(addresses)}, which the {node.leaf.certificate} does not name: "
+            "those that verify it refuse it",
+            "Set AdvertiseHostToClientAs to a name of each machine that the certificate covers",
         )
 
 
@@ -304,10 +316,19 @@ def _common_name(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
                 DENIED,
                 f"{other.where} takes only {reserved} for a node, and the common name of this one's certificate is "
                 f"{node.leaf.common_name}",
-                "Get certificates with the same common name for all nodes, or set CertificateReservedNodeCommonName on "
-                "all of them to a wildcard such as *.es.example.org",
+                _remedy_of_common_names(cluster.version),
             )
             return
+
+
+def _remedy_of_common_names(version: str) -> str:
+    same = "Get certificates with the same common name for all nodes"
+    if families.traits(version).shared_name:
+        return (
+            f"{same}, and set CertificateReservedNodeCommonName to that name unless it is {COMMON_NAME}. Or upgrade to "
+            f"23.10 or later: {version} compares the option letter by letter, also a wildcard"
+        )
+    return f"{same}, or set CertificateReservedNodeCommonName on all of them to a wildcard such as *.es.example.org"
 
 
 def _usages(cluster: Cluster, node: Node) -> t.Iterator[Problem]:

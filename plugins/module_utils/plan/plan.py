@@ -10,6 +10,7 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils import families
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
+from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import is_ip
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, TopologyError
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import join
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import lint, starts, version
@@ -311,7 +312,11 @@ def _endpoint(made: Plan, server: PlannedServer) -> PlannedEndpoint:
         "address": str(addresses.asked(server.options, port)),
         "internal": str(addresses.in_gossip(server.options, lists_clients=lists_clients)),
     }
-    return {**endpoint, "server_name": server.seed.host} if made["tls"] else endpoint
+    if made["tls"]:
+        endpoint["server_name"] = server.seed.host
+        if made["dns"] and traits.cluster_dns_in_certificates and is_ip(server.seed.host):
+            endpoint["cluster_dns"] = made["dns"]["name"]
+    return endpoint
 
 
 __all__ = ["plan"]

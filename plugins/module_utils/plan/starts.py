@@ -17,6 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.options 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import licence
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import PlannedServer, planned_servers
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import grouped
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan, ServicePlan
@@ -71,7 +72,20 @@ def check(plan: Plan, known: t.Sequence[Problem], inventory: t.Sequence[HostVari
             if effective.value("DisableAdminUi"):
                 notes.append("DisableAdminUi takes away what playbooks scavenge, move_master and scale ask a node for")
         plan["hosts"][server.host]["notes"] += [f"{server.name}: {told}" for told in notes]
+    if not places and not problems:  # all addresses can be read
+        _note_shared_client_addresses(plan)
     return problems
+
+
+def _note_shared_client_addresses(plan: Plan) -> None:
+    """A follower sends a client to the leader's address, where a load balancer may give it a follower again."""
+    nodes = [server for server, _service in planned_servers(plan["hosts"]) if server.kind == "database"]
+    for address, sharing in grouped((addresses.for_clients(node.options), node) for node in nodes).items():
+        for node in sharing if len(sharing) > 1 else ():
+            plan["hosts"][node.host]["notes"].append(
+                f"{node.name}: {len(sharing)} nodes tell clients the same address, {address}, so a client that is sent "
+                "to the leader can reach a follower again. Give each node its own name or port for clients"
+            )
 
 
 def planned(version: str, service: ServicePlan, kind: str = "database") -> layers.Effective:

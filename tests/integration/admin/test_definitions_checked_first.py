@@ -280,7 +280,7 @@ def test_an_acl_may_name_users_and_groups_of_the_same_run(there: Nodes) -> None:
 
 
 def test_an_acl_is_refused_where_nodes_have_no_users() -> None:
-    with Nodes({"127.0.126.2": "Leader"}, is_modern=True) as insecure:
+    with Nodes({"127.0.212.2": "Leader"}, is_modern=True) as insecure:
         with pytest.raises(EventStoreError, match="Insecure have no users, and enforce no ACL"):
             bring(insecure, DefaultAcl({"user_streams": {"write": []}}))
         assert insecure.changes() == []

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, layers, watchdog
+from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import is_ip
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import machines, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep, tls
@@ -74,6 +75,8 @@ def entry(server: Effective, kind: str) -> machines.Entry:
     values = server.by_name
     port = addresses.http_ports(values)[0]
     name = addresses.advertised(values, port).host
+    if server.options.traits.cluster_dns_in_certificates and values["DiscoverViaDns"] and is_ip(name):
+        name = tls.server_names({"server_name": name, "cluster_dns": values["ClusterDns"]})
     return {"address": str(addresses.asked(values, port)), "kind": kind, "server_name": name}
 
 

@@ -1,0 +1,41 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Slips in the values of variables: a mistyped key gets the nearest right one, and a harmless repetition passes."""
+
+from __future__ import annotations
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.filter.es_notes import es_notes
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import problem_lines
+from tests.unit.module_utils.plan.test_licence import planned
+
+
+@pytest.mark.parametrize(
+    ("variables", "said"),
+    [
+        ({"eventstore_turn": {"canery": True}}, "has the unknown key canery: write canary"),
+        ({"eventstore_nodes": [{"name": "database", "data_dr": "/srv"}]}, "Write data_dir"),
+        ({"eventstore_nameservers": ["127.0.0.10", "127.0.0.10:54"]}, "only one port of an address is asked"),
+    ],
+)
+def test_a_slip_is_refused(variables, said):
+    assert said in "".join(problem_lines(planned("4.1.4", **variables)["problems"]))
+
+
+@pytest.mark.parametrize("second", ["127.0.0.10", "127.0.0.10:53"])
+def test_the_same_name_server_twice_is_planned(second):
+    assert planned("4.1.4", eventstore_nameservers=["127.0.0.10", second])["problems"] == []
+
+
+@pytest.mark.parametrize(
+    ("version", "options"),
+    [
+        ("24.10.4", {"AdvertiseHostToClientAs": "lb.example.test", "AdvertiseNodePortToClientAs": 443}),
+        ("22.10.5", {"AdvertiseHostToClientAs": "lb.example.test"}),
+    ],
+)
+def test_one_address_of_all_nodes_for_clients_is_advised_against(version, options):
+    made = planned(version, eventstore_database_options=options)
+    (line,) = es_notes(list(made["hosts"]), {host: {"preflight_plan": made} for host in made["hosts"]})
+    assert line.startswith("- node1, node2, node3: database: 3 nodes tell clients the same address, lb.example.test:")
+    assert planned(version)["hosts"]["node1"]["notes"] == []
