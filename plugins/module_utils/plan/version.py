@@ -9,6 +9,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import families
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.releases import SERIES
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
@@ -16,6 +17,7 @@ if t.TYPE_CHECKING:
 NAME = "eventstore_version"
 # What was deployed where nobody said a version, and still is on machines that have run it.
 UNSAID = families.SAMPLES[0]
+_STATIONS = {series.newest for series in SERIES if series.is_station}
 
 # As the tag of a release, as apt and rpm print it, and as a server says it.
 _WRITTEN = re.compile(r"(?:oss-)?v?(\d+\.\d+\.\d+)(?:\.\d+)?(-[A-Za-z][0-9A-Za-z.]*)?(?:-\d[0-9A-Za-z._]*)?", re.ASCII)
@@ -60,7 +62,8 @@ def _example(given: object) -> str:
     meant = [each for each in families.RELEASES if isinstance(given, float) and float(series_of(each)) == given]
     near = meant or [each for each in families.RELEASES if each.startswith(f"{text}.")]
     near = near or [each for each in families.RELEASES if each.startswith(f"{text.partition('.')[0]}.")]
-    release = (near or families.RELEASES)[-1]
+    # A long-term release where there is the choice: the newest one can need a licence.
+    release = max(near or families.RELEASES, key=lambda newest: (newest in _STATIONS, families.parse(newest)))
     is_cut = meant and series_of(release) != text
     why = f". YAML reads {series_of(release)} as the number {given}" if is_cut else ""
     return f"Write {'all three numbers' if text else 'it'}, such as {NAME}: {release}{why}"
@@ -101,7 +104,7 @@ def refusal(
     if answers or any(look.get("last_versions") for look in looks.values()):
         return None
     version = plan["version"]
-    if not plan["version_said"]:
+    if not plan["version_said"] and not _may_be_default(plan):
         return Problem("no-version", f"{NAME} is not set, and no database node has run here", _example(""))
     if families.is_known(version) is None and accepted != version:
         newest = families.RELEASES[-1]
@@ -111,6 +114,15 @@ def refusal(
         )
         return Problem("unknown-series", text, hint)
     return None
+
+
+def _may_be_default(plan: Plan) -> bool:
+    """Whether each machine has an archive whose name has no other version. Its content is checked before it is used."""
+    for machine in plan["hosts"].values():
+        name = re.split(r"[/\\]", machine["software"]["archive"] or "")[-1]
+        if not name or set(re.findall(r"\d+\.\d+\.\d+", name)) - {UNSAID}:
+            return False
+    return True
 
 
 __all__ = ["NAME", "UNSAID", "missing", "note", "problems", "read", "refusal"]
