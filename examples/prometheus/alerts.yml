@@ -88,29 +88,40 @@ groups:
             MiB
           description: >-
             Free space there, or make the disk larger: the node ends when it begins a chunk that does not fit.
-      # One node is backed up, with the data of all.
+      # One node is backed up, with the data of all. Here and in the next two alerts, "never" counts as the time 0.
       - alert: EventStoreBackupOld
-        expr: time() - max without (instance, name) (eventstore_machine_last_backup_timestamp_seconds) > 2 * 86400
+        expr: >-
+          time() - (max without (instance, name) (eventstore_machine_last_backup_timestamp_seconds) or 0 * max without
+          (instance, name) (eventstore_machine_node_running)) > 2 * 86400
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: The last backup of the cluster is {{ $value | humanizeDuration }} old
-          description: Check what runs the playbook eventstore.cluster.backup, and its output.
+          summary: >-
+            {{ if gt $value 1e9 }}The cluster has never been backed up{{ else }}The last backup of the cluster is {{
+            $value | humanizeDuration }} old{{ end }}
+          description: Run the playbook eventstore.cluster.backups, and check eventstore_backup_schedule.
       - alert: EventStoreBackupNotSent
         expr: >-
-          max without (instance, name) (eventstore_machine_last_backup_timestamp_seconds) - max without (instance,
-          name) (eventstore_machine_last_sent_timestamp_seconds) > 86400
+          max without (instance, name) (eventstore_machine_last_backup_timestamp_seconds) - (max without (instance,
+          name) (eventstore_machine_last_sent_timestamp_seconds) or 0 * max without (instance, name, timer,
+          exported_job, reason) (eventstore_machine_job_failed{timer="send"})) > 86400
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: The last backup that was taken away is {{ $value | humanizeDuration }} older than the last backup
+          summary: >-
+            {{ if gt $value 1e9 }}No backup has ever been sent{{ else }}The last copy was made {{ $value |
+            humanizeDuration }} before the last backup{{ end }}
           description: Read journalctl of the unit that ends with -job-send on the machine with the backups.
       - alert: EventStoreBackupNotProved
-        expr: time() - max without (instance, name) (eventstore_machine_last_proof_timestamp_seconds) > 60 * 86400
+        expr: >-
+          time() - (max without (instance, name) (eventstore_machine_last_proof_timestamp_seconds) or 0 * max without
+          (instance, name) (eventstore_machine_last_backup_timestamp_seconds)) > 60 * 86400
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: A node was last started with a backup {{ $value | humanizeDuration }} ago
+          summary: >-
+            {{ if gt $value 1e9 }}No backup has ever been verified{{ else }}The last verification of a backup was {{
+            $value | humanizeDuration }} ago{{ end }}
           description: Run the playbook eventstore.cluster.backup_prove.
       - alert: EventStoreJobFailed
         expr: eventstore_machine_job_failed == 1
@@ -118,9 +129,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: >-
-            The job {{ $labels.job }} of the timers on {{ $labels.instance }} fails again and again: {{ $labels.reason
-            }}
-          description: Read journalctl of the unit that ends with -job-{{ $labels.job }} on this machine.
+            The job {{ $labels.timer }} on {{ $labels.instance }} fails again and again: {{ $labels.reason }}
+          description: Read journalctl of the unit that ends with -job-{{ $labels.timer }} on this machine.
       - alert: EventStoreScavengeOld
         expr: time() - eventstore_machine_last_scavenge_timestamp_seconds > 60 * 86400
         for: 1h

@@ -24,11 +24,11 @@
       delay: 1
       failed_when: timers_chosen.stdout_lines | length != 1
 
-    - name: The others say whose turn it was
+    - name: The others have seen that it was made
       ansible.builtin.command: machine exec {{ item }} cat /var/lib/eventstore/last-run-backup
       changed_when: false
       register: timers_others
-      until: timers_others.stdout is search('is made of ' ~ timers_chosen.stdout)
+      until: timers_others.stdout is search(hostvars[timers_chosen.stdout].eventstore_int_ip ~ ' has made the backup')
       retries: 20
       delay: 1
       loop: "{{ ['node1', 'node2', 'node3'] | difference(timers_chosen.stdout_lines) }}"

@@ -19,12 +19,11 @@
   run_once: true
 
 - name: Get the backup from where it was taken
-  ansible.builtin.shell: >-
-    umask 066 && rm -rf "$BACKUP" && mkdir -p "$BACKUP" && ( {{ eventstore_backup_receive }} ) && mv "$BACKUP" "$(dirname "$BACKUP")/$NAME"
-  environment:
-    NAME: "{{ restore_backup }}"
-    BACKUP: "{{ eventstore_backup_dir | default('/var/backups/eventstore') }}/{{ restore_cluster }}/.unfinished-{{ restore_backup }}"
+  eventstore.cluster.es_backup_receive:
+    cluster: "{{ restore_cluster }}"
+    backup: "{{ restore_backup }}"
+    path: "{{ eventstore_backup_dir | default(omit) }}"
+    command: "{{ eventstore_backup_receive }}"
   register: restore_received
-  changed_when: not ansible_check_mode # which gets nothing
   when: restore_receives and restore_having | length == 0
   run_once: true

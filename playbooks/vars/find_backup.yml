@@ -2,7 +2,7 @@
 ---
 restore_having: "{{ ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, ['restore_own', 'stat', 'exists'])) | selectattr(1) | map('first')
   + restore_files.results | selectattr('stat', 'defined') | selectattr('stat.exists') | map(attribute='item')
-  + ([ansible_play_hosts_all | first] if restore_received is changed else []) }}"
+  + ([ansible_play_hosts_all | first] if restore_received is changed and not ansible_check_mode else []) }}"
 restore_from: "{{ restore_having | first | default(inventory_hostname) }}"
 restore_received: {changed: false}
 restore_receives: "{{ eventstore_backup_receive | default('') != '' and restore_backup != '' }}"

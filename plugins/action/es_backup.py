@@ -9,7 +9,7 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.modules.es_backup import ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import Result, TaskFailure
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.fetching import Fetcher
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.fetching import Fetcher, unlogged
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.turns import ExclusiveAction
 
@@ -35,7 +35,8 @@ class ActionModule(ExclusiveAction):
         return result
 
     def _said(self, command: str) -> str:
-        return str(self._low_level_execute_command(command)["stdout"])
+        with unlogged(self._play_context, self._connection._play_context):
+            return str(self._low_level_execute_command(command)["stdout"])
 
     def lines(self, result: Result) -> t.Iterator[str]:
         if "copied" in result:

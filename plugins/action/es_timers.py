@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import join
-from ansible_collections.eventstore.cluster.plugins.module_utils.work import settings
+from ansible_collections.eventstore.cluster.plugins.module_utils.work import settings, units
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.vaulted import decrypted
 
@@ -24,7 +24,15 @@ class ActionModule(HostAction):
                 "schedules": wanted,
                 "program": settings.program(machine),
                 "config": join(machine["config_dir"], "jobs.json"),
-                "settings": settings.settings(self.plan, self.host, variables) if wanted else {},
+                "settings": settings.settings(self.plan, self.host, variables, self._peers()) if wanted else {},
                 **self._task.args,
             }
         )
+
+    def _peers(self) -> list[str] | None:
+        """Return the machines whose backup timer runs together with this one; None if the inventory does not say."""
+        name, hostvars = settings.SCHEDULES[units.BACKUP], self.variables["hostvars"]
+        own = hostvars[self.host].get(name)
+        if not own or "schedules" in self._task.args:
+            return None
+        return [host for host in self.plan["hosts"] if hostvars[host].get(name) == own]

@@ -14,7 +14,8 @@ description:
   - Reads the files in an order that lets a node start with the copy, and begins again if the node replaces files
     meanwhile. The backup gets its name when all of it is on the disk.
   - Links completed files that the previous backup of the node already has, so that they take no space again.
-  - Fails at once if the node is being scavenged, or if there is no space for the backup.
+  - Fails at once if the node is being scavenged, if the disk of O(path) is not mounted, or if there is no space for
+    the backup.
   - Until the backup is done, M(eventstore.cluster.es_service) stops no node of the cluster, and
     M(eventstore.cluster.es_scavenge) scavenges none.
 extends_documentation_fragment:
@@ -33,7 +34,8 @@ options:
     type: path
     default: /var/backups/eventstore
   keep:
-    description: The number of backups of the cluster to keep. A backup that you rename stays too.
+    description: The number of backups of the cluster to keep. A backup that you rename stays too, and so does an
+      older one unless a later backup has the same database with a log that is at least as long.
     type: int
     default: 7
   fetch:

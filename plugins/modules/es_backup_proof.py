@@ -15,6 +15,7 @@ description:
     written just before the backup.
   - Changes neither the backup nor the nodes of the cluster and their data. Links the files of the backup, so it needs
     little space. The machine needs memory for one more node.
+  - Notes the result next to the backup. No later backup links a file that was found damaged.
 extends_documentation_fragment:
   - eventstore.cluster.attributes
   - eventstore.cluster.nodes.alone
@@ -70,8 +71,10 @@ seconds:
 import os
 import time
 import typing as t
+from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import proof, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule, finish, require_yaml
 from ansible_collections.eventstore.cluster.plugins.module_utils.work import results
 
@@ -94,9 +97,17 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
         return found
     began = time.monotonic()
     software = proof.Software(params["executable"], params["version"], params["options"])
-    unread = proof.prove(backup, software, params["timeout"])
-    if params["options"].get("Db") and os.path.isdir(params["options"]["Db"]):
-        store.note(params["options"]["Db"], results.LAST_PROOF, f"{backup.name}\n", time.time())
+    db = params["options"].get("Db")
+    has_data = bool(db) and os.path.isdir(db)
+    try:
+        unread = proof.prove(backup, software, params["timeout"])
+    except ServiceError:
+        if has_data and backups.noted(backup.name, store.FAILED):
+            store.note(db, results.FAILED_PROOF, f"{backup.name}\n", time.time())
+        raise
+    if has_data:
+        store.note(db, results.LAST_PROOF, f"{backup.name}\n", time.time())
+        Path(db, results.FAILED_PROOF).unlink(missing_ok=True)
     found |= {"event": "", "warnings": [f"The backup has its whole log, but {unread}"]} if unread else {}
     return {**found, "seconds": round(time.monotonic() - began, 1)}
 

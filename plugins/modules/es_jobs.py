@@ -11,13 +11,24 @@ short_description: Report which scheduled jobs have failed
 version_added: 2.0.0
 description:
   - Asks the manager or the exporter of each machine, over HTTP, how the last run of each job of
-    M(eventstore.cluster.es_timers) ended. Skips machines that have neither.
+    M(eventstore.cluster.es_timers) ended. Skips machines that have neither, unless O(registered) has their results.
   - Reads the plan from the variable C(preflight_plan).
 extends_documentation_fragment:
   - eventstore.cluster.attributes
 attributes:
   diff_mode: {support: none}
   platform: {platforms: all}
+options:
+  registered:
+    description: The name of the variable in which the machines have registered M(eventstore.cluster.es_backup_info).
+      Machines that have it are not asked over HTTP.
+    type: str
+    version_added: 2.1.0
+  table:
+    description: Shows the backups in O(registered) as a table, and the problems.
+    type: bool
+    default: false
+    version_added: 2.1.0
 """
 
 EXAMPLES = r"""
@@ -28,6 +39,14 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
+backups:
+  description: How long ago the last backup, copy and verification were, by the results in O(registered). Empty if the
+    cluster has neither backups nor a schedule for them.
+  returned: success
+  type: list
+  elements: dict
+  sample: [{name: Last backup, value: 5 h ago on es2, tone: good}]
+  version_added: 2.1.0
 problems:
   description: A problem for each job whose last run was refused or failed, as in the fact C(es_gossip).
   returned: success

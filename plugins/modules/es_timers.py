@@ -16,7 +16,9 @@ description:
     therefore needs no option, except to remove the timers.
   - Every machine starts the job at the same time, but only one node is backed up, and the nodes are scavenged one after
     the other. If M(eventstore.cluster.es_backup) or M(eventstore.cluster.es_scavenge) would refuse, so does the job,
-    and tries again later.
+    and tries again later. If the first machine makes no backup, the next one does.
+  - With a backup or a scavenge there is one more timer, C(resume). It starts a job that a reboot has interrupted, or
+    whose time did not exist in the night in which the clocks went forward.
 extends_documentation_fragment:
   - eventstore.cluster.attributes
   - eventstore.cluster.attributes.files
@@ -68,15 +70,20 @@ timers:
 
 import json
 import os
-import sys
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import commands
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret import MASK
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule, finish
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.programs import find_python
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.systemd import BOOTED, UNITS
 from ansible_collections.eventstore.cluster.plugins.module_utils.work import units
+
+# Where systemd keeps the last run of a persistent timer.
+STAMPS = Path("/var/lib/systemd/timers")
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "name": {"type": "str", "required": True},
@@ -88,21 +95,30 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
 
 
 class TimersModule(DiscreetModule):
-    """A module that knows the password among the settings."""
+    """A module that shows neither the password nor the send command. ``settings`` has them, ``params`` does not."""
+
+    settings: dict[str, t.Any]
 
     def secrets(self) -> set[str]:
-        return {str(self.params["settings"].get("password") or "")} - {""}
+        found = commands.find_secrets(str(self.settings.get("send") or ""))
+        return {*found, str(self.settings.get("password") or "")} - {""}
+
+    def _log_invocation(self) -> None:
+        self.settings = self.params["settings"] or {}
+        masked = {name: MASK for name in ("send", "password") if self.settings.get(name)}
+        self.params["settings"] = {**self.settings, **masked}
+        super()._log_invocation()
 
 
-def run(module: DiscreetModule) -> dict[str, t.Any]:
+def run(module: TimersModule) -> dict[str, t.Any]:
     """The result of the module."""
     params = module.params
     schedules = {job: str(when or "") for job, when in params["schedules"].items()}
     _require_valid(schedules, module)
-    command = [sys.executable, params["program"], "job", "--config", params["config"]]
+    command = [find_python(), params["program"], "job", "--config", params["config"]]
     texts = units.units(params["name"], command, schedules)
     wanted = {str(UNITS / name): texts.get(name) for name in units.unit_files(params["name"])}
-    settings = json.dumps(params["settings"], indent=1, sort_keys=True) + "\n" if texts else None
+    settings = json.dumps(module.settings, indent=1, sort_keys=True) + "\n" if texts else None
     changes = {
         path: (before, after)
         for path, after in {params["config"]: settings, **wanted}.items()
@@ -145,6 +161,8 @@ def _apply(changes: t.Mapping[str, tuple[str | None, str | None]], *, secret: st
     timers = {os.path.basename(path): after for path, (_before, after) in changes.items() if path.endswith(".timer")}
     for name in (name for name, after in timers.items() if after is None):
         _systemctl(module, "disable", "--now", name)
+    for name in timers:  # or a new time that has passed since the last run would start the job at once
+        (STAMPS / f"stamp-{name}").unlink(missing_ok=True)
     for path, (_before, after) in changes.items():
         if after is None:
             Path(path).unlink()

@@ -16,11 +16,13 @@ import typing as t
 import zlib
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, retention, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 
 MIB = 1024 * 1024
 PIECE_MIB = 8
+# So much passes through the temporary directory of the login user at once. A table of the index can have gigabytes.
+SENT_PIECE_MIB = 64
 
 
 class Fetcher:
@@ -39,17 +41,16 @@ class Fetcher:
             with backups.begun(new):
                 for name, file in new.files.items():
                     if not (last and _link(last, new, name)):
-                        self._copy(f"{directory}/{name}", new.path / name, file)
+                        self._copy(directory, name, new.path / name, file)
                 copying.require_whole(new)
                 backups.finish(new)
-            for each in store.surplus(backups.all(), keep):
-                backups.remove(each)
+            retention.apply(backups, keep, new.name)
         return new.path
 
-    def _copy(self, source: str, target: Path, file: store.File) -> None:
+    def _copy(self, directory: str, name: str, target: Path, file: store.File) -> None:
         checksum, left = 0, file.used
         with open(target, "xb") as stream:
-            for piece in self._pieces(source) if left else ():
+            for piece in self._pieces(f"{directory}/{name}") if left else ():
                 checksum = zlib.crc32(piece[:left], checksum)
                 left -= stream.write(piece[:left])
                 if not left:
@@ -58,7 +59,17 @@ class Fetcher:
             os.ftruncate(stream.fileno(), file.size)
             os.fsync(stream.fileno())
         if left or checksum != file.crc32:
+            if not left:  # or the connection was cut
+                self._note_damage(directory, name)
             raise copying.damaged(target.name, target.parent)
+
+    def _note_damage(self, directory: str, name: str) -> None:
+        """Keep the next backup on the machine from linking a file that has arrived with another checksum."""
+        parent, backup = os.path.split(directory)
+        notes = shlex.quote(f"{parent}/{store.NOTES}")
+        note = f"{notes}/{shlex.quote(backup)}.{store.FAILED}"
+        with contextlib.suppress(ServiceError):
+            self._run(f"umask 077; mkdir -p {notes} && echo {shlex.quote(name)} >>{note}")
 
     def _pieces(self, path: str) -> t.Iterator[bytes]:
         """The content of a file. With a terminal, messages of sudo come before the mark."""
@@ -83,6 +94,7 @@ class Sender:
         """
         backup = store.load(source)
         copying.require_whole(backup)
+        copying.require_sound(backup)
         made = f"{path}/{backup.name}"
         fresh = f"{path}/{store.UNFINISHED}{host}"  # machines can have one directory in common
         self._run(f"rm -rf {shlex.quote(fresh)}")  # what a killed run has left takes space
@@ -95,6 +107,8 @@ class Sender:
             self._run(f"chown -R --reference={shlex.quote(data)} {rooms} 2>/dev/null || :")
             manifest = os.stat(source / store.MANIFEST).st_size
             self._send(source / store.MANIFEST, f"{fresh}/{store.MANIFEST}", scratch, store.File(manifest, manifest, 0))
+            notes = shlex.quote(f"{path}/{store.NOTES}/{backup.name}")  # of an earlier copy that was removed by hand
+            self._run(f"test -e {shlex.quote(made)} || rm -f {notes}.*")
             self._run(f"mv -T {shlex.quote(fresh)} {shlex.quote(made)} || test -e {shlex.quote(made)}/{store.MANIFEST}")
         finally:
             self._run(f"rm -rf {shlex.quote(fresh)}")
@@ -113,23 +127,39 @@ class Sender:
 
     def _send(self, source: Path, target: str, scratch: str, file: store.File) -> None:
         """Only the part that is used: the rest of the last chunk is a hole."""
-        with tempfile.NamedTemporaryFile() as part:
-            if file.used < file.size:
-                copying.copy_file(source, Path(f"{part.name}.part"), file.used)
-                os.replace(f"{part.name}.part", part.name)
-                os.truncate(part.name, file.used)
-            self._put(part.name if file.used < file.size else str(source), scratch)
-        to = shlex.quote(target)
-        self._run(f"umask 077; cat {shlex.quote(scratch)} >{to} && truncate -s {file.size} {to}")
+        to, piece_bytes = shlex.quote(target), SENT_PIECE_MIB * MIB
+        with open(source, "rb") as stream:
+            for start in range(0, file.used or 1, piece_bytes):
+                with tempfile.NamedTemporaryFile() as part:
+                    part.write(stream.read(min(piece_bytes, file.used - start)))
+                    part.flush()
+                    self._put(part.name, scratch)
+                is_last = start + piece_bytes >= file.used
+                finish = f" && truncate -s {file.size} {to}" if is_last else ""
+                self._run(f"umask 077; cat {shlex.quote(scratch)} >>{to}{finish}")
 
 
 def _link(last: store.Backup, new: store.Backup, name: str) -> bool:
     """Whether the last backup has the same file, so that it can be linked."""
     with contextlib.suppress(OSError):  # also where the file system has no links
-        if last.files.get(name) == new.files[name]:
+        file = new.files[name]
+        if last.files.get(name) == file and (not copying.has_failed(last) or copying.is_sound(last.path / name, file)):
             os.link(last.path / name, new.path / name)
             return True
     return False
 
 
-__all__ = ["Fetcher", "Sender"]
+@contextlib.contextmanager
+def unlogged(*contexts: t.Any) -> t.Iterator[None]:
+    """Set no_log in these play contexts: with -vvv a connection prints the output of a command, here the database."""
+    before = [context.no_log for context in contexts]
+    for context in contexts:
+        context.no_log = True
+    try:
+        yield
+    finally:
+        for context, value in zip(contexts, before):
+            context.no_log = value
+
+
+__all__ = ["Fetcher", "Sender", "unlogged"]

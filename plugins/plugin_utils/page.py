@@ -57,10 +57,12 @@ def view(
     outcome: t.Sequence[str] = (),
     failure: str = "",
     notes: t.Sequence[str] = (),
+    backups: t.Sequence[t.Mapping[str, str]] = (),
 ) -> View:
     """What the page says.
 
     ``turns``: machine and ``watched`` of each restart, in their order, and of the time after; ``failure``: of the play.
+    ``backups``: as es_jobs returns them.
     """
     healthy = GOOD if gossip["healthy"] else DOUBTFUL
     rows = overview.rows(gossip)
@@ -82,6 +84,7 @@ def view(
         "heads": heads,
         "rows": [_row(row, gossip, heads) for row in rows],
         "notes": list(notes),
+        "backups": list(backups),
         "ends": overview.next_lines(gossip, plan),
         "asked": asked.astimezone(timezone.utc).strftime("%Y-%m-%d %H:%M:%S UTC"),
     }

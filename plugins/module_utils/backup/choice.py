@@ -14,20 +14,28 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ClusterView
 
 
-def choose(gossip: ClusterFacts, hosts: t.Collection[str]) -> MemberFacts:
-    """A node in sync on one of these machines, the master only if there is no other.
+def rank(gossip: ClusterFacts, hosts: t.Collection[str]) -> list[MemberFacts]:
+    """Return the nodes in sync on these machines, the leader last; GossipError if there is none, or no quorum.
 
-    Of several the first by name: each night the same one, so that its backup is linked to the last one.
+    The order is by name: each night the same node is first, so that its backup is linked to the last one.
     """
     master = gossip["master"]["name"] if gossip["master"] else ""
-    there = [each for each in gossip["members"] if each["in_sync"] and each["host"] in hosts]
-    if not there:
-        states = ", ".join(f"{each['name']} {each['state'] or 'silent'}" for each in gossip["members"])
+    there = [member for member in gossip["members"] if member["in_sync"] and member["host"] in hosts]
+    # A leader that was just cut off takes itself for in sync, and lacks what the others have acknowledged since.
+    if not there or not gossip["has_quorum"]:
+        states = ", ".join(f"{member['name']} {member['state'] or 'silent'}" for member in gossip["members"])
+        reason = f"no node of the machines {', '.join(hosts)} is in sync" if gossip["has_quorum"] else "no quorum"
         raise GossipError(
-            f"no backup was made: no node of the machines in this play is in sync ({states or 'no node answers'})",
-            hint="Run playbook eventstore.cluster.status, and restore the quorum first",
+            f"no backup was made: {reason} ({states or 'no node answers'})",
+            hint="Run playbook eventstore.cluster.status, and fix the problems that it shows",
+            codes=[] if gossip["has_quorum"] else ["no-quorum"],
         )
-    return min(there, key=lambda each: (each["name"] == master, each["name"]))
+    return sorted(there, key=lambda member: (member["name"] == master, member["name"]))
+
+
+def choose(gossip: ClusterFacts, hosts: t.Collection[str]) -> MemberFacts:
+    """Return the node to back up."""
+    return rank(gossip, hosts)[0]
 
 
 def found(backups: Store, name: str) -> Backup:
@@ -76,4 +84,4 @@ def require_restorable(cluster: ClusterView, host: str, position: int) -> None:
         )
 
 
-__all__ = ["choose", "found", "require_restorable"]
+__all__ = ["choose", "found", "rank", "require_restorable"]

@@ -15,7 +15,13 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import contents
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.aside import DB, INDEX
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup.store import Backup, File, Store
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.store import (
+    FAILED,
+    UNFINISHED,
+    Backup,
+    File,
+    Store,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import CHUNK, EPOCH, INDEX_MAP, WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, ServiceError
 
@@ -78,6 +84,7 @@ class _Copier:
     def __init__(self, db: Path, index: Path, new: Backup, last: Backup | None, keep: t.Callable[[], None]) -> None:
         self._rooms = {DB: db, INDEX: index}
         self._new, self._last, self._keep = new, last, keep
+        self._is_doubtful = bool(last and has_failed(last))
         self.copied_bytes = 0
 
     def run(self) -> None:
@@ -138,6 +145,8 @@ class _Copier:
             file, old = self._last.files[key], self._last.path / key
             with contextlib.suppress(OSError):  # also where the file system has no links, or no more of them
                 if file.used == file.size == source.stat().st_size and ends(source) == ends(old):
+                    if self._is_doubtful and not is_sound(old, file, self._keep):
+                        return None
                     os.link(old, self._new.path / key)
                     return file
         return None
@@ -169,22 +178,46 @@ def require_whole(backup: Backup) -> None:
 
 def require_sound(backup: Backup) -> None:
     """ServiceError where a file is no longer what was copied. Reads all of them."""
-    for name, file in backup.files.items():
-        checksum, todo = 0, file.used
-        with open(backup.path / name, "rb") as stream:
+    names = [name for name, file in backup.files.items() if not is_sound(backup.path / name, file)]
+    if names:
+        note_failure(backup.path, names)
+        raise damaged(names[0], backup.path)
+
+
+def is_sound(path: Path, file: File, keep: t.Callable[[], None] = lambda: None) -> bool:
+    """Return whether a file can be read and has its checksum."""
+    checksum, todo = 0, file.used
+    try:
+        with open(path, "rb") as stream:
             while todo and (block := stream.read(min(BLOCK_BYTES, todo))):
+                keep()
                 checksum = zlib.crc32(block, checksum)
                 todo -= len(block)
-        if checksum != file.crc32:
-            raise damaged(name, backup.path)
+    except PermissionError:  # says nothing about the file
+        raise
+    except OSError:
+        return False
+    return checksum == file.crc32
+
+
+def has_failed(backup: Backup) -> bool:
+    """Return whether a backup has failed a check. Its files are then read before they are linked."""
+    return Store.around(backup.path).noted(backup.name, FAILED) is not None
+
+
+def note_failure(directory: Path, names: t.Collection[str] = ()) -> None:
+    """Keep later backups from linking the damaged files of a finished one."""
+    if not any(part.startswith(UNFINISHED) for part in directory.parts):
+        Store.around(directory).note_failure(directory.name, names)
 
 
 def damaged(name: str, directory: Path) -> ServiceError:
-    """The error for a file of a backup that has another checksum."""
+    """Note that a file of a backup has another checksum, and return the error for it."""
+    note_failure(directory, [name])
     return ServiceError(
         f"{name} is damaged: its checksum is another one than when it was copied",
         where=str(directory),
-        hint="Use another backup, and check the disk. Later backups of the same node may have the same file",
+        hint="Use another backup, and check the disk. The next backup copies this file from the node again",
     )
 
 
@@ -248,8 +281,11 @@ __all__ = [
     "damaged",
     "ends",
     "fill",
+    "has_failed",
+    "is_sound",
     "locked",
     "needed_bytes",
+    "note_failure",
     "require_sound",
     "require_space",
     "require_whole",

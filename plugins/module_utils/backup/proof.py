@@ -19,7 +19,14 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import families
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import contents, copying
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup.store import DIRECTORY, Backup
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.store import (
+    DIRECTORY,
+    FAILED,
+    VERIFIED,
+    Backup,
+    Store,
+    used,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, document, isolated
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import WRITER
@@ -67,7 +74,11 @@ class Software(t.NamedTuple):
     options: t.Mapping[str, t.Any] = {}
 
 
-class Failed(ServiceError):
+class Faulty(ServiceError):
+    """The backup has failed its verification; other errors say that it could not be verified."""
+
+
+class Failed(Faulty):
     """The node did not start with the backup, or has less than that."""
 
 
@@ -76,8 +87,25 @@ def prove(backup: Backup, software: Software, timeout_s: float) -> str:
 
     Gives why the event of the backup could not be read, which says nothing against the backup.
     """
-    copying.require_whole(backup)
-    copying.require_sound(backup)
+    backups = Store.around(backup.path)
+    with used(backup.path):
+        copying.require_sound(backup)
+        try:
+            copying.require_whole(backup)
+        except ServiceError:
+            backups.note_failure(backup.name)
+            raise
+        try:
+            unread = _start_node(backup, software, timeout_s)
+        except Faulty:
+            backups.note_failure(backup.name)
+            raise
+        backups.note(backup.name, VERIFIED)
+        backups.forget(backup.name, FAILED)
+    return unread
+
+
+def _start_node(backup: Backup, software: Software, timeout_s: float) -> str:
     scratch, before = backup.path.parent / SCRATCH, _stamps(backup)
     with alone(scratch):
         for attempt in range(1, ATTEMPTS + 1):
@@ -91,7 +119,7 @@ def prove(backup: Backup, software: Software, timeout_s: float) -> str:
                 if attempt == ATTEMPTS:
                     raise
     if _stamps(backup) != before:
-        raise ServiceError("the node has changed files of the backup", where=str(backup.path), hint="Make a new backup")
+        raise Faulty("the node has changed files of the backup", where=str(backup.path), hint="Make a new backup")
     return unread
 
 
@@ -244,7 +272,7 @@ def _require_event(at: Endpoint, backup: Backup) -> str:
 
     last = wait_until(read, lambda answer: answer is None, timeout_s=READ_S).last
     if last and last.status in (200, 404, 410):
-        raise ServiceError(
+        raise Faulty(
             f"the node started, but has not the event {path}, which was acknowledged before the backup: "
             f"{last.text or 'another event is there'}",
             where=backup.name,

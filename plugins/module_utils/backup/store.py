@@ -3,19 +3,22 @@
 """The backups of one cluster: ``orders/20261218T201501Z-es2-database`` and so on.
 
 Each has ``db`` and ``index`` as a node has them, and ``backup.json``. A backup that is not finished, or half removed,
-has a name that begins with a dot.
+has a name that begins with a dot. A finished one never changes: what happens to it later is in ``.notes/NAME.KIND``.
 """
 
 from __future__ import annotations
 
 import contextlib
+import fcntl
 import json
 import os
+import re
 import shutil
 import typing as t
-from dataclasses import asdict, dataclass, field
+from dataclasses import dataclass, field
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.aside import DB, INDEX
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic
@@ -27,6 +30,12 @@ MANIFEST = "backup.json"
 UNFINISHED = ".unfinished-"
 # The layout of a backup. Another one is not read.
 FORMAT = 1
+NOTES = ".notes"
+# The kinds of notes. DUE: the backup waits to be sent. FAILED has the names of the damaged files, one in each line.
+DUE, SENT, VERIFIED, FAILED = "due", "sent", "verified", "failed"
+# backup.json begins with the fields that a list of backups needs. The files come after them, and can be thousands.
+_HEAD_BYTES = 4096
+_FILES = re.compile(rb',\s*"files"\s*:')
 
 
 class File(t.NamedTuple):
@@ -45,7 +54,8 @@ class Backup:
     """A backup; ``position``: up to where its log goes, ``time``: when it was begun, in UTC.
 
     ``event``: the path and the id of an event that was written right before, empty if none was. ``path``: the directory
-    where it is now, which it does not say itself.
+    where it is now, which it does not say itself. ``database``: its id, empty if the log is encrypted. ``sequence``:
+    its place in the order of its store, 0 for a backup of release 2.0.
     """
 
     cluster: str
@@ -58,17 +68,40 @@ class Backup:
     files: dict[str, File] = field(default_factory=dict)
     format: int = FORMAT
     path: Path = Path()
+    database: str = ""
+    sequence: int = 0
 
     @property
     def name(self) -> str:
-        return f"{self.time}-{self.node.replace('/', '-')}"
+        return _name(self.time, self.node)
 
     @property
     def size(self) -> int:
         return sum(file.used for file in self.files.values())
 
     def to_text(self) -> str:
-        return json.dumps({name: value for name, value in asdict(self).items() if name != "path"}, indent=1)
+        head = {name: value for name, value in vars(self).items() if name not in ("path", "files")}
+        return json.dumps({**head, "size": self.size, "files": self.files}, indent=1)
+
+
+class Entry(t.NamedTuple):
+    """A backup without the list of its files. ``size`` is None for a backup of release 2.0, which does not state it."""
+
+    path: Path
+    node: str
+    time: str
+    database: str
+    sequence: int
+    position: int
+    size: int | None
+
+    @property
+    def name(self) -> str:
+        return _name(self.time, self.node)
+
+
+def _name(time: str, node: str) -> str:
+    return f"{time}-{node.replace('/', '-')}"
 
 
 def read(text: str | bytes) -> Backup:
@@ -89,6 +122,8 @@ def read(text: str | bytes) -> Backup:
             epoch=int(content["epoch"]),
             event=str(content["event"]),
             files=files,
+            database=str(content.get("database", "")),
+            sequence=int(content.get("sequence", 0)),
         )
     except (KeyError, TypeError, ValueError, AttributeError) as error:
         raise FormatError(f"{MANIFEST} is incomplete: {error!r}") from None
@@ -104,6 +139,48 @@ def load(directory: Path) -> Backup:
     return found
 
 
+def read_entry(directory: Path) -> Entry:
+    """Read the beginning of ``backup.json``; FormatError if it describes no backup."""
+    with open(directory / MANIFEST, "rb") as stream:
+        head, *files = _FILES.split(stream.read(_HEAD_BYTES), maxsplit=1)
+    try:
+        content = parse_json(head + b"}") if files else {}
+        backup = read(json.dumps({"format": FORMAT, **content, "files": {}}))
+        size = content["size"] if isinstance(content.get("size"), int) else None
+    except FormatError:  # another program has written the fields in another order
+        backup = load(directory)
+        size = backup.size
+    database = backup.database or identify(directory, backup.position)
+    return Entry(directory, backup.node, backup.time, database, backup.sequence, backup.position, size)
+
+
+def identify(directory: Path, position: int) -> str:
+    """Return the id of the database in a backup; empty if its first chunk does not tell."""
+    first = directory / DB / "chunk-000000.000000"
+    for path in [first] if first.exists() else first.parent.glob("chunk-000000.*"):
+        with contextlib.suppress(OSError), open(path, "rb") as stream:
+            return identity.of_chunk(stream.read(identity.HEAD_BYTES), position)
+    return ""
+
+
+@contextlib.contextmanager
+def used(directory: Path) -> t.Iterator[None]:
+    """Keep other runs from removing a backup, finished or not; FileNotFoundError if one has just done so."""
+    with _locked(directory, fcntl.LOCK_SH):
+        directory.stat()
+        yield
+
+
+@contextlib.contextmanager
+def _locked(directory: Path, how: int) -> t.Iterator[None]:
+    descriptor = os.open(directory, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
+    try:
+        fcntl.flock(descriptor, how)
+        yield
+    finally:
+        os.close(descriptor)
+
+
 def account(db: Path) -> tuple[int, int]:
     """User and group that own a node's database; -1 where this process may not give them a file."""
     status = db.stat()
@@ -117,69 +194,158 @@ def note(db: str, name: str, text: str, when: float) -> None:
         os.replace(path, Path(db, name))
 
 
-def surplus(found: t.Sequence[Backup], keep: int) -> list[Backup]:
-    """All but the newest ``keep`` ones."""
-    return sorted(found, key=lambda each: each.time)[: -max(keep, 1)]
-
-
 class Store:
     """The backups of a cluster. Only root, or the user who makes them, can change or read them."""
 
     def __init__(self, path: str, cluster: str) -> None:
         self.path = Path(path, cluster)
 
+    @classmethod
+    def around(cls, directory: Path) -> Store:
+        """Return the store in which a backup lies."""
+        return cls(str(directory.parent.parent), directory.parent.name)
+
     def create(self) -> None:
         """ServiceError where another account could put something in its place."""
         with opened(str(self.path), Others(), make=0o711):  # a node that proves a backup has to get through
             pass
 
-    def all(self) -> list[Backup]:
-        """The finished backups, the oldest first, without those that an operator keeps under another name."""
+    def all(self) -> list[Entry]:
+        """The finished backups, the oldest first, without those that an operator keeps under another name.
+
+        The clock decides only between backups of release 2.0 whose logs have the same length.
+        """
         found = []
         for path in self.path.glob(f"[!.]*/{MANIFEST}"):
             with contextlib.suppress(FileNotFoundError, FormatError):
-                found += [backup for backup in [load(path.parent)] if backup.name == path.parent.name]
-        return sorted(found, key=lambda each: each.time)
+                entry = read_entry(path.parent)
+                if entry.name == path.parent.name:
+                    found.append(entry)
+        return sorted(found, key=lambda entry: (entry.sequence, entry.position, entry.time))
 
     def find(self, name: str | None) -> Backup | None:
-        """The backup of this name, or the newest one; None if there is none."""
-        found = [each for each in self.all() if name in (None, each.name)]
-        return found[-1] if found else None
+        """The backup of this name, or the newest one; None if there is none. FormatError if its list is damaged."""
+        found = [entry for entry in self.all() if name in (None, entry.name)]
+        try:
+            return load(found[-1].path) if found else None
+        except FormatError as error:
+            self.note_failure(found[-1].name)
+            raise FormatError(error.problem, where=str(found[-1].path / MANIFEST), hint="Use another backup") from None
 
     def last_of(self, node: str) -> Backup | None:
-        """The newest backup of a node, whose files the next one can link."""
-        return next((each for each in reversed(self.all()) if each.node == node), None)
+        """The newest backup of a node, with only those files that the next one may link."""
+        for entry in reversed(self.all()):
+            if entry.node == node:
+                with contextlib.suppress(FileNotFoundError, FormatError):
+                    last = load(entry.path)
+                    for name in self.damaged_files(last.name):
+                        last.files.pop(name, None)
+                    return last
+        return None
+
+    def note(self, name: str, kind: str, text: str = "") -> None:
+        """Note what has happened to a backup; the time of the file says when."""
+        (self.path / NOTES).mkdir(0o700, exist_ok=True)
+        atomic.write(self._note(name, kind), text.encode(), mode=0o600)
+
+    def noted(self, name: str, kind: str) -> float | None:
+        """Return the time of a note, None if the backup has none of this kind."""
+        try:
+            return self._note(name, kind).stat().st_mtime
+        except FileNotFoundError:
+            return None
+
+    def forget(self, name: str, *kinds: str) -> None:
+        """Remove notes of a backup, by default all."""
+        for kind in kinds or (DUE, SENT, VERIFIED, FAILED):
+            self._note(name, kind).unlink(missing_ok=True)
+
+    def _note(self, name: str, kind: str) -> Path:
+        return self.path / NOTES / f"{name}.{kind}"
+
+    def damaged_files(self, name: str) -> list[str]:
+        """Return the files of a backup that were found damaged."""
+        return (atomic.read_text(str(self._note(name, FAILED))) or "").splitlines()
+
+    def note_failure(self, name: str, files: t.Collection[str] = ()) -> None:
+        """Note that a backup has failed a check, and so have all backups with a link to one of its damaged files."""
+        failed = {name: list(files)}
+        for entry in self.all():
+            shared = [file for file in files if _is_same(entry.path / file, self.path / name / file)]
+            if shared:
+                failed.setdefault(entry.name, shared)
+        for holder, names in failed.items():
+            with contextlib.suppress(OSError):  # on a read-only disk, the caller's error matters more than this one
+                known = sorted({*self.damaged_files(holder), *names})
+                self.note(holder, FAILED, "".join(f"{file}\n" for file in known))
+                self.forget(holder, VERIFIED)
 
     @contextlib.contextmanager
-    def begun(self, backup: Backup) -> t.Iterator[None]:
-        """Give a new backup its directory, which is removed unless it is finished, as is what killed runs left."""
+    def unfinished(self, name: str) -> t.Iterator[Path]:
+        """Give an empty directory, which is removed unless it is renamed, as is what killed runs left."""
         self.clear()
-        backup.path = self.path / f"{UNFINISHED}{backup.name}"
-        for path in (backup.path, backup.path / DB, backup.path / INDEX):
-            path.mkdir(0o700)
+        path = self.path / f"{UNFINISHED}{name}"
+        if path.exists():
+            raise ServiceError("another run is writing this backup", where=str(path), hint="Wait for its end")
+        path.mkdir(0o700)
         try:
-            yield
+            with used(path):
+                yield path
         finally:
             self.clear()
 
+    @contextlib.contextmanager
+    def begun(self, backup: Backup) -> t.Iterator[None]:
+        """Give a new backup its directory, which is removed unless it is finished."""
+        with self.unfinished(backup.name) as backup.path:
+            for room in (DB, INDEX):
+                (backup.path / room).mkdir(0o700)
+            yield
+
     def clear(self) -> None:
+        """Remove the unfinished backups that no run is writing."""
         for path in self.path.glob(f"{UNFINISHED}*"):
-            shutil.rmtree(path)
+            with contextlib.suppress(BlockingIOError, FileNotFoundError), _locked(path, fcntl.LOCK_EX | fcntl.LOCK_NB):
+                shutil.rmtree(path)
 
     def finish(self, backup: Backup) -> None:
+        """Give the backup the next place in the order, and its name."""
+        backup.sequence = max((entry.sequence for entry in self.all()), default=0) + 1
+        backup.database = identify(backup.path, backup.position)
+        atomic.write(backup.path / MANIFEST, backup.to_text().encode(), mode=0o600)
+        self.publish(backup)
+
+    def publish(self, backup: Backup) -> None:
         """Give the backup its name, when all of it is on the disk."""
         final = self.path / backup.name
-        atomic.write(backup.path / MANIFEST, backup.to_text().encode(), mode=0o600)
         for room in (DB, INDEX):
             atomic.sync(backup.path / room)
+        if not (final / MANIFEST).exists():
+            self.forget(backup.name)  # the notes of an earlier copy that was removed by hand
         try:
             backup.path = backup.path.rename(final)
         except OSError as error:
-            raise ServiceError(f"the backup cannot get its name: {error.strerror}", where=str(final)) from None
+            raise ServiceError(
+                f"the backup cannot get its name: {error.strerror}", where=str(final), hint="Move that directory away"
+            ) from None
         atomic.sync(self.path)
 
-    def remove(self, backup: Backup) -> None:
-        shutil.rmtree(backup.path.rename(self.path / f"{UNFINISHED}{backup.name}"))
+    def remove(self, backup: Entry | Backup) -> bool:
+        """Remove a backup unless it is being sent or verified; return whether it was removed."""
+        try:
+            with _locked(backup.path, fcntl.LOCK_EX | fcntl.LOCK_NB):
+                shutil.rmtree(backup.path.rename(self.path / f"{UNFINISHED}{backup.name}"))
+        except BlockingIOError:
+            return False
+        self.forget(backup.name)
+        return True
 
 
-__all__ = ["DIRECTORY", "MANIFEST", "Backup", "File", "Store", "account", "load", "note", "read", "surplus"]
+def _is_same(one: Path, other: Path) -> bool:
+    try:
+        return one.samefile(other)
+    except OSError:
+        return False
+
+
+__all__ = ["DIRECTORY", "MANIFEST", "Backup", "Entry", "File", "Store", "account", "load", "note", "read", "used"]

@@ -218,6 +218,12 @@ def connections() -> list[tuple[Endpoint, Endpoint]]:
     return [(_address(here.decode()), _address(there.decode())) for here, there, _inode in _tcp_table(OPEN)]
 
 
+def recent_connections() -> list[tuple[Endpoint, Endpoint]]:
+    """Return the open connections, and those that this side has closed in the last minute (TIME_WAIT)."""
+    table = _tcp_table((*OPEN, b"06"))
+    return [(_address(here.decode()), _address(there.decode())) for here, there, _inode in table]
+
+
 def overlap(one: Endpoint, other: Endpoint) -> bool:
     """Whether two sockets cannot listen on both, or one answers for the other: same port, same or any address."""
     return one.port == other.port and (one.host == other.host or one.host in ANY_IP or other.host in ANY_IP)

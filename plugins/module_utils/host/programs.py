@@ -10,7 +10,9 @@ from __future__ import annotations
 
 import contextlib
 import os
+import re
 import subprocess
+import sys
 import typing as t
 
 # No program here waits for a service: the longest is daemon-reload on a machine with many units.
@@ -49,4 +51,10 @@ def said(*argv: str, fails: bool = False, environment: t.Mapping[str, str] | Non
     return ""
 
 
-__all__ = ["Program", "run", "said"]
+def find_python() -> str:
+    """Return this Python, as ``python3`` where that is the same: an upgrade of the system removes python3.11."""
+    general = re.sub(r"(?<=/python3)\.\d+$", "", sys.executable)
+    return general if os.path.exists(general) and os.path.samefile(general, sys.executable) else sys.executable
+
+
+__all__ = ["Program", "find_python", "run", "said"]

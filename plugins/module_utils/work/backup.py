@@ -8,7 +8,13 @@ import os
 import time
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import contents, copying, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import (
+    contents,
+    copying,
+    mounts,
+    retention,
+    store,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import LAST_BACKUP
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
@@ -20,8 +26,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.versions import
 ATTEMPTS = 5
 
 
-def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
-    """The result of the module es_backup with these arguments."""
+def run(params: t.Mapping[str, t.Any], *, check: bool, alive: t.Callable[[], None] = lambda: None) -> dict[str, t.Any]:
+    """The result of the module es_backup with these arguments; ``alive`` is called as long as the copy advances."""
     stops = exclusive.Exclusive(params["cluster"], "no backup was made")
     node = stops.target(params["name"])
     db = params["data"]
@@ -31,6 +37,7 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     require_quiet(node.name, place)
     require_local(node.name, db)
     backups = store.Store(params["path"], params["cluster"]["name"])
+    mounts.require_mounted(str(backups.path), db)
     began = time.time()
     new = store.Backup(
         cluster=params["cluster"]["name"],
@@ -45,15 +52,20 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     if check:
         copying.require_space(backups.path, needed)
         return {"changed": True, "directory": directory, "size": needed}
-    with stops.held(node) as keep:
+    with stops.held(node) as renew:
+
+        def keep() -> None:
+            renew()
+            alive()
+
         backups.create()
         backups.clear()  # what a killed run has left takes space
         copying.require_space(backups.path, needed)
         copied = make(backups, new, place, last, keep)
         store.note(db, LAST_BACKUP, f"{new.name}\n", began)
-        old = store.surplus(backups.all(), params["keep"])
-        for each in old:
-            backups.remove(each)
+        mounts.remember(str(backups.path), db)
+        outcome = retention.apply(backups, params["keep"], new.name)
+    warnings = list(_warn(backups, new, outcome))
     return {
         "changed": True,
         "directory": directory,
@@ -61,8 +73,20 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
         "size": new.size,
         "copied": copied,
         "seconds": round(time.time() - began, 1),
-        "removed": [each.name for each in old],
+        "removed": outcome.removed,
+        **({"warnings": warnings} if warnings else {}),
     }
+
+
+def _warn(backups: store.Store, new: store.Backup, outcome: retention.Outcome) -> t.Iterator[str]:
+    if outcome.spared:
+        yield (
+            f"Retention keeps {', '.join(outcome.spared)} in {backups.path}: no later backup has the same database "
+            "with as long a log. Remove the directory when you no longer need these events"
+        )
+    ahead = [entry.name for entry in backups.all() if entry.time > new.time]
+    if ahead:
+        yield f"{new.name} is the newest backup, but {ahead[-1]} has a later date. Check the clock of this machine"
 
 
 def make(

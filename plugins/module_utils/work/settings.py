@@ -47,8 +47,8 @@ def prefix(machine: MachinePlan) -> str:
     return f"{node['service'][: -len(node['name'])]}job"
 
 
-def settings(plan: Plan, host: str, variables: Variables) -> dict[str, t.Any]:
-    """What es_manager/jobs.py reads."""
+def settings(plan: Plan, host: str, variables: Variables, peers: t.Iterable[str] | None = None) -> dict[str, t.Any]:
+    """What es_manager/jobs.py reads. ``peers``: the machines with the same backup schedule, by default all."""
     machine = plan["hosts"][host]
     return {
         "units": prefix(machine),
@@ -70,6 +70,8 @@ def settings(plan: Plan, host: str, variables: Variables) -> dict[str, t.Any]:
             }
             for node in machine["nodes"]
         ],
+        "peers": sorted({host, *(plan["hosts"] if peers is None else peers)}),
+        "schedules": schedules(variables),
         "path": variables.get("eventstore_backup_dir") or DIRECTORY,
         "keep": int(variables.get("eventstore_backup_keep") or KEEP),
         "send": variables.get("eventstore_backup_send"),

@@ -9,15 +9,19 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.systemd import MARK, exec_start
 
 BACKUP, SEND, SCAVENGE, CERTIFICATES = JOBS = ("backup", "send", "scavenge", "certificates")
+# It starts the jobs whose run a reboot or the change to summer time has taken away, and has no result of its own.
+RESUME = "resume"
 _TITLES = {
+    RESUME: "Start the jobs that were interrupted or left out",
     BACKUP: "Back up a node of the cluster, if it is this machine's turn",
     SEND: "Take the last backup away from this machine",
     SCAVENGE: "Scavenge the node of this machine, when it is its turn",
     CERTIFICATES: "Let the node of this machine load its new certificate",
 }
 # A refusal, such as during an election or a restart, is over soon; a network can be away for an hour.
-_AGAIN_S = {BACKUP: 300, SEND: 600, SCAVENGE: 600, CERTIFICATES: 600}
-_LONGEST = {BACKUP: "12h", SEND: "24h", SCAVENGE: "infinity", CERTIFICATES: "10min"}
+_AGAIN_S = {BACKUP: 300, SEND: 600, SCAVENGE: 600, CERTIFICATES: 600, RESUME: 600}
+# A backup that is ended begins again with nothing, so with a limit a large one would never be finished.
+_LONGEST = {BACKUP: "infinity", SEND: "24h", SCAVENGE: "infinity", CERTIFICATES: "10min", RESUME: "10min"}
 
 
 def units(name: str, program: t.Sequence[str], schedules: t.Mapping[str, str]) -> dict[str, str]:
@@ -26,13 +30,16 @@ def units(name: str, program: t.Sequence[str], schedules: t.Mapping[str, str]) -
     for job, schedule in schedules.items():
         texts[f"{name}-{job}.service"] = _service(job, [*program, job])
         if schedule:
-            texts[f"{name}-{job}.timer"] = _timer(job, schedule)
+            texts[f"{name}-{job}.timer"] = _timer(job, f"OnCalendar={schedule}\nPersistent=true")
+    if BACKUP in schedules or SCAVENGE in schedules:
+        texts[f"{name}-{RESUME}.service"] = _service(RESUME, [*program, RESUME])
+        texts[f"{name}-{RESUME}.timer"] = _timer(RESUME, "OnBootSec=5s\nOnCalendar=*:05")
     return texts
 
 
 def unit_files(name: str) -> list[str]:
     """The names of all units that a machine can have."""
-    return [f"{name}-{job}.{kind}" for job in JOBS for kind in ("service", "timer")]
+    return [f"{name}-{job}.{kind}" for job in (*JOBS, RESUME) for kind in ("service", "timer")]
 
 
 def _service(job: str, argv: t.Sequence[str]) -> str:
@@ -56,13 +63,13 @@ IOSchedulingClass=idle
 """
 
 
-def _timer(job: str, schedule: str) -> str:
+def _timer(job: str, when: str) -> str:
     # The same moment on all machines: they agree on the one whose turn it is.
     return f"""{MARK}[Unit]
 Description={_TITLES[job]}
 
 [Timer]
-OnCalendar={schedule}
+{when}
 AccuracySec=1s
 
 [Install]
@@ -70,4 +77,4 @@ WantedBy=timers.target
 """
 
 
-__all__ = ["BACKUP", "CERTIFICATES", "JOBS", "SCAVENGE", "SEND", "unit_files", "units"]
+__all__ = ["BACKUP", "CERTIFICATES", "JOBS", "RESUME", "SCAVENGE", "SEND", "unit_files", "units"]

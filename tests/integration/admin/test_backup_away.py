@@ -15,7 +15,7 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import store
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.work import results
 from es_manager import jobs
 
@@ -105,7 +105,8 @@ class Machine:
 
 
 @pytest.fixture
-def machine(tmp_path: Path) -> Machine:
+def machine(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Machine:
+    monkeypatch.setattr(copying, "require_whole", lambda _backup: None)  # these files are no database
     return Machine(tmp_path)
 
 

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 import typing as t
@@ -10,7 +11,9 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.work import results
+from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.work import results, signals
 from es_manager import jobs
 from tests.integration.lab.modern_nodes import ModernNodes, build, until
 from tests.lab_site import append, curl
@@ -32,7 +35,19 @@ def node(tmp_path: Path) -> t.Iterator[ModernNodes]:
         nodes.close()
 
 
-def test_a_machine_does_its_turn_and_leaves_that_of_another_one(
+def test_a_signal_is_seen_while_it_is_given_and_by_a_timer_that_is_late(node: ModernNodes, monkeypatch) -> None:
+    del node
+    monkeypatch.setattr(signals, "HOLD_S", 0.0)
+    address = Endpoint.parse(HTTP)
+    with contextlib.closing(signals.Beacon([address], None)) as beacon:
+        beacon.working()
+        assert [remote for local, remote in procfs.connections() if local == address and remote.port in signals.WORKING]
+        beacon.done()
+    assert signals.await_backup([address], 5) == "127.0.0.1"
+    assert signals.await_backup([Endpoint(IP, 2114)], 0.1) == ""
+
+
+def test_a_machine_does_its_turn_and_trusts_no_other_that_gives_no_signal(
     node: ModernNodes, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     (tmp_path / "bin").mkdir()
@@ -41,6 +56,7 @@ def test_a_machine_does_its_turn_and_leaves_that_of_another_one(
     systemctl.chmod(0o755)
     monkeypatch.setenv("PATH", f"{tmp_path}/bin:{os.environ['PATH']}")
     data = tmp_path / "1/db"
+    monkeypatch.setattr(jobs, "TURN_S", 0.2)
 
     def run(job: str, name: str = "es1/database") -> tuple[int, dict[str, str]]:
         endpoint = {"name": "es1/database", "host": "es1", "address": HTTP, "kind": "database"}
@@ -59,7 +75,7 @@ def test_a_machine_does_its_turn_and_leaves_that_of_another_one(
         return code, results.results(data)[job]
 
     code, result = run("backup", "es2/database")
-    assert (code, result["code"], result["text"]) == (0, "", "the backup is made of es1/database")
+    assert (code, "no other machine has signalled a backup" in result["text"]) == (1, True)
     assert not (tmp_path / "backups").exists()
     code, result = run("backup")
     assert code == 0, result

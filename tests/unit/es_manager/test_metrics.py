@@ -255,7 +255,7 @@ HEALTHY = {
     'eventstore_machine_last_scavenge_timestamp_seconds{name="database"': "0",
     'eventstore_machine_last_sent_timestamp_seconds{name="database"': "0",
     'eventstore_machine_last_proof_timestamp_seconds{name="database"': "0",
-    'eventstore_machine_job_failed{name="database",job="backup",reason="lease-held"': "0",
+    'eventstore_machine_job_failed{name="database",timer="send",exported_job="send",reason="lease-held"': "0",
     'eventstore_machine_certificate_end_timestamp_seconds{name="database"': f"{30 * 86400}",
     'eventstore_queue_length{name="database",queue="MainQueue"': "3",
     'eventstore_writer_mean_flush_seconds{name="database"': "0.002",
@@ -319,7 +319,19 @@ def test_what_a_former_leader_says_of_projections_is_no_alert(tmp_path: Path) ->
     require_alerts(tmp_path, [(alert, {**faulted, **leads}), ("", {**faulted, **led, **follows})])
 
 
-def require_alerts(folder: Path, cases: list[tuple[str, dict[str, str]]]) -> None:
+@pytest.mark.skipif(not PROMTOOL, reason="promtool is not installed (Debian's package prometheus)")
+def test_what_has_never_happened_is_an_alert_too(tmp_path: Path) -> None:
+    runs = {'eventstore_machine_node_running{name="database"': "1"}
+    made = {**runs, 'eventstore_machine_last_backup_timestamp_seconds{name="database"': f"{2 * 86400}"}
+    sends = {'eventstore_machine_job_failed{name="database",timer="send",exported_job="send",reason=""': "0"}
+    # promtool begins in 1970, where the time 0 is not long ago.
+    rules = RULES.read_text().replace("time() - (", "time() + 3 * 86400 - (")
+    (tmp_path / "later.yml").write_text(rules)
+    cases = [("EventStoreBackupOld", runs), ("", made), ("EventStoreBackupNotSent", {**made, **sends})]
+    require_alerts(tmp_path, cases, tmp_path / "later.yml")
+
+
+def require_alerts(folder: Path, cases: list[tuple[str, dict[str, str]]], rules: Path = RULES) -> None:
     """Each case: the only alert that fires after 90 minutes, and what two machines say."""
     tests = []
     for expected, series in cases:
@@ -340,7 +352,7 @@ def require_alerts(folder: Path, cases: list[tuple[str, dict[str, str]]]) -> Non
             }
         )
     path = folder / "tests.yml"
-    path.write_text(json.dumps({"rule_files": [str(RULES)], "tests": tests}))
+    path.write_text(json.dumps({"rule_files": [str(rules)], "tests": tests}))
     done = subprocess.run([str(PROMTOOL), "test", "rules", str(path)], capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
 

@@ -8,8 +8,10 @@ with 1, and systemd starts it again later.
 from __future__ import annotations
 
 import argparse
+import contextlib
 import functools
 import os
+import signal
 import socket
 import subprocess
 import sys
@@ -19,7 +21,8 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin import canary, nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import choice, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import choice, mounts, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import parse_json
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import facts
@@ -27,11 +30,17 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.http import tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.lease import LeaseHeld
 from ansible_collections.eventstore.cluster.plugins.module_utils.work import (
     backup,
+    calendar,
     certificates,
     results,
     scavenge,
+    sending,
+    signals,
     units,
 )
+
+if t.TYPE_CHECKING:
+    import ssl
 
 # Those of the modules es_backup and es_scavenge have the same names here.
 Settings = t.Mapping[str, t.Any]
@@ -40,71 +49,133 @@ Settings = t.Mapping[str, t.Any]
 EVERY_H = 12.0
 # Pauses while another node is scavenged. The master asks less often, so that its turn usually comes last.
 PAUSE_S, PAUSE_OF_MASTER_S = 60.0, 600.0
+# The leader lets the followers begin: all timers start in the same second.
+HEAD_START_S = 180.0
+# So long does a machine wait for a signal, for each machine that is before it in the order of backups.
+TURN_S = 60.0
 
 
 def main(arguments: t.Sequence[str]) -> int:
-    """0: done, or another machine's turn; 1: refused or failed, which is also kept next to the data of the node."""
+    """0: done, by this machine or another; 1: refused or failed, which is also kept next to the data of the node."""
     parser = argparse.ArgumentParser(prog="es-manager job", allow_abbrev=False, description="Runs the job of a timer.")
-    parser.add_argument("job", choices=units.JOBS)
+    parser.add_argument("job", choices=(*units.JOBS, units.RESUME))
     parser.add_argument("--config", metavar="FILE", required=True, help="as playbook eventstore.cluster.site writes it")
     options = parser.parse_args(arguments)
     settings = parse_json(Path(options.config).read_bytes())
+    if options.job == units.RESUME:
+        resume(settings)
+        return 0
     data = settings["nodes"][0]["data"]
     try:
-        text, code = _JOBS[options.job](settings), ""
+        with _noting_signals(data, options.job):
+            results.note_start(data, options.job)
+            text, code = _JOBS[options.job](settings), ""
     except EventStoreError as error:
         text, code = str(error), next(iter(error.codes), "failed")
     except OSError as error:
         text, code = f"{error.filename}: {error.strerror}", "failed"
-    results.note(data, options.job, code, text)
+    except Exception as error:
+        results.note(data, options.job, "failed", repr(error))
+        raise
     print(text, file=sys.stderr if code else sys.stdout, flush=True)
+    results.note(data, options.job, code, text)
     return int(bool(code))
 
 
+@contextlib.contextmanager
+def _noting_signals(data: str, job: str) -> t.Iterator[None]:
+    """Note it when systemd ends the job: at a shutdown, at its time limit, or for an operator."""
+
+    def end(number: int, _frame: object) -> None:
+        signal.signal(number, signal.SIG_DFL)
+        try:
+            results.note(data, job, results.INTERRUPTED, "systemd has stopped the job before its end")
+        finally:
+            signal.raise_signal(number)
+
+    before = signal.signal(signal.SIGTERM, end)
+    try:
+        yield
+    finally:
+        signal.signal(signal.SIGTERM, before)
+
+
+def resume(settings: Settings) -> None:
+    """Start the jobs that systemd would not: it forgets failures at a boot, and skips times that a night lacks."""
+    last_runs = results.results(settings["nodes"][0]["data"])
+    for job, schedule in settings["schedules"].items():
+        last = last_runs.get(job, {})
+        skipped = calendar.find_skipped(schedule, time.time()) if schedule else None
+        if last.get("code") and results.is_of_earlier_boot(last):
+            reason = "its last run before the boot did not succeed"
+        elif skipped and last.get("time", 0) < skipped:
+            reason = f"the clocks went forward over {schedule}"
+        elif job == units.SEND and sending.Outbox(settings).waiting():
+            reason = "a backup waits to be sent"
+        else:
+            continue
+        print(f"starting the job {job}: {reason}", flush=True)
+        _start(settings, job)
+
+
 def back_up(settings: Settings) -> str:
-    """Copy the data of this machine's node, if the cluster's backup is made of it; then let the copy be taken away."""
+    """Make the cluster's backup, unless a machine that is before this one in the order signals that it has."""
+    nodes_here = {node["name"]: node for node in settings["nodes"]}
     gossip = _look(settings)
-    chosen = choice.choose(gossip, {each["host"] for each in gossip["members"]})
-    own = next((each for each in settings["nodes"] if each["name"] == chosen["name"]), None)
+    peers = settings.get("peers") or sorted({member["host"] for member in gossip["members"]})
+    order = [member["name"] for member in choice.rank(gossip, peers)]
+    place = next((number for number, name in enumerate(order) if name in nodes_here), len(order))
+    here, others = _addresses(settings, peers)
+    if place:
+        print(f"waiting for the backup of {order[0]}", flush=True)
+        if maker := signals.await_backup(here, place * TURN_S):
+            return f"the machine {maker} has made the backup"
+        print(f"no machine has signalled a backup for {place * TURN_S:g} s", flush=True)
+        order = [member["name"] for member in choice.rank(_look(settings), peers)]
+    own = next((nodes_here[name] for name in order if name in nodes_here), None)
     if own is None:
-        return f"the backup is made of {chosen['name']}"
-    task = {**settings, **own, "event": _event(settings), "cluster": _cluster(settings, "backup")}
-    made = backup.run(task, check=False)
-    if settings["send"]:
-        _systemctl("start", "--no-block", f"{settings['units']}-{units.SEND}.service")
+        raise ServiceError(
+            "no backup was made: the node of this machine is not in sync, and no other machine has signalled a backup",
+            hint="Run playbook eventstore.cluster.status",
+        )
+    with contextlib.closing(signals.Beacon(others, _trust(settings))) as beacon:
+        _mount(settings, own["data"])
+        beacon.working()
+        task = {**settings, **own, "event": _event(settings), "cluster": _cluster(settings, "backup")}
+        made = backup.run(task, check=False, alive=beacon.working)
+        if settings["send"]:
+            _store(settings).note(Path(made["directory"]).name, store.DUE)
+            _start(settings, units.SEND)
+        beacon.done()
+    for warning in made.get("warnings", ()):
+        print(warning, flush=True)
     return f"{made['directory']}, up to position {made['position']}, in {made['seconds']:g} s"
 
 
+def _addresses(settings: Settings, peers: t.Container[str]) -> tuple[list[Endpoint], list[Endpoint]]:
+    """Return the addresses of the nodes on this machine, and of those on the other machines with its backup timer."""
+    names = {node["name"] for node in settings["nodes"]}
+    here, others = [], []
+    for endpoint in settings["cluster"]["endpoints"]:
+        if endpoint["name"] in names:
+            with contextlib.suppress(OSError):
+                host, port = Endpoint.parse(endpoint["address"], names=True)
+                here += [Endpoint(str(found[4][0]), port) for found in socket.getaddrinfo(host, port)]
+        elif endpoint["kind"] != "manager" and endpoint["host"] in peers:
+            others.append(Endpoint.parse(endpoint["address"], names=True))
+    return here, others
+
+
+def _mount(settings: Settings, data: str) -> None:
+    """Let systemd mount the disk of the backups. RequiresMountsFor= would fail without a note and without a retry."""
+    for point in mounts.find_missing(str(_store(settings).path), data):
+        _systemctl("start", point)
+
+
 def send(settings: Settings) -> str:
-    """Run the operator's command with the newest backup of this machine."""
-    backups = store.Store(settings["path"], settings["cluster"]["name"])
-    newest = backups.find(None)
-    if newest is None:
-        raise ServiceError("there is no backup to take away", where=str(backups.path))
-    note = Path(settings["nodes"][0]["data"], results.LAST_SENT)
-    last = note.read_text(encoding="utf-8").strip() if note.exists() else ""
-    variables = {"BACKUP": str(backups.path / newest.name), "NAME": newest.name, "LAST": last}
-    began = time.monotonic()
-    done = subprocess.run(
-        ["/bin/sh", "-c", settings["send"]],
-        env={**os.environ, **variables},
-        stdin=subprocess.DEVNULL,
-        stdout=subprocess.PIPE,
-        stderr=subprocess.STDOUT,
-        text=True,
-        errors="replace",
-        check=False,
-    )
-    print(done.stdout, end="", flush=True)
-    if done.returncode:
-        said = done.stdout.strip().splitlines()[-1:] or ["it printed nothing"]
-        raise ServiceError(
-            f"eventstore_backup_send ended with {done.returncode}: {said[0]}",
-            where=newest.name,
-            hint="The backup is still on this machine, and the command will be run again",
-        )
-    store.note(str(note.parent), results.LAST_SENT, f"{newest.name}\n", time.time())
-    return f"{newest.name} taken away in {time.monotonic() - began:.0f} s"
+    """Run the operator's command with each backup of this machine that waits for it."""
+    _mount(settings, settings["nodes"][0]["data"])
+    return sending.Outbox(settings).send(functools.partial(print, flush=True))
 
 
 def scavenge_nodes(settings: Settings) -> str:
@@ -113,6 +184,9 @@ def scavenge_nodes(settings: Settings) -> str:
 
 
 def _scavenge(settings: Settings, node: Settings) -> str:
+    gossip = _look(settings)
+    if (gossip["master"] or {}).get("name") == node["name"] and len(gossip["members"]) > 1:
+        time.sleep(HEAD_START_S)
     while True:
         master = (_look(settings)["master"] or {}).get("name")
         try:
@@ -136,6 +210,18 @@ def load_certificates(settings: Settings) -> str:
     return "; ".join(done)
 
 
+def _store(settings: Settings) -> store.Store:
+    return store.Store(settings["path"], settings["cluster"]["name"])
+
+
+def _start(settings: Settings, job: str) -> None:
+    _systemctl("start", "--no-block", f"{settings['units']}-{job}.service")
+
+
+def _trust(settings: Settings) -> ssl.SSLContext | None:
+    return tls.trusting(settings["cluster"]["tls"]["ca"]) if settings["cluster"]["tls"] else None
+
+
 def _systemctl(*arguments: str) -> None:
     subprocess.run(["systemctl", *arguments], check=False)  # noqa: S607 -- systemd's own path
 
@@ -155,7 +241,7 @@ def _cluster(settings: Settings, work: str) -> dict[str, t.Any]:
 
 def _event(settings: Settings) -> str:
     """A new event that will be in the backup, for its proof; empty where nodes take none over HTTP."""
-    trust = settings["cluster"]["tls"] and tls.trusting(settings["cluster"]["tls"]["ca"])
+    trust = _trust(settings)
     user = settings["user"] if settings["password"] else ""
     try:
         there = nodes.living(settings["cluster"]["endpoints"], trust)

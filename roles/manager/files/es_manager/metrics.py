@@ -247,10 +247,10 @@ METRICS = (
     ),
     _own_by(
         "eventstore_machine_job_failed",
-        ("job", "reason"),
+        ("timer", "job", "reason"),
         "1 if the last run of a timer's job was refused or failed, with the code of the problem as reason. The jobs are"
-        " backup, send, scavenge and certificates.",
-        lambda own: {each: bool(each[1]) for disk in own.disks for each in disk.jobs.items()},
+        " backup, send, scavenge and certificates. Use the label timer: Prometheus renames job to exported_job.",
+        lambda own: {(job, job, code): bool(code) for disk in own.disks for job, code in disk.jobs.items()},
     ),
     _own(
         "eventstore_machine_certificate_end_timestamp_seconds",

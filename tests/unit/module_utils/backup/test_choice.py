@@ -22,6 +22,13 @@ def test_a_backup_is_of_the_same_slave_each_time_and_of_the_master_only_if_it_is
         choose(healthy, ["host4"])
 
 
+def test_a_leader_that_was_just_cut_off_is_not_backed_up() -> None:
+    alone = judge(node(1, cluster_of("Master", "Slave dead", "Slave dead")), node(2, REFUSED), node(3, REFUSED))
+    assert alone["members"][0]["in_sync"]
+    with pytest.raises(GossipError, match=r"no backup was made: no quorum .*\[no-quorum\]"):
+        choose(alone, HOSTS)
+
+
 def cluster(*views: object) -> ClusterView:
     return ClusterView(views, 3)
 

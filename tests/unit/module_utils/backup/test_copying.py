@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, proof
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup.store import Backup, Store, surplus
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.store import Backup, Store, load
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from tests.doubles.database import TABLE, Database
 from tests.kills import each_kill
@@ -90,7 +90,7 @@ def test_a_backup_that_was_killed_at_any_moment_is_no_backup_and_leaves_nothing(
     source.write(600)
     for kills in each_kill(lambda: take(source, store, "2", first)):
         for found in store.all():
-            copying.require_whole(found)
+            copying.require_whole(load(found.path))
         if len(store.all()) == 2:
             store.remove(store.all()[1])
         take(source, store, "3", first)
@@ -196,7 +196,7 @@ def test_a_copy_leaves_space_for_the_node(tmp_path: Path) -> None:
         copying.require_space(tmp_path / "not/yet/there", free - 256 * 2**20)
 
 
-def test_only_finished_backups_are_listed_and_the_oldest_go_first(source: Database, store: Store) -> None:
+def test_only_finished_backups_are_listed_the_oldest_first(source: Database, store: Store) -> None:
     for time in "123":
         take(source, store, time)
     kept = store.path / "1-es2-database"
@@ -204,8 +204,6 @@ def test_only_finished_backups_are_listed_and_the_oldest_go_first(source: Databa
     (store.path / ".unfinished-4-es2-database").mkdir()
     found = store.all()
     assert [each.time for each in found] == ["2", "3"]
-    assert [each.time for each in surplus(found, 1)] == ["2"]
-    assert surplus(found, 2) == []
     store.remove(found[0])
     with store.begun(backup("5")):
         assert not (store.path / ".unfinished-4-es2-database").exists()

@@ -12,7 +12,11 @@ PROGRAM = ["/usr/bin/python3", "/opt/event store/es-manager.pyz", "job"]
 
 def test_a_job_with_a_time_has_a_timer_and_one_that_others_start_has_none() -> None:
     found = units.units("es-orders", PROGRAM, {"backup": "02:30", "send": ""})
-    assert sorted(found) == ["es-orders-backup.service", "es-orders-backup.timer", "es-orders-send.service"]
+    names = ["backup.service", "backup.timer", "resume.service", "resume.timer", "send.service"]
+    assert sorted(found) == [f"es-orders-{name}" for name in names]
+    assert "\nPersistent=true\n" in found["es-orders-backup.timer"]
+    assert "\nRuntimeMaxSec=infinity\n" in found["es-orders-backup.service"]
+    assert "\nOnBootSec=" in found["es-orders-resume.timer"]
     assert set(found) < set(units.unit_files("es-orders"))
     assert "\nOnCalendar=02:30\n" in found["es-orders-backup.timer"]
     assert (
@@ -43,7 +47,7 @@ def test_the_last_result_of_each_job_is_read_back(tmp_path: Path) -> None:
 def test_a_job_that_failed_is_a_problem_of_its_machine() -> None:
     metrics = b"""# TYPE eventstore_machine_job_failed gauge
 eventstore_machine_job_failed{name="database",job="backup",reason=""} 0
-eventstore_machine_job_failed{name="database",job="send",reason="failed"} 1
+eventstore_machine_job_failed{name="database",timer="send",job="send",reason="failed"} 1
 """
     (problem,) = results.problems(metrics, "es2", "es-orders-job")
     assert (problem.code, problem.where, problem.text.endswith("failed: failed")) == ("job-failed", "es2", True)

@@ -1,0 +1,10 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The controller half of es_backup_receive, which refuses a Windows host."""
+
+from __future__ import annotations
+
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction
+
+
+class ActionModule(HostAction):
+    """Runs the module es_backup_receive on a POSIX host."""

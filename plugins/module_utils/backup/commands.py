@@ -1,0 +1,75 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Runs the operator's commands that send and receive backups: a failing step fails them, and secrets stay hidden."""
+
+from __future__ import annotations
+
+import os
+import re
+import shlex
+import shutil
+import subprocess
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import secret
+from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import printable
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import programs
+
+LINE_BYTES = 65536
+SHORTEST_SECRET = 4  # a shorter one is in every text
+_WORD = r"""(?:'[^']*'|"(?:[^"\\]|\\.)*"|[^\s'";|&,)])+"""
+# NAME=VALUE, --option=VALUE and --option VALUE, also inside of quotes; a header, and the password of curl's --user.
+_NAMED = re.compile(rf"(?=(?<![\w-])(?:([\w-]+)=|(--[\w-]+)[ \t]+(?!-))({_WORD}))")
+_OTHERS = re.compile(
+    r"""://[^\s/:@]*:([^\s/]+)@|(?:Bearer|Basic) ([^\s'"]+)|\s(?:-u|--user)[ =]['"]?[^\s:]*:([^\s'"]+)"""
+    r"""|sshpass +-p *['"]?([^\s'"]+)|[?&]sig(?:nature)?=([^\s'"&]+)"""
+)
+_PLACE = re.compile("(path|file|dir|command)$", re.IGNORECASE)  # where a secret is, is no secret
+
+
+class Outcome(t.NamedTuple):
+    """The exit code of a command, and the last line of its output, without secrets."""
+
+    code: int
+    last_line: str
+
+
+def find_secrets(command: str) -> set[str]:
+    """Return the values in a command that their names or places show to be secret."""
+    found = {value for values in _OTHERS.findall(command) for value in values}
+    for variable, option, word in _NAMED.findall(command):
+        if secret.tells_of_secret(variable or option) and not _PLACE.search(variable or option):
+            try:
+                found.update(" ".join(shlex.split(word)).splitlines())
+            except ValueError:  # it ends with a backslash
+                found.add(word.rstrip("\\"))
+    return {value for value in found if len(value) >= SHORTEST_SECRET}
+
+
+def run(command: str, variables: t.Mapping[str, str], show: t.Callable[[str], object] = len) -> Outcome:
+    """Run a command with more variables in its environment, and give each line of its output to ``show``."""
+    bash = shutil.which("bash")  # the sh of Debian 12 has no pipefail
+    shell = [bash, "--posix", "-e", "-o", "pipefail"] if bash else ["/bin/sh", "-e"]
+    # A shell quotes the line in which it finds a syntax error.
+    hidden = find_secrets(command) | {f"`{line}'" for line in command.splitlines()}
+    last_line = "it printed nothing"
+    # Every account can read the arguments of a process, and the journal stores them.
+    with open(os.memfd_create("command"), "w", encoding="utf-8") as script:
+        print(command, file=script, flush=True)
+        with programs.Program(
+            [*shell, f"/proc/self/fd/{script.fileno()}"],
+            env={**os.environ, **variables},
+            pass_fds=[script.fileno()],
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+        ) as program:
+            while program.stdout and (raw := program.stdout.readline(LINE_BYTES)):
+                line = secret.redacted(raw.decode("utf-8", "replace").rstrip(), hidden)
+                line = line.removeprefix(f"/proc/self/fd/{script.fileno()}: ")
+                show(line)
+                last_line = printable(line, 300) or last_line
+    return Outcome(program.returncode, last_line)
+
+
+__all__ = ["Outcome", "find_secrets", "run"]

@@ -1,0 +1,48 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Describes the backups of a store for an operator."""
+
+from __future__ import annotations
+
+import json
+import os
+import time
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import store
+
+
+def describe(backups: store.Store, last_sent: t.Mapping[str, t.Any] | None = None) -> list[dict[str, t.Any]]:
+    """Return the backups as es_backup_info does. ``last_sent``: the only copy that release 2.0 has noted."""
+    if backups.path.exists():
+        os.listdir(backups.path)  # PermissionError, where a search would find nothing
+    described = []
+    for entry in backups.all():
+        sent = backups.noted(entry.name, store.SENT)
+        if sent is None and last_sent and last_sent["name"] == entry.name:
+            sent = time.time() - last_sent["age"]
+        described.append(
+            {
+                "name": entry.name,
+                "database": entry.database,
+                "position": entry.position,
+                "size": _add_sizes(entry) if entry.size is None else entry.size,
+                "verified": backups.noted(entry.name, store.VERIFIED),
+                "failed": backups.noted(entry.name, store.FAILED),
+                "sent": sent,
+                "due": backups.noted(entry.name, store.DUE) is not None,
+            }
+        )
+    return described
+
+
+def _add_sizes(entry: store.Entry) -> int:
+    """Add the sizes of the files without the checks of ``store.load``, which take ten times as long."""
+    try:
+        files = json.loads((entry.path / store.MANIFEST).read_bytes())["files"]
+        return int(sum(used for _size, used, _crc32 in files.values()))
+    except (OSError, ValueError, KeyError, TypeError, AttributeError):
+        return 0
+
+
+__all__ = ["describe"]

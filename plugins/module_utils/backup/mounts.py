@@ -1,0 +1,80 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Refuses a directory of backups whose disk is not mounted: they would fill the disk below, and be hidden later."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import re
+import time
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import contents, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import NOTES
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import removal
+
+FSTAB, UNITS = Path("/etc/fstab"), Path("/etc/systemd/system")
+# Next to the data of a node: the directory of its last backup, and the mount point of that disk, each in a line.
+LAST_DISK = f"{NOTES}backup-disk"
+_NOTE_BYTES = 8192
+
+
+def find_missing(path: str, data: str = "") -> list[str]:
+    """Return the mount points above ``path`` that have no disk now.
+
+    They are those of fstab and of mount units, and that of the last backup of the node in ``data``.
+    """
+    expected = {os.path.realpath(point) for point in (*_declared(), *_remembered(path, data))}
+    return sorted(point for point in expected - removal.mounts() if point != "/" and _is_below(path, point))
+
+
+def require_mounted(path: str, data: str = "") -> None:
+    """ServiceError if the disk of ``path`` is not mounted."""
+    for point in find_missing(path, data):
+        source = Path(data, LAST_DISK) if point in _remembered(path, data) else "its entry in /etc/fstab, or its unit"
+        raise ServiceError.of(
+            Problem(
+                "backup-not-mounted",
+                f"expected a disk at {point} for the backups, but none is mounted there",
+                f"Nothing was written. Mount it. If it is gone for good, remove {source}",
+                path,
+            )
+        )
+
+
+def remember(path: str, data: str) -> None:
+    """Note on which disk a node's backup was made: one that was mounted by hand is gone after a reboot."""
+    point = max((point for point in removal.mounts() if _is_below(path, point)), key=len, default="/")
+    store.note(data, LAST_DISK, f"{path}\n{point}\n", time.time())
+
+
+def _is_below(path: str, point: str) -> bool:
+    return Path(os.path.realpath(path)).is_relative_to(point)
+
+
+def _remembered(path: str, data: str) -> list[str]:
+    if data:
+        with contextlib.suppress(OSError, ValueError), contents.opened(Path(data, LAST_DISK)) as stream:
+            directory, point = stream.read(_NOTE_BYTES).decode().splitlines()
+            return [point] if directory == path else []
+    return []
+
+
+def _declared() -> t.Iterator[str]:
+    for field in re.findall(r"^[ \t]*[^#\s]\S*[ \t]+(/\S*)", _read(FSTAB), re.MULTILINE):
+        yield re.sub(r"\\([0-7]{3})", lambda match: chr(int(match[1], 8)), field)  # fstab(5)
+    for unit in UNITS.glob("*.mount"):
+        yield from re.findall(r"^Where *= *(/.*?) *$", _read(unit), re.MULTILINE)
+
+
+def _read(path: Path) -> str:
+    try:
+        return path.read_text("utf-8", "surrogateescape")
+    except OSError:
+        return ""
+
+
+__all__ = ["LAST_DISK", "find_missing", "remember", "require_mounted"]

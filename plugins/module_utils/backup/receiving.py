@@ -1,0 +1,67 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Brings a backup back with the operator's command. It gets its name only if it is whole and undamaged."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import commands, copying, mounts, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, FormatError, ServiceError
+
+WHERE = "eventstore_backup_receive"
+HINT = "Nothing was kept. Check the name of the backup, and that the command copies its files into $BACKUP"
+
+
+def require_name(name: str) -> None:
+    """ConfigError for a name that would lead out of the directory of backups."""
+    if not name or "/" in name or name.startswith("."):
+        raise ConfigError(
+            f"expected the name of a backup, got {name!r}",
+            where="backup_name",
+            hint="Nothing was changed. Playbook eventstore.cluster.backups lists the names",
+        )
+
+
+def receive(backups: store.Store, name: str, command: str) -> store.Backup:
+    """Run the command, and verify the checksums of the backup that it brings."""
+    require_name(name)
+    mounts.require_mounted(str(backups.path))
+    backups.create()
+    with backups.unfinished(name) as directory:
+        outcome = commands.run(command, {"NAME": name, "BACKUP": str(directory)})
+        if outcome.code:
+            raise ServiceError(f"exited with {outcome.code}: {outcome.last_line}", where=WHERE, hint=HINT)
+        backup = _find(directory, name)
+        for room in (copying.DB, copying.INDEX):
+            (backup.path / room).mkdir(0o700, exist_ok=True)  # object stores have no empty directories
+        try:
+            copying.require_whole(backup)
+            copying.require_sound(backup)
+        except ServiceError as error:
+            raise ServiceError(error.problem, where=WHERE, hint="Nothing was kept. Use another backup") from None
+        backup.path.chmod(0o700)
+        for file in (store.MANIFEST, *backup.files):
+            with open(backup.path / file, "rb") as stream:
+                os.fsync(stream.fileno())
+        backups.publish(backup)
+    backups.note(name, store.SENT)
+    return backup
+
+
+def _find(directory: Path, name: str) -> store.Backup:
+    """Find the backup also further down: restic and tar restore it below its former path."""
+    others = []
+    for manifest in sorted(directory.rglob(store.MANIFEST)):
+        with contextlib.suppress(FormatError):
+            backup = store.load(manifest.parent)
+            if backup.name == name:
+                return backup
+            others.append(backup.name)
+    came = ", ".join(others) or f"no readable {store.MANIFEST}"
+    raise ServiceError(f"exited with 0, but brought {came} instead of backup {name}", where=WHERE, hint=HINT)
+
+
+__all__ = ["receive", "require_name"]

@@ -1,0 +1,113 @@
+#!/usr/bin/python
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: es_backup_info
+short_description: List the backups of a machine, and the results of its scheduled jobs
+version_added: 2.1.0
+description:
+  - Lists the backups of a cluster on this machine, and says of each when it was verified and sent.
+  - Reads how the last run of each job of M(eventstore.cluster.es_timers) ended. Needs no manager and no exporter.
+extends_documentation_fragment:
+  - eventstore.cluster.attributes
+attributes:
+  diff_mode: {support: none}
+options:
+  cluster:
+    description: The name of the cluster.
+    type: str
+    required: true
+  path:
+    description: The directory for backups, as for M(eventstore.cluster.es_backup).
+    type: path
+    default: /var/backups/eventstore
+  data:
+    description: The C(Db) of the first node of the machine, where the jobs note their results.
+    type: path
+  brief:
+    description: Reads only O(data), and lists no backups. A share that hangs then does not delay the task. If
+      the machine cannot be read, the task returns no values instead of failing.
+    type: bool
+    default: false
+"""
+
+EXAMPLES = r"""
+- name: List the backups of this machine
+  eventstore.cluster.es_backup_info:
+    cluster: orders
+    path: /backup
+  register: found
+"""
+
+RETURN = r"""
+backups:
+  description: The backups, the oldest first. Times are Unix times, and null if that has not happened.
+  returned: success
+  type: list
+  elements: dict
+  contains:
+    name: {description: The name of the backup., type: str}
+    database: {description: The ID of its database. Empty if the log is encrypted., type: str}
+    position: {description: The log position up to which it has all events., type: int}
+    size: {description: "Its bytes, with the files that it shares with other backups.", type: int}
+    verified: {description: When it last passed M(eventstore.cluster.es_backup_proof)., type: float}
+    failed: {description: When it failed a check., type: float}
+    sent: {description: When it was sent., type: float}
+    due: {description: Whether it waits to be sent., type: bool}
+last:
+  description: The C(name) and the C(age) in seconds of the last C(backup), C(sent) copy and C(verified) backup of the
+    machine, if there was one. C(failed) is the backup of the last verification, if that has failed.
+  returned: success
+  type: dict
+  sample: {backup: {name: 20261218T201501Z-node1-database, age: 3600.2}}
+jobs:
+  description: The C(code) and the C(text) of the last run of each job. The code is empty after a success.
+  returned: success
+  type: dict
+  sample: {send: {code: failed, text: "eventstore_backup_send ended with 1: access denied"}}
+"""
+
+import typing as t
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import listing, mounts, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
+from ansible_collections.eventstore.cluster.plugins.module_utils.work import results
+
+ARGUMENTS: dict[str, dict[str, t.Any]] = {
+    "cluster": {"type": "str", "required": True},
+    "path": {"type": "path", "default": store.DIRECTORY},
+    "data": {"type": "path"},
+    "brief": {"type": "bool", "default": False},
+}
+
+
+def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
+    """Return the result of the module."""
+    data = params["data"] or ""
+    found: dict[str, t.Any] = {"changed": False, "backups": [], "last": {}, "jobs": {}}
+    if data:
+        found["last"] = results.read_last(data)
+        for job, result in results.results(data).items():
+            found["jobs"][job] = {"code": result["code"], "text": str(result.get("text", ""))}
+    if not params["brief"]:
+        backups = store.Store(params["path"], params["cluster"])
+        missing = mounts.find_missing(str(backups.path), data)
+        if missing:
+            found["warnings"] = [f"No disk is mounted at {missing[0]}, so its backups are not listed"]
+        last_sent = found["last"].get("sent")
+        found["backups"] = listing.describe(backups, last_sent)
+    return found
+
+
+def main() -> None:
+    module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
+    finish(module, lambda: run(module.params))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,90 @@
+#!/usr/bin/python
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: es_backup_receive
+short_description: Bring a backup back to a machine with a shell command
+version_added: 2.1.0
+description:
+  - Runs a command that copies a backup from the place to which it was sent, unless the machine has that backup.
+  - The backup gets its name only if it is the one that was asked for, and all its files have their checksums.
+    Otherwise the task fails, and nothing stays on the machine.
+extends_documentation_fragment:
+  - eventstore.cluster.attributes
+attributes:
+  check_mode: {details: Does not run the command.}
+  diff_mode: {support: none}
+options:
+  cluster:
+    description: The name of the cluster of which the backup was made.
+    type: str
+    required: true
+  backup:
+    description: The name of the backup.
+    type: str
+    required: true
+  path:
+    description: The directory for backups, as for M(eventstore.cluster.es_backup).
+    type: path
+    default: /var/backups/eventstore
+  command:
+    description:
+      - The shell command. E(NAME) is the name of the backup, and E(BACKUP) an empty directory for its files. They may
+        also arrive in a directory below it.
+      - Runs with C(-e) and C(-o pipefail), and is never shown.
+    type: str
+    required: true
+"""
+
+EXAMPLES = r"""
+- name: Get a backup from the object store
+  eventstore.cluster.es_backup_receive:
+    cluster: orders
+    backup: 20261218T201501Z-node1-database
+    command: rclone copy "s3:backups/orders/$NAME" "$BACKUP"
+"""
+
+RETURN = r"""
+directory:
+  description: The directory of the backup.
+  returned: success
+  type: str
+  sample: /var/backups/eventstore/orders/20261218T201501Z-node1-database
+"""
+
+import typing as t
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import receiving, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
+
+ARGUMENTS: dict[str, dict[str, t.Any]] = {
+    "cluster": {"type": "str", "required": True},
+    "backup": {"type": "str", "required": True},
+    "path": {"type": "path", "default": store.DIRECTORY},
+    "command": {"type": "str", "required": True, "no_log": True},
+}
+
+
+def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
+    """Return the result of the module."""
+    receiving.require_name(params["backup"])
+    backups = store.Store(params["path"], params["cluster"])
+    directory = backups.path / params["backup"]
+    is_missing = not (directory / store.MANIFEST).exists()
+    if is_missing and not check:
+        receiving.receive(backups, params["backup"], params["command"])
+    return {"changed": is_missing, "directory": str(directory)}
+
+
+def main() -> None:
+    module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
+    finish(module, lambda: run(module.params, check=module.check_mode))
+
+
+if __name__ == "__main__":
+    main()

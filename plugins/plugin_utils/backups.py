@@ -1,0 +1,89 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Puts together what es_backup_info has found on the machines, for playbooks status and backups, and for the page."""
+
+from __future__ import annotations
+
+import time
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import overview
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import size
+
+# Machine -> the result of es_backup_info there.
+Found = t.Mapping[str, t.Mapping[str, t.Any]]
+
+MINUTE_S, HOUR_S, DAY_S = 60, 3600, 86400
+# The keys of ``last``, each with its title and the age from which the alerts take it for old.
+_KINDS = {
+    "backup": ("Last backup", 2 * DAY_S),
+    "sent": ("Last copy", 2 * DAY_S),
+    "verified": ("Last verification", 60 * DAY_S),
+}
+
+
+class Fact(t.NamedTuple):
+    """One statement about the backups of a cluster."""
+
+    name: str
+    value: str
+    tone: str
+
+
+def format_age(seconds: float) -> str:
+    """Say how long ago something was."""
+    if seconds < -MINUTE_S:
+        return "dated in the future"
+    if seconds < 2 * HOUR_S:
+        return f"{max(0, int(seconds // MINUTE_S))} min ago"
+    return f"{seconds // HOUR_S:.0f} h ago" if seconds < 2 * DAY_S else f"{seconds // DAY_S:.0f} days ago"
+
+
+def summarize(found: Found, unread: t.Sequence[str], *, is_scheduled: bool) -> list[Fact]:
+    """Return the age of the last backup, copy and verification; nothing for a cluster that is not backed up."""
+    if not is_scheduled and not any(machine["last"] for machine in found.values()):
+        return []
+    facts = []
+    for kind, (title, old_s) in _KINDS.items():
+        ages = {host: machine["last"][kind]["age"] for host, machine in found.items() if kind in machine["last"]}
+        if ages:
+            # A date in the future must not hide the age of the others.
+            _is_ahead, _age, host = min((age < -MINUTE_S, age, host) for host, age in ages.items())
+            tone = overview.GOOD if -MINUTE_S <= ages[host] <= old_s else overview.DOUBTFUL
+            facts.append(Fact(title, f"{format_age(ages[host])} on {host}", tone))
+        else:
+            facts.append(Fact(title, "unknown" if unread else "never", overview.DOUBTFUL))
+    return [*facts, Fact("Not read", ", ".join(unread), overview.DOUBTFUL)] if unread else facts
+
+
+def find_problems(found: Found) -> t.Iterator[Problem]:
+    """Yield a problem for each machine whose last verification has failed."""
+    for host, machine in found.items():
+        if "failed" in machine["last"]:
+            yield Problem(
+                "backup-failed",
+                f"backup {machine['last']['failed']['name']} has failed its verification",
+                "Run the playbooks eventstore.cluster.backup and backup_prove with --limit for this machine",
+                host,
+            )
+
+
+def tabulate(found: Found) -> list[str]:
+    """Return the table of all backups: machine by machine, the oldest first."""
+    rows = []
+    for host, machine in found.items():
+        for backup in machine["backups"]:
+            verified = "FAILED" if backup["failed"] else _format_time(backup["verified"])
+            sent = "waits" if backup["due"] and not backup["sent"] else _format_time(backup["sent"])
+            database = backup["database"][:8] or "unknown"
+            rows.append((backup["name"], host, database, str(backup["position"]), size(backup["size"]), verified, sent))
+    head = ("name", "machine", "database", "position", "size", "verified (UTC)", "sent (UTC)")
+    return overview.columns([head, *rows]) if rows else [f"No backups on {', '.join(found) or 'these machines'}"]
+
+
+def _format_time(moment: float | None) -> str:
+    return "no" if moment is None else time.strftime("%Y-%m-%d %H:%M", time.gmtime(moment))
+
+
+__all__ = ["Fact", "find_problems", "format_age", "summarize", "tabulate"]

@@ -1,0 +1,161 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The order of backups, their retention, damage, disks that are not mounted, and what a list of them costs."""
+
+from __future__ import annotations
+
+import json
+import os
+import shutil
+import time
+import tracemalloc
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import (
+    copying,
+    listing,
+    mounts,
+    retention,
+    store,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import removal
+from tests.doubles.database import Database
+
+FIRST, SECOND = "db/chunk-000000.000000", "db/chunk-000001.000000"
+
+
+@pytest.fixture
+def backups(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> store.Store:
+    monkeypatch.setattr(os, "fsync", lambda _descriptor: None)
+    made = store.Store(str(tmp_path / "backups"), "orders")
+    made.create()
+    return made
+
+
+def make_database(path: Path, identity: str, length: int) -> Database:
+    database = Database(path)
+    database.write(length)
+    database.begin_epoch(identity)
+    return database
+
+
+def take(database: Database, backups: store.Store, date: str) -> store.Backup:
+    new = store.Backup("orders", "n", "24.10.4", date)
+    copying.fill(backups, new, str(database.path), str(database.path / "index"), backups.last_of("n"), lambda: None)
+    return new
+
+
+def list_names(backups: store.Store) -> list[str]:
+    return sorted(path.name for path in backups.path.glob("[!.]*"))
+
+
+def spoil(path: Path) -> None:
+    path.chmod(0o600)
+    content = bytearray(path.read_bytes())
+    content[600] ^= 1
+    path.write_bytes(content)
+
+
+def test_a_date_in_the_future_does_not_make_a_backup_the_newest(tmp_path: Path, backups: store.Store) -> None:
+    database = make_database(tmp_path / "data", "one", 1500)
+    for date in ("2099", "2026", "2025"):
+        made = take(database, backups, date)
+    assert [entry.time for entry in backups.all()] == ["2099", "2026", "2025"]
+    assert retention.apply(backups, 1, made.name) == (["2099-n", "2026-n"], [])
+    assert list_names(backups) == ["2025-n"]
+
+
+@pytest.mark.parametrize(("identity", "length"), [("two", 900), ("two", 5000), ("one", 900)])
+def test_the_last_backup_of_another_database_or_with_a_longer_log_stays(
+    tmp_path: Path, backups: store.Store, identity: str, length: int
+) -> None:
+    former, present = make_database(tmp_path / "a", "one", 2500), make_database(tmp_path / "b", identity, length)
+    for date, database in zip("1234", (former, former, present, present)):
+        made = take(database, backups, date)
+    assert retention.apply(backups, 1, made.name).spared == ["2-n"]
+    assert list_names(backups) == ["2-n", "4-n"]
+
+
+def test_a_backup_stays_while_it_is_used_or_only_a_damaged_one_is_later(tmp_path: Path, backups: store.Store) -> None:
+    database = make_database(tmp_path / "data", "one", 1500)
+    first, second = take(database, backups, "1"), take(database, backups, "2")
+    with store.used(first.path):
+        retention.apply(backups, 1, second.name)
+    backups.note_failure(second.name)
+    retention.apply(backups, 1, second.name)
+    assert list_names(backups) == ["1-n", "2-n"]
+
+
+def test_an_unfinished_backup_of_a_run_that_lives_is_not_cleared(backups: store.Store) -> None:
+    with backups.unfinished("1-n") as directory:
+        backups.clear()
+        assert directory.is_dir()
+    assert not directory.exists()
+
+
+def test_a_backup_of_release_2_0_has_its_database_and_comes_first(tmp_path: Path, backups: store.Store) -> None:
+    database = make_database(tmp_path / "data", "one", 1500)
+    old = take(database, backups, "2099")
+    fields = json.loads((old.path / "backup.json").read_text())
+    kept = ("cluster", "node", "version", "time", "position", "epoch", "event", "files", "format")
+    (old.path / "backup.json").write_text(json.dumps({name: fields[name] for name in kept}, indent=1))
+    take(database, backups, "2026")
+    listed = [(backup["name"], backup["database"], backup["size"]) for backup in listing.describe(backups)]
+    assert listed == [("2099-n", "one", old.size), ("2026-n", "one", old.size)]
+
+
+@pytest.mark.parametrize("only_first", [False, True], ids=["verification", "restore"])
+def test_the_backup_after_damage_is_sound(tmp_path: Path, backups: store.Store, only_first: bool) -> None:
+    database = make_database(tmp_path / "data", "one", 3500)
+    first, second = take(database, backups, "1"), take(database, backups, "2")
+    for name in (FIRST, SECOND):
+        spoil(first.path / name)
+    if only_first:
+        copying.damaged(FIRST, first.path)
+    else:
+        with pytest.raises(ServiceError, match="is damaged"):
+            copying.require_sound(first)
+    assert all(backup["failed"] for backup in listing.describe(backups))
+    third = take(database, backups, "3")
+    for number, name in enumerate((FIRST, SECOND)):
+        assert (third.path / name).read_bytes() == database.chunk(number).read_bytes()
+    assert (third.path / "db/chunk-000002.000000").samefile(second.path / "db/chunk-000002.000000")
+
+
+@pytest.mark.parametrize("source", ["fstab", "unit", "by hand"])
+def test_a_disk_that_is_not_mounted_is_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, source: str) -> None:
+    point = tmp_path / "my disk"
+    path, mounted = f"{point}/orders", {"/", str(point)}
+    monkeypatch.setattr(mounts, "FSTAB", tmp_path / "fstab")
+    monkeypatch.setattr(mounts, "UNITS", tmp_path)
+    monkeypatch.setattr(removal, "mounts", lambda: mounted)
+    if source == "fstab":
+        mounts.FSTAB.write_text(f"#x {tmp_path} ext4\n/dev/sdb {tmp_path}/my\\040disk ext4 nofail 0 0\n")
+    elif source == "unit":
+        (tmp_path / "disk.mount").write_text(f"[Mount]\nWhere={point}\n")
+    else:
+        mounts.remember(path, str(tmp_path))
+    mounts.require_mounted(path, str(tmp_path))
+    mounted.remove(str(point))
+    with pytest.raises(ServiceError, match=r"my disk for the backups.*backup-not-mounted"):
+        mounts.require_mounted(path, str(tmp_path))
+    mounts.require_mounted(f"{point}2/orders", str(tmp_path))
+
+
+def test_400_backups_of_5000_chunks_are_listed_in_a_second_and_50_mib(backups: store.Store) -> None:
+    files = {f"db/chunk-{number:06}.000000": store.File(2**28, 2**28, 2**31) for number in range(5000)}
+    text = store.Backup("orders", "n", "24.10.4", "TIME", files=files, database="one").to_text()
+    for number in range(400):
+        (backups.path / f"{number}-n").mkdir()
+        (backups.path / f"{number}-n/backup.json").write_text(text.replace("TIME", str(number)))
+    began = time.process_time()
+    assert len(listing.describe(backups)) == 400
+    assert time.process_time() - began < 1
+    tracemalloc.start()
+    listing.describe(backups)
+    peak = tracemalloc.get_traced_memory()[1]
+    tracemalloc.stop()
+    shutil.rmtree(backups.path)
+    assert peak < 10 * 2**20
