@@ -9,6 +9,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
+from ansible.playbook.play_context import PlayContext
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
@@ -63,7 +64,28 @@ def test_a_copy_that_is_cut_off_or_damaged_is_no_backup(tmp_path: Path) -> None:
     assert list((tmp_path / "here/orders").iterdir()) == []
 
 
-def test_a_machine_without_a_backup_gets_it_whole_or_not_at_all(tmp_path: Path) -> None:
+def test_the_machine_links_no_file_that_arrived_damaged(tmp_path: Path) -> None:
+    Database(tmp_path / "data").write(1500)
+    made = back_up(tmp_path / "data", tmp_path / "backups", "1")
+    chunk = made.path / "db/chunk-000000.000000"
+    chunk.chmod(0o600)
+    chunk.write_bytes(bytes(chunk.stat().st_size))
+    with pytest.raises(ServiceError, match="is damaged"):
+        fetching.Fetcher(shell).fetch(str(made.path), str(tmp_path / "here"), 2)
+    last = store.Store.around(made.path).last_of(made.node)
+    assert last
+    assert set(made.files) - set(last.files) == {"db/chunk-000000.000000"}
+
+
+def test_the_connection_does_not_log_the_data() -> None:
+    context = PlayContext()
+    with fetching.unlogged(context, context):
+        assert context.no_log
+    assert not context.no_log
+
+
+def test_a_machine_without_a_backup_gets_it_whole_or_not_at_all(tmp_path: Path, monkeypatch) -> None:
+    monkeypatch.setattr(fetching, "SENT_PIECE_MIB", 1)
     source = Database(tmp_path / "data", 3 * 2**20)
     source.write(4 * 2**20)
     source.add_table()
@@ -74,6 +96,7 @@ def test_a_machine_without_a_backup_gets_it_whole_or_not_at_all(tmp_path: Path) 
 
     def put(local: str, remote: str) -> None:
         sent.append(local)
+        assert Path(local).stat().st_size <= 2**20
         if len(sent) == 3:
             raise OSError("the connection is lost")
         shutil.copyfile(local, remote)

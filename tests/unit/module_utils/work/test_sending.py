@@ -101,6 +101,21 @@ def test_the_output_and_the_process_list_have_no_secret(command: str) -> None:
     assert "PLANTED" not in "".join(lines)
 
 
+@pytest.mark.parametrize(("name", "steps"), [("n1", [jobs.HEAD_START_S, "scavenge"]), ("n2", ["scavenge"])])
+def test_the_leader_waits_before_its_first_scavenge(monkeypatch: pytest.MonkeyPatch, name: str, steps: object) -> None:
+    done: list[object] = []
+
+    def scavenge(*_task: object, **_how: object) -> dict[str, str]:
+        done.append("scavenge")
+        return {"outcome": "success"}
+
+    monkeypatch.setattr(jobs, "_look", lambda _settings: {"master": {"name": "n1"}, "members": [{}, {}, {}]})
+    monkeypatch.setattr(jobs.time, "sleep", done.append)
+    monkeypatch.setattr(jobs.scavenge, "run", scavenge)
+    jobs.scavenge_nodes({"cluster": {"tls": None}, "nodes": [{"name": name}]})
+    assert done == steps
+
+
 def test_a_boot_starts_the_jobs_that_it_has_interrupted(machine: Machine, monkeypatch: pytest.MonkeyPatch) -> None:
     started: list[str] = []
     monkeypatch.setattr(jobs, "_systemctl", lambda *words: started.append(words[-1]))
