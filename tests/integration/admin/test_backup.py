@@ -114,4 +114,4 @@ def test_a_node_starts_with_a_backup_that_was_made_while_chunks_rolled_over(
         ended.set()
         writer.join() if writer.is_alive() else None
         single.close()
-    assert not list((tmp_path / "backups/orders").glob(".*"))
+    assert [path.name for path in (tmp_path / "backups/orders").glob(".*")] == [store.NOTES]
