@@ -127,7 +127,7 @@ def test_a_node_starts_with_a_backup_and_has_the_last_event(cluster: Site) -> No
     assert re.search(
         r"node\d: a node started with backup \S+ has its log up to \d+ and the event /streams/eventst", text
     )
-    (path,) = (directory / "cluster1").iterdir()
+    (path,) = (directory / "cluster1").glob("[!.]*")
     assert cluster.state() == before  # and the node has ended
     chunk = path / "db/chunk-000000.000000"
     content = bytearray(chunk.read_bytes())

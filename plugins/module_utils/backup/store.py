@@ -310,7 +310,8 @@ class Store:
 
     def finish(self, backup: Backup) -> None:
         """Give the backup the next place in the order, and its name."""
-        backup.sequence = max((entry.sequence for entry in self.all()), default=0) + 1
+        last = max((entry.sequence for entry in self.all()), default=0)
+        backup.sequence = max(backup.sequence, last + 1)  # a fetched one keeps its number if that is later
         backup.database = identify(backup.path, backup.position)
         atomic.write(backup.path / MANIFEST, backup.to_text().encode(), mode=0o600)
         self.publish(backup)

@@ -35,8 +35,10 @@ def test_a_backup_comes_whole_and_the_next_one_only_with_what_is_new(tmp_path: P
         return shell(command)
 
     fetcher, here = fetching.Fetcher(run), str(tmp_path / "here")
+    back_up(source.path, tmp_path / "backups", "0")
     first = back_up(source.path, tmp_path / "backups", "1")
     made = fetcher.fetch(str(first.path), here, 2)
+    assert (made / "backup.json").read_bytes() == (first.path / "backup.json").read_bytes()
     copying.require_sound(store.load(made))
     assert made == tmp_path / "here/orders/1-es2-database"
     last = (made / "db/chunk-000001.000000").stat()
