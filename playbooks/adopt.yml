@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Writes an inventory for a running cluster, with which playbook site has nothing to change. The top of the file lists what you have to check. Changes nothing
-# on the machines. Start with the addresses of the machines, or with an inventory of the plugin eventstore.cluster.gossip.
+# on the machines. Start with the names or addresses of the machines, or with an inventory of the plugin eventstore.cluster.gossip.
 #   eventstore_admin_password     also compares this inventory with the options of the running nodes, and names the differences
 #   -e adopt_inventory=FILE.yml   file to write on this computer (default: adopted.yml); must not exist. A cluster of the vendor's package is named after it:
 #                                 orders.yml makes orders
@@ -31,12 +31,23 @@
     - name: Read the options of the running servers
       eventstore.cluster.es_servers:
         ip: "{{ es_internal_ip | default(eventstore_int_ip | default(ansible_host | default(inventory_hostname))) }}"
+        search: "{{ es_internal_ip is undefined and eventstore_int_ip is undefined }}"
       register: adopt_found
 
-    - name: Check that every node runs
+    - name: Check that every node runs, and was found
       ansible.builtin.fail:
-        msg: "{{ adopt_found.stopped | join('. ') }}. Start it with systemctl, then run this again: only a running node shows its options."
-      when: adopt_found.stopped | length > 0
+        msg: "{{ adopt_stopped if adopt_found.stopped else adopt_elsewhere if adopt_addresses else adopt_unset if adopt_found.elsewhere else adopt_none }}"
+      vars:
+        adopt_addresses: "{{ adopt_found.elsewhere | select | join(', ') }}"
+        adopt_stopped: "{{ adopt_found.stopped | join('. ') }}. Start it with systemctl, then run this again: only a running node shows its options."
+        adopt_elsewhere: No inventory was written. The servers of {{ inventory_hostname }} have the addresses {{ adopt_addresses }}. Set eventstore_int_ip
+          of this host to the one that belongs to this cluster.
+        adopt_unset: No inventory was written. The node of {{ inventory_hostname }} has no address in its options, so it listens on 127.0.0.1 only. Set
+          NodeIp and ReplicationIp (before 23.10 ExtIp and IntIp) in its configuration, restart it, then run this again.
+        adopt_none: No inventory was written. No server was found on {{ ansible_play_hosts | join(', ') }}. Check that the servers run on these machines,
+          outside of containers, and that Ansible is root there (ansible_become). Playbook eventstore.cluster.site deploys a new cluster.
+      when: adopt_found.stopped + adopt_found.elsewhere != []
+        or ansible_play_hosts | map('extract', hostvars, ['adopt_found', 'servers']) | flatten == []
 
     # Their certificates are public, and without them no playbook can ask the nodes.
     - name: Create the folder of the authorities that the nodes trust

@@ -4,6 +4,7 @@ sections:
   - title: Guides
     toctree:
       - guide_deploy
+      - guide_jump_host
       - guide_modern
       - guide_certificates
       - guide_restart_and_upgrade

@@ -8,6 +8,7 @@ import time
 
 from ansible.errors import AnsibleError
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.facts import (
@@ -18,7 +19,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.facts im
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import Progress
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ClusterView
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import router
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
 
 
@@ -32,6 +35,9 @@ class ActionModule(HostAction):
         "reaches the nodes"
     )
 
+    def query_from(self) -> object:
+        return router.CONTROLLER if self._task.args.get("from") == "controller" else super().query_from()
+
     def act(self) -> Result:
         params = query.in_parts(self.validate_argument_spec(ARGUMENT_SPEC, **query.RULES)[1])
         if params["from"] != "controller":
@@ -39,6 +45,8 @@ class ActionModule(HostAction):
         if params["tls"]:
             with contextlib.suppress(AnsibleError):  # the error of the query says more
                 params["tls"]["ca"] = self._find_needle("files", params["tls"]["ca"])
+        if params["cluster"] and self.plan and self.plan.get("endpoints") == params["endpoints"]:
+            params["options"] = _address_options(self.plan)
         progress = Progress()
 
         def tell(cluster: ClusterView) -> None:
@@ -51,3 +59,13 @@ class ActionModule(HostAction):
             return not_met(error, params["fail"])
         except EventStoreError as error:
             return {"failed": True, "msg": str(error)}
+
+
+def _address_options(plan: Plan) -> dict[str, str]:
+    """The options that set the HTTP address of each node: three versions have three names, and no node may answer."""
+    found = {}
+    for host, machine in plan["hosts"].items():
+        for node in machine["nodes"]:
+            port = addresses.http_ports(node["options"])[-1]
+            found[f"{host}/{node['name']}"] = f"{addresses.LISTENERS[port]} and {port}"
+    return found

@@ -70,7 +70,7 @@ class ActionModule(Action):
         """The result of a module without the arguments that are None; _PartFailed ends the task with its error."""
         given = {option: value for option, value in arguments.items() if value is not None}
         if self._joins and name in CAN_WAIT:
-            self._waiting[name] = given
+            self._waiting[name] = self.with_defaults(f"eventstore.cluster.{name}", given)
             return {}
         waiting, self._waiting = self._waiting, {}
         if name == "es_service":

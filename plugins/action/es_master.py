@@ -33,6 +33,7 @@ class ActionModule(ControllerAction):
         look = nodes.Look(params["endpoints"], params["cluster_size"], trust)
         cluster = election.awaited(look)
         if cluster.master is None or not (cluster.has_quorum and cluster.agreed):
+            nodes.require_reached(cluster)
             text = "nothing was changed: the nodes do not agree on one master with quorum"
             raise ServiceError.of(Problem("no-one-master", text, "Run playbook eventstore.cluster.status"))
         wanted = nodes.nodes_on(cluster, params["machine"] or "")

@@ -11,6 +11,7 @@ from ansible import constants
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import overview
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import ADVICE
 from ansible_collections.eventstore.cluster.plugins.module_utils.summary import note_lines, summary
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns import REGISTERED, spans, turns
 from ansible_collections.eventstore.cluster.plugins.module_utils.work import settings
@@ -122,7 +123,9 @@ class ActionModule(ControllerAction):
         params["outcome"] = [*told["lines"], *params["outcome"]]
         params["failure"] = params["failure"] or told["failure"]
         if not params["failure"] and wait["healthy"] and not gossip["healthy"]:
-            codes = ", ".join(dict.fromkeys(problem["code"] for problem in gossip["problems"]))
+            codes = ", ".join(
+                dict.fromkeys(problem["code"] for problem in gossip["problems"] if problem["code"] not in ADVICE)
+            )
             verdict = f"{plan['cluster_name']} {overview.verdict(gossip)}, {overview.counts(gossip)}"
             params["failure"] = f"{verdict}. Not healthy: {codes}. The remedies are listed above."
         return result
@@ -138,7 +141,7 @@ class ActionModule(ControllerAction):
             yield from self.step("es_jobs", {})["problems"]
 
     def _table(self, params: Result, plan: t.Any) -> list[overview.Line]:
-        if self._task.check_mode and params["outcome"] and overview.is_new(params["gossip"]):
+        if self._task.check_mode and params["outcome"] and overview.is_new(params["gossip"], _running(self.variables)):
             return [overview.Line(f"{plan['cluster_name']}: no server runs yet")]
         is_status = bool(params["wait"]) and params["wait"]["status"]
         return overview.table(params["gossip"], plan, brief=is_status and params["gossip"]["healthy"])
@@ -148,6 +151,17 @@ def _changes(variables: Result) -> bool:
     """Whether the play has changed a machine, or would in check mode."""
     every = variables["hostvars"]
     return any(every[host].get(REGISTERED, {}).get("changed") for host in variables["ansible_play_hosts_all"])
+
+
+def _running(variables: Result) -> dict[str, bool]:
+    """Whether a server runs, for each machine that preflight has looked at."""
+    every = variables.get("hostvars", {})
+    looks = {host: every[host].get("preflight_look") or {} for host in variables.get("ansible_play_hosts_all", [])}
+    return {
+        host: bool(look.get("running")) or any(node.get("running") for node in look["nodes"])
+        for host, look in looks.items()
+        if "nodes" in look
+    }
 
 
 def _colour(tone: str) -> str | None:

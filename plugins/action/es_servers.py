@@ -3,10 +3,20 @@
 
 from __future__ import annotations
 
+import time
+
 from ansible.errors import AnsibleError
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import planned
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import notes
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.limits import TimeIsUp, limited, patience
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.relays import last_words
+
+# A look takes about 1 s. With this, playbook status shows its table within 30 s beside a machine that hangs.
+LOOK_S = 12.0
+_LAST_LOOK = "seconds of a look"
 
 
 class ActionModule(HostAction):
@@ -22,12 +32,42 @@ class ActionModule(HostAction):
         manager = machine["manager"] and {"service": machine["manager"]["service"]}
         services = {"manager": manager, "run_dir": machine["run_dir"], "provider": self.plan["provider"]}
         given = [{**_without_secrets(node), **services} for node in nodes]
-        try:
-            found = self.module({"nodes": given})
-        except AnsibleError:  # no connection, or no password for sudo: playbook status works over HTTP alone
-            found = {}
+        found = self._look({"nodes": given})
+        if "nodes" not in found:
+            problem = Problem(
+                "not-looked-at",
+                f"the machine was not looked at: {last_words(str(found.get('msg')))}",
+                "Why a node does not run there, and which database it has, is not known. Check the machine, the login "
+                "and the password for sudo",
+            )
+            found = {"problems": [problem.facts()]}
         problems = [{**each, "where": self.host} for each in found.get("problems", [])]
         return {"changed": False, "problems": problems, "nodes": found.get("nodes", [])}
+
+    def _look(self, arguments: Result) -> Result:
+        """The result of the module, or ``msg``: playbook status shows its table without this machine, too."""
+        why = notes.why_down(self.host)
+        if why:
+            return {"msg": why}
+        began = time.monotonic()
+        try:
+            with limited(LOOK_S, _limit_of_a_busy_controller):
+                found = self.module(arguments)
+        except TimeIsUp:
+            self._connection._shell.tmpdir = None  # Ansible would log in again to remove it
+            notes.mark_slow(self.host)
+            return {"msg": f"no answer within {time.monotonic() - began:.0f} s"}
+        except AnsibleError as error:  # no connection, or no password for sudo
+            notes.mark_slow(self.host)
+            return {"msg": error.message}
+        notes.write(_LAST_LOOK, time.monotonic() - began)
+        return found
+
+
+def _limit_of_a_busy_controller() -> float:
+    """There all looks are slow: twice the time of the last one that ended tells more than LOOK_S."""
+    last_s = notes.read(_LAST_LOOK)
+    return min(LOOK_S * patience(), 2 * last_s if last_s else float("inf"))
 
 
 def _without_secrets(node: Result) -> Result:

@@ -64,17 +64,22 @@ class ActionModule(HostAction):
         with stop_lock(given, owner, shared=bool(given.get("override"))), contextlib.ExitStack() as during:
             operator = Operator(self.variables, self._templar)
             canary = during.enter_context(pulse(given, operator)) if restarts and operator.has_canary else None
-            warnings = hand_over(given, self.host, operator)
+            handed = hand_over(given, self.host, operator, self._leaving(restarts) if given.get("override") else ())
             if restarts:  # a node that is stopped for good makes no progress
                 during.enter_context(progress_shown(given, self.host))
             self._task.args["cluster"] = {"owner": owner, **given}
             result = run()
+            warnings = handed.after(result)
             if warnings:
                 result.setdefault("warnings", []).extend(warnings)
             if canary and canary.no_write_s is not None and result.get("seen"):
                 result["seen"]["watched"]["no_write_s"] = canary.no_write_s
             self._report(result)
             return result
+
+    def _leaving(self, restarts: bool) -> list[str]:
+        """The machines that are away at the same time as this one: those of a batch restart, those of a play stop."""
+        return list(self.variables.get("ansible_play_batch" if restarts else "ansible_play_hosts", ()))
 
     def _report(self, result: Result) -> None:
         """What the cluster went through during a restart: in a line, and as warnings where data may be lost."""

@@ -11,7 +11,8 @@ import yaml
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret import tells_of_secret
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ProblemFacts, problem_lines
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.adopt import adopt, common
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.adopt import adopt, common, unplaced
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import addresses, router
 
 DOCUMENTATION = r"""
 name: es_adopt
@@ -62,7 +63,9 @@ def es_adopt(
     name: str = "",
 ) -> str:
     """Write the inventory."""
-    inventory, unknown = adopt({str(host): _plain(hostvars[host]["adopt_found"]["servers"]) for host in hosts}, name)
+    running = {str(host): _plain(hostvars[host]["adopt_found"]["servers"]) for host in hosts}
+    found = addresses.find(unplaced(running), hostvars)
+    inventory, unknown = adopt(running, name, {host: own for host, own in found.items() if isinstance(own, str)})
     group = inventory["eventstore"]
     kept = {host: _kept(hostvars[host], unknown) for host in group["hosts"]}
     shared = {key: value for key, value in common(kept.values()).items() if key != "ansible_host"}
@@ -75,7 +78,7 @@ def es_adopt(
     if group["hosts"]:
         group["vars"] = {**shared, **group["vars"]}
     known = {**shared, **next(iter(group["hosts"].values()), {})}
-    unknown = [line for line in unknown if line.partition(":")[0] not in known]
+    unknown = [line for line in dict.fromkeys(unknown) if line.partition(":")[0] not in known]
     lines = [*(f"- {' '.join(line.split())}" for line in unknown), *problem_lines(differing)]
     comments = "".join(f"# {line}\n" for line in lines)
     text = yaml.safe_dump(inventory, sort_keys=False, allow_unicode=True, width=120)
@@ -89,8 +92,8 @@ def _kept(variables: t.Mapping[str, t.Any], unknown: list[str]) -> dict[str, t.A
     for name in sorted(map(str, variables)):
         is_connection = name.startswith("ansible_") and not _MADE.fullmatch(name) and name[8:] not in facts
         if is_connection and tells_of_secret(name):
-            unknown.append(f"{name}: give it again, as it is not written here")
-        elif is_connection or name == CERTIFICATES:
+            unknown.append(f"{name}: give it again, unless group_vars or host_vars next to this file have it")
+        elif is_connection or name in (CERTIFICATES, router.VARIABLE):
             found[name] = _plain(variables[name])
     return found
 

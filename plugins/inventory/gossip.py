@@ -11,6 +11,8 @@ version_added: 2.0.0
 description:
   - Asks one or more servers of a cluster which others there are, then asks all of them. The requests come from the
     controller, over HTTP, or over HTTPS with O(tls).
+  - The controller must reach the HTTP port of the servers, because Ansible has no connection to a machine while it
+    reads an inventory. If it has ssh only, list the machines in a file; the playbooks need no other port.
   - Servers with the same internal IP address are one machine. Its host has that address as its name, unless an earlier
     inventory source has a host with this C(eventstore_int_ip), C(ansible_host) or name, which then gets the variables.
   - Each machine is in the group O(group) and in a group for each role that its servers have now, such as C(master),

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from datetime import datetime, timezone
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import families
-from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
+from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint, is_name
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import problem_lines
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.majority import QUORUM_UNKNOWN
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import REPLICA
@@ -21,6 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types im
     MemberFacts,
     ServerFacts,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep, tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan, roles
 from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import grouped
 
@@ -75,7 +76,7 @@ def lag(node: MemberFacts) -> int | None:
 
 
 def is_hidden(gossip: ClusterFacts) -> bool:
-    """Whether nothing is known of the cluster, as no certificate is trusted."""
+    """Whether nothing is known of the cluster, as no node is reached or no certificate is trusted."""
     return QUORUM_UNKNOWN in (problem["code"] for problem in gossip["problems"])
 
 
@@ -86,7 +87,9 @@ def verdict(gossip: ClusterFacts) -> str:
 def counts(gossip: ClusterFacts) -> str:
     """How many nodes are in sync, how many are needed and how many may be lost."""
     if is_hidden(gossip):
-        return "no certificate of its nodes is trusted"
+        is_unreached = any(sweep.is_unreached(view["error"], view["text"]) for view in gossip.get("views", ()))
+        is_mistrusted = any(view["error"] in tls.MISTRUSTED for view in gossip.get("views", ()))
+        return "no node is reached" if is_unreached and not is_mistrusted else "no certificate of its nodes is trusted"
     in_sync = sum(1 for member in gossip["members"] if member["in_sync"])
     spare = f", can lose {gossip['can_lose']}" if gossip["has_quorum"] else ""
     return f"{in_sync} of {gossip['cluster_size']} nodes in sync, {gossip['quorum_size']} needed{spare}"
@@ -130,9 +133,13 @@ def sentence(gossip: ClusterFacts, done: str) -> list[Line]:
     return [*_problems(gossip), Line(f"{done}; it {verdict(gossip)}, {counts(gossip)}", GOOD)]
 
 
-def is_new(gossip: ClusterFacts) -> bool:
-    """Whether no server answers, as before the first deployment."""
-    return not any(server["answers"] for server in (*gossip["members"], *gossip["managers"]))
+def is_new(gossip: ClusterFacts, running: t.Mapping[str, bool]) -> bool:
+    """Whether no server runs, as before the first deployment. Silence does not tell that: only a refusal does, or a
+    look at the machine. ``running``: whether a server runs, for the machines that the play has looked at.
+    """
+    if any(running.values()) or any(server["answers"] for server in (*gossip["members"], *gossip["managers"])):
+        return False
+    return all(view["error"] == sweep.REFUSED or view["host"] in running for view in gossip["views"])
 
 
 def _problems(gossip: ClusterFacts) -> list[Line]:
@@ -176,20 +183,32 @@ def certificate_table(results: t.Mapping[str, t.Mapping[str, t.Any]], now: float
         cells.append((machine, days, ", ".join(shown["names"]), accepting or ("none" if answers else "-")))
         refusals += [f"- {name} and {machine}: {name} {why}" for name, why in answers.items() if why]
         refusals += [f"- {machine}: {result['fault']}"] if result.get("fault") else []
-    return [*columns(cells), *refusals]
+    firsts = without_domain([line[0] for line in cells])
+    return [*columns([(first, *line[1:]) for first, line in zip(firsts, cells)]), *refusals]
 
 
 def columns(lines: t.Sequence[Cells], width: int = 0) -> list[str]:
     """Aligned columns; with ``width`` the first column is shortened so that the lines fit."""
     widths = [max(map(len, column)) for column in zip(*lines)]
     rest = sum(widths[1:]) + 2 * (len(widths) - 1)
-    names = shortened([line[0] for line in lines], max(len(_MACHINE), width - rest)) if width else None
-    firsts = names or [line[0] for line in lines]
+    names = [line[0] for line in lines]
+    firsts = shortened(without_domain(names), max(len(_MACHINE), width - rest)) if width else names
     widths[0] = max(map(len, firsts))
     return [
         "  ".join(cell.ljust(size) for cell, size in zip((first, *line[1:]), widths)).rstrip()
         for first, line in zip(firsts, lines)
     ]
+
+
+def without_domain(cells: t.Sequence[str]) -> list[str]:
+    """Machines or ``machine/node`` without the domain that all of those with a domain are in."""
+    hosts = {cell: cell.partition("/")[0] for cell in cells}
+    dotted = {host for host in hosts.values() if "." in host and is_name(host)}
+    from_the_end = zip(*(host.split(".")[:0:-1] for host in dotted))
+    common = [labels[0] for labels in itertools.takewhile(lambda labels: len(set(labels)) == 1, from_the_end)]
+    domain = "".join(f".{label}" for label in reversed(common))
+    short = [cell.replace(hosts[cell], hosts[cell].removesuffix(domain), 1) for cell in cells]
+    return short if len(set(short)) == len(hosts) else list(cells)
 
 
 def shortened(names: t.Sequence[str], width: int) -> list[str]:
@@ -264,4 +283,5 @@ __all__ = [
     "table",
     "tone",
     "verdict",
+    "without_domain",
 ]

@@ -15,7 +15,8 @@ description:
     this master knows report themselves as in sync with it. So the result is right even if a dead master is still
     listed, a frozen master looks alive to others, a seed was never reached, or a node runs as a separate cluster.
   - Runs on the controller by default, without a connection to the host of the task. That takes some milliseconds and
-    works for Windows hosts too.
+    works for Windows hosts too. If the controller does not reach the servers, a Linux machine of the cluster sends
+    the queries for it, see the variable C(eventstore_query_from).
   - Works with 3.x to 26.1, over plain HTTP or with O(tls).
 options:
   endpoints:
@@ -124,7 +125,7 @@ options:
     version_added: 2.0.0
   from:
     description: The machine that sends the queries. V(target) is for networks in which only the hosts reach each other,
-      and needs Python on the host.
+      and needs Python on the host. If the task itself says V(controller), no machine sends them for the controller.
     type: str
     choices: [controller, target]
     default: controller

@@ -11,11 +11,14 @@ import typing as t
 
 from ansible import constants
 from ansible.errors import AnsibleActionFail, AnsibleError
+from ansible.executor import module_common
 from ansible.plugins.action import ActionBase
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, HostError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import tls
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import router
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.task import Inventory, routed
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.vaulted import decrypted
 
@@ -53,7 +56,8 @@ class Action(ActionBase):
         self._task.args = decrypted(self._task.args)
         result: Result = super().run(tmp, task_vars)
         try:
-            result.update(self.act())
+            with routed(Inventory(self._target, self.variables.get("hostvars", {}), self._endpoints), self.query_from):
+                result.update(self.act())
         except EventStoreError as error:
             raise TaskFailure(str(error), codes=error.codes) from None
         if not self._task.diff:  # with --diff, Ansible shows one also where the task has diff: false
@@ -67,6 +71,24 @@ class Action(ActionBase):
     @property
     def host(self) -> str:
         return str(self.variables.get("inventory_hostname", "this host"))
+
+    @property
+    def _target(self) -> str:
+        """The host to which the task connects."""
+        return str(self._task.delegate_to or self.host)
+
+    def query_from(self) -> object:
+        """Who sends the requests of this task to the nodes; None if the inventory does not say."""
+        name = router.VARIABLE
+        return self._templar.template(self.variables[name]) if name in self.variables else None
+
+    def _endpoints(self) -> list[t.Any]:
+        """The servers that this task may ask, as the option endpoints has them."""
+        arguments = self._task.args
+        cluster = arguments.get("cluster")
+        given = (cluster if isinstance(cluster, dict) else arguments).get("endpoints")
+        found = given or (self.plan or {}).get("endpoints") or []
+        return found.split(",") if isinstance(found, str) else list(found)
 
     @functools.cached_property
     def plan(self) -> t.Any:
@@ -114,7 +136,8 @@ class Action(ActionBase):
         """
         name = name if "." in name else f"eventstore.cluster.{name}"
         task = self._task.copy(exclude_tasks=True)
-        task.action, task.args, task.check_mode = name, arguments, check or task.check_mode
+        task.action, task.check_mode = name, check or task.check_mode
+        task.args = self.with_defaults(name, arguments)
         actions = self._shared_loader_obj.action_loader
         found = name if actions.has_plugin(name) else "ansible.builtin.normal"  # which runs the module
         action = (make or functools.partial(actions.get, found))(
@@ -125,7 +148,28 @@ class Action(ActionBase):
             templar=self._templar,
             shared_loader_obj=self._shared_loader_obj,
         )
+        if isinstance(action, Action) and "plan" in vars(self):
+            action.plan = self.plan  # a template would be planned again
         return t.cast("Result", action.run(task_vars=self.variables))
+
+    def with_defaults(self, name: str, arguments: Result) -> Result:
+        """The arguments of a module with the module_defaults of the play, as for a task of its own."""
+        if not any(self._task.module_defaults or ()):
+            return arguments
+        given = self._with_all_defaults(name, arguments)
+        parts = query.PARTS if "cluster" in arguments else ()  # a default for one of them is for tasks without it
+        return {option: value for option, value in given.items() if option in arguments or option not in parts}
+
+    def _with_all_defaults(self, name: str, arguments: Result) -> Result:
+        apply = getattr(module_common, "_apply_action_arg_defaults", None)  # from ansible-core 2.19 on
+        if apply:
+            return t.cast("Result", apply(name, self._task, arguments, self._templar))
+        groups = self._task.get_play()._action_groups
+        given = vars(module_common)["get_action_args_with_defaults"](
+            name, arguments, self._task.module_defaults, self._templar, action_groups=groups
+        )
+        omit = self.variables.get("omit")
+        return {option: value for option, value in given.items() if omit is None or value != omit}
 
     def trusted(self, trust: t.Mapping[str, t.Any] | None) -> ssl.SSLContext | None:
         """The authorities of the option ``tls``; None for plain HTTP."""

@@ -4,8 +4,8 @@
 
 The lease of the managers keeps stops apart for everybody; the lock here also does so where there are no managers, for
 the hosts of one play and the plays of one user, and it waits. What clients feel of a stop is seen to from here too, so
-that the password of the operator reaches no machine: another node leads before the master ends, and a canary measures
-the pause.
+that no module needs the password of the operator: another node leads before the master ends, and a canary measures the
+pause.
 """
 
 from __future__ import annotations
@@ -21,6 +21,7 @@ import typing as t
 from pathlib import Path
 
 from ansible import constants
+from ansible.module_utils.parsing.convert_bool import boolean
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin import nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.canary import Pulse
@@ -29,13 +30,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import E
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import Progress
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts
-from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import conditions, handover
+from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import handover
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.vaulted import decrypted
 
 # A restart that takes longer than this shows its progress, and again after each such time.
 PROGRESS_INTERVAL_S = 10.0
+WAIT_S = 15.0  # the default of the option wait in cluster
 _COST = "{} leads and is stopped without a hand-over, so that clients may not be able to write for up to 10 s: {}"
 
 
@@ -137,28 +139,50 @@ class Operator:
         self.has_canary = bool((value("eventstore_turn") or {}).get("canary"))
 
 
-def hand_over(cluster: t.Mapping[str, t.Any], host: str, operator: Operator) -> list[str]:
-    """Let another machine's node lead, if a node of ``host`` does; a warning of the cost where that is not possible.
+class HandedOver(t.NamedTuple):
+    """``warnings`` hold in any case; ``cost`` is one more if the leader is stopped, which ``has_ended`` looks up."""
 
-    ``cluster``: the option of es_service. Nothing happens where the stop will be refused, or nodes cannot resign.
+    warnings: t.Sequence[str] = ()
+    cost: str = ""
+    has_ended: t.Callable[[], bool] = bool
+
+    def after(self, result: Result) -> list[str]:
+        """The warnings for this result of es_service, which can fail before its stop or after it."""
+        was_stopped = self.cost and (self.has_ended() if result.get("failed") else result.get("changed"))
+        return [*self.warnings, *([self.cost] if was_stopped else [])]
+
+
+def hand_over(cluster: t.Mapping[str, t.Any], host: str, operator: Operator, leaving: t.Collection[str]) -> HandedOver:
+    """Let another machine's node lead, if a node of ``host`` does, as soon as the stop would be permitted.
+
+    ``cluster``: the option of es_service. ``leaving``: the machines that the play stops with this one, if it may lose
+    the quorum. Nothing happens where no cluster is left to lead, or nodes cannot resign.
     """
     try:
         trust = query.sweeper(cluster.get("tls")).tls
         look = nodes.Look(cluster["endpoints"], int(cluster.get("cluster_size") or 0) or None, trust)
+        wait_s = 0.0 if cluster.get("override") else float(cluster.get("wait", WAIT_S))
     except (EventStoreError, ValueError, TypeError, KeyError):
-        return []  # the module says what is wrong
-    now = look()
-    own = [node for node in now.nodes if node.target and node.target.host == host]
-    stop = conditions.Stop(host, tuple(node.addresses for node in own))
-    if now.master is None or not own or not handover.leads(now, stop) or conditions.refusals([now], stop):
-        return []
-    others = [node.key for node in now.in_sync if node not in own]
+        return HandedOver()  # the module says what is wrong
+    whole = boolean(cluster.get("whole") or False, strict=False)
+    turn = handover.awaited(look, host, leaving, wait_s=wait_s, whole=whole)
+    if not turn.successors and not turn.refusal:
+        return HandedOver()
+    master = t.cast("view.ServerView", turn.cluster.master)
+
+    def has_ended() -> bool:
+        running = {node.own.instance_id for node in look().nodes if node.own}
+        return not (master.own and master.own.instance_id in running)
+
+    if turn.refusal:
+        return HandedOver((), _COST.format(master.name, turn.refusal), has_ended)
     try:
-        done = handover.hand_over(look, nodes.operator(now, trust, operator.user, operator.password), others)
+        post = nodes.operator(turn.cluster, trust, operator.user, operator.password)
+        done = handover.hand_over(look, post, turn.successors)
     except EventStoreError as error:
-        return [_COST.format(now.master.name, error)]
+        return HandedOver((), _COST.format(master.name, error), has_ended)
     show(f"{host}: {done.after} leads in place of {done.before}, which can be stopped now")
-    return done.warnings
+    return HandedOver(done.warnings)
 
 
 def pulse(cluster: t.Mapping[str, t.Any], operator: Operator) -> Pulse:
@@ -183,4 +207,13 @@ class ExclusiveAction(HostAction):
             return super().run_on_posix()
 
 
-__all__ = ["ExclusiveAction", "Operator", "hand_over", "play_name", "progress_shown", "pulse", "stop_lock"]
+__all__ = [
+    "ExclusiveAction",
+    "HandedOver",
+    "Operator",
+    "hand_over",
+    "play_name",
+    "progress_shown",
+    "pulse",
+    "stop_lock",
+]

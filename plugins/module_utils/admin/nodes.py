@@ -11,7 +11,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin, Change
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, Problem, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election, query, view
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election, majority, query, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep
 
 if t.TYPE_CHECKING:
@@ -45,6 +45,7 @@ def living(endpoints: t.Sequence[t.Any], tls: ssl.SSLContext | None) -> list[vie
     cluster = election.awaited(Look(endpoints, 1 if len(listed(endpoints)) == 1 else None, tls))
     master = cluster.master.target if cluster.master else None
     if master is None:
+        require_reached(cluster)
         silent = [f"{node.label}: {node.view.text}" for node in cluster.nodes if node.view and node.view.error]
         raise GossipError(
             "no node is master, so that no change can be written" + (f" ({'; '.join(silent)})" if silent else ""),
@@ -52,6 +53,13 @@ def living(endpoints: t.Sequence[t.Any], tls: ssl.SSLContext | None) -> list[vie
         )
     answering = [node.target for node in cluster.nodes if node.target and node.answers]
     return sorted(answering, key=lambda target: target is not master)
+
+
+def require_reached(cluster: view.ClusterView) -> None:
+    """GossipError where nothing is known of the quorum, with the reason."""
+    for problem in majority.no_quorum(cluster):
+        if isinstance(problem, Problem) and problem.code == majority.QUORUM_UNKNOWN:
+            raise GossipError.of(problem)
 
 
 def operator(
@@ -107,4 +115,14 @@ def _priority(node: view.ServerView) -> int:
     return node.own.node_priority if node.own else 0
 
 
-__all__ = ["RESIGN_COST", "RESTART_COST", "Look", "listed", "living", "nodes_on", "operator", "restart_refusal"]
+__all__ = [
+    "RESIGN_COST",
+    "RESTART_COST",
+    "Look",
+    "listed",
+    "living",
+    "nodes_on",
+    "operator",
+    "require_reached",
+    "restart_refusal",
+]

@@ -6,10 +6,12 @@ from __future__ import annotations
 
 import time
 import typing as t
+from dataclasses import replace
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, problem_lines
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import default_password, election, query, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.findings import CONFIRM_AFTER_S, Doubts
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.majority import QUORUM_UNKNOWN
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import JOINING
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import report
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.silence import SILENT_CODES
@@ -82,9 +84,12 @@ def not_met(error: ConditionNotMet, fail: bool) -> dict[str, t.Any]:
 def gather(params: t.Mapping[str, t.Any], tell: Tell = lambda _cluster: None) -> GossipFacts:
     """Ask all endpoints, again and again until the condition holds; ConditionNotMet if it does not in time.
 
-    ``tell`` gets the cluster whenever the wait is extended for a node that copies data.
+    ``tell`` gets the cluster whenever the wait is extended for a node that copies data. ``params`` may have
+    ``options``: name of an endpoint -> ``Target.options``.
     """
-    targets = query.read_endpoints(params["endpoints"], names=True)
+    options = params.get("options") or {}
+    listed = query.read_endpoints(params["endpoints"], names=True)
+    targets = [replace(target, options=options.get(target.name, "")) for target in listed]
     _refuse_numbers(params)
     access = read_access(params)
     with sweep.Sweeper(access) as sweeper:
@@ -130,12 +135,17 @@ def _gather(
         why = (
             f"the condition was not true for {params['settle']:g} s without interruption"
             if holds(waited.last)
-            else _FAILURES[until]
+            else _failure(until, waited.last)
         )
         first = f"{why}, {time.monotonic() - began:.1f} s after the first query (until: {until})"
         happened = [f"- watched: {line}." for line in lines(waited.last["watched"]) if until == "steady"]
         raise ConditionNotMet("\n".join([first, *problem_lines(waited.last["problems"]), *happened]), waited.last)
     return waited.last
+
+
+def _failure(until: str, facts: GossipFacts) -> str:
+    is_unknown = any(problem["code"] == QUORUM_UNKNOWN for problem in facts["problems"])
+    return "whether the cluster has quorum is not known" if is_unknown and until == "quorum" else _FAILURES[until]
 
 
 def _refuse_numbers(params: t.Mapping[str, t.Any]) -> None:

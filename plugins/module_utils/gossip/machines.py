@@ -24,6 +24,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.http import swe
 
 UNREACHABLE = "unreachable"
 _ADDRESS = "Set the external HTTP address of a running manager or database node"
+_UNREACHED = (
+    "This inventory needs the HTTP port of a server from the controller: check address and firewall. If the controller "
+    "reaches the machines by ssh only, list them in an inventory file, with which the playbooks need no other port"
+)
 _REMEDIES = {
     tls.UNTRUSTED: "Set ca to the authority that has signed those of the nodes: their TrustedRootCertificatesPath",
     sweep.IS_TLS: "Set tls with ca, the certificate of the authority that has signed those of the nodes",
@@ -111,10 +115,11 @@ def find(known: t.Sequence[Entry], timeout_s: float, sweeper: sweep.Sweeper | No
     cluster = view.ClusterView(query.ask(query.read_endpoints(known), timeout_s, sweeper))
     if not cluster.trusted:
         said = "; ".join(f"{each.target.label}: {each.text or each.error}" for each in cluster.views)
+        otherwise = _UNREACHED if all(each.answer.is_unreached for each in cluster.views) else _ADDRESS
         raise GossipError(
             f"expected gossip from one of the endpoints, got none: {said}",
             where="endpoints",
-            hint=next(filter(None, (_REMEDIES.get(each.error) for each in cluster.views)), _ADDRESS),
+            hint=next(filter(None, (_REMEDIES.get(each.error) for each in cluster.views)), otherwise),
         )
     return [_entry(cluster, node) for node in cluster.servers if node.target or node.member]
 

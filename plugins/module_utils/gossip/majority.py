@@ -34,6 +34,18 @@ def no_quorum(cluster: ClusterView) -> Findings:
             "do not cut it off from the others: it would not come back",
         )
         return
+    unreached = [node for node in cluster.asked if node.view and node.view.answer.is_unreached]
+    if len(unreached) >= cluster.quorum_size and not any(view.gossip for view in cluster.views):
+        detours = dict.fromkeys(node.view.answer.detour for node in unreached if node.view and node.view.answer.detour)
+        yield Problem(
+            QUORUM_UNKNOWN,
+            f"whether the cluster has quorum is not known: {joined(node.name for node in unreached)} cannot be reached"
+            + "".join(f"; {detour}" for detour in detours),
+            "The nodes may be working: recover nothing yet. Check that the machines run, and that the controller "
+            "reaches the HTTP port of the nodes or logs in to a machine (ansible -m ping). eventstore_query_from "
+            "chooses between these ways",
+        )
+        return
     names = joined(node.name for node in cluster.in_sync) or "none"
     yield Problem(
         "no-quorum",

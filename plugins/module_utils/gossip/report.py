@@ -39,6 +39,7 @@ ADVICE = frozenset(
         "auto-scavenge-off",
         "support-ends",
         "known-defect",
+        "not-looked-at",
     }
 )
 

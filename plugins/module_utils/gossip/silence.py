@@ -103,7 +103,7 @@ def silent_master(cluster: ClusterView) -> Findings:
 
 def _is_stuck(view: View) -> bool:
     """The kernel accepts connections, and the process does not answer."""
-    return view.error == sweep.TIMEOUT and "connected" in view.text
+    return view.error == sweep.TIMEOUT and not view.answer.is_unreached
 
 
 def _seen_as_master(node: ServerView) -> list[View]:
@@ -253,8 +253,7 @@ _FAULTS = {
         "it does not start, check its log"
     ),
     sweep.UNREACHABLE: _no_answer(
-        "There is no route to {ip} from this machine: check address and network, or query from the machines of the "
-        "cluster (from: target)"
+        "There is no route to {ip} from the machine that asks: check address and network, and that {place} is up"
     ),
     sweep.CLOSED: _no_answer(
         "Check the {kind}'s log on {place}: it is stopping, or a proxy or firewall closes connections"
@@ -315,7 +314,7 @@ def _fault(cluster: ClusterView, node: ServerView, view: View) -> Problem:
         kind="manager" if view.target.kind == MANAGER else "database node",
         address=address,
         ip=address.host,
-        options="NodeIp and NodePort" if cluster.is_modern else "ExtIp and ExtHttpPort",
+        options=view.target.options or ("NodeIp and NodePort" if cluster.is_modern else "ExtIp and ExtHttpPort"),
     )
     if view.error == sweep.REFUSED and cluster.is_modern and any(cluster.is_recent(each) for _view, each in node.seen):
         hint += _TRUNCATES

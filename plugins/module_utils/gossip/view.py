@@ -44,7 +44,8 @@ class Target:
     """An endpoint to ask. ``kind`` is empty where it is not known; ``internal`` is the node's key in gossip.
 
     ``server_name``: what its certificate has to carry, where that is not the host of ``address``. ``cluster_size``:
-    that with which the node runs, 0 where only the cluster's is known.
+    that with which the node runs, 0 where only the cluster's is known. ``options``: those that set ``address``, in
+    words, where the version is known.
     """
 
     address: Endpoint
@@ -54,6 +55,7 @@ class Target:
     internal: Endpoint | None = None
     server_name: str = ""
     cluster_size: int = 0
+    options: str = ""
 
     @property
     def title(self) -> str:

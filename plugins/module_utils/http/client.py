@@ -38,6 +38,41 @@ class Answer(t.NamedTuple):
     stays_open: bool = False
 
 
+class Message(t.NamedTuple):
+    """One request, as ``send`` takes it."""
+
+    method: str
+    endpoint: Endpoint
+    path: str
+    body: bytes
+    headers: dict[str, str]
+    timeout_s: float
+    local_ip: str | None
+    tls: ssl.SSLContext | None
+    server_name: str
+
+    @property
+    def url(self) -> str:
+        return f"{'https' if self.tls else 'http'}://{self.endpoint}{self.path}"
+
+    def __repr__(self) -> str:
+        return f"{self.method} {self.url}"  # the headers hold a password
+
+
+class Detour(t.Protocol):
+    """Takes all requests of this process, and sends them from here or from another machine."""
+
+    def send(self, message: Message) -> Answer:
+        """As ``send_from_here``."""
+
+    def sweep(self, sweeper: t.Any, requests: t.Any, timeout_s: float) -> list[t.Any]:
+        """As ``Sweeper.sweep_from_here``."""
+
+
+# Set while a task runs on the controller, which may reach the machines by ssh alone.
+detour: t.Callable[[], Detour] | None = None
+
+
 class Deadline:
     """The end of a request; ``stage`` is how far it has come, ``certificate`` what the server has shown."""
 
@@ -148,16 +183,22 @@ def send(
     With ``tls`` the certificate has to carry ``server_name``, or else the endpoint's host. GossipError when there is no
     whole, well-formed answer within ``timeout_s``.
     """
-    fields = {"Host": str(endpoint), "Content-Length": str(len(body)), "Connection": "close", **(headers or {})}
+    message = Message(method, endpoint, path, body, dict(headers or {}), timeout_s, local_ip, tls, server_name)
+    return detour().send(message) if detour else send_from_here(message)
+
+
+def send_from_here(message: Message) -> Answer:
+    """As ``send``, without a detour."""
+    endpoint, timeout_s = message.endpoint, message.timeout_s
+    fields = {"Host": str(endpoint), "Content-Length": str(len(message.body)), "Connection": "close", **message.headers}
     deadline = Deadline(timeout_s)
     try:
-        name = server_name or endpoint.host
-        with Connection(endpoint, deadline, tls=tls, server_name=name, local_ip=local_ip) as connection:
-            return connection.ask(method, path, fields, deadline, body=body)
+        name = message.server_name or endpoint.host
+        with Connection(endpoint, deadline, tls=message.tls, server_name=name, local_ip=message.local_ip) as connection:
+            return connection.ask(message.method, message.path, fields, deadline, body=message.body)
     except NO_ANSWER as error:
         why = f"no answer within {timeout_s:g} s" if isinstance(error, socket.timeout) else f"no answer: {error}"
-        where = f"{'https' if tls else 'http'}://{endpoint}{path}"
-        raise GossipError(printable(why), where=where) from error
+        raise GossipError(printable(why), where=message.url) from error
 
 
 async def request(method: str, endpoint: Endpoint, path: str, **options: t.Any) -> Answer:
@@ -168,4 +209,16 @@ async def request(method: str, endpoint: Endpoint, path: str, **options: t.Any) 
     return await asyncio.get_running_loop().run_in_executor(_THREADS, work)
 
 
-__all__ = ["NO_ANSWER", "Answer", "Connection", "Deadline", "TooLong", "read", "request", "send"]
+__all__ = [
+    "NO_ANSWER",
+    "Answer",
+    "Connection",
+    "Deadline",
+    "Detour",
+    "Message",
+    "TooLong",
+    "read",
+    "request",
+    "send",
+    "send_from_here",
+]

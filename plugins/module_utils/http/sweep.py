@@ -18,7 +18,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import printable
-from ansible_collections.eventstore.cluster.plugins.module_utils.http import names, tls
+from ansible_collections.eventstore.cluster.plugins.module_utils.http import client, names, tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.client import (
     NO_ANSWER,
     Answer,
@@ -71,7 +71,7 @@ class Result(t.NamedTuple):
 
     ``seconds``: from the start of the connection to the end of the answer; ``time``: the clock at that end; ``server``:
     what the answer says of the program, where its status is not 200; ``certificate``: over TLS, trusted or not, in DER
-    form.
+    form; ``detour``: which machine asked for the controller, or why none did.
     """
 
     body: bytes = b""
@@ -82,6 +82,16 @@ class Result(t.NamedTuple):
     time: float = 0.0
     server: str = ""
     certificate: bytes = b""
+    detour: str = ""
+
+    @property
+    def is_unreached(self) -> bool:
+        return is_unreached(self.error, self.text)
+
+
+def is_unreached(error: str, text: str) -> bool:
+    """Whether nothing came back, not even a refusal: such a failure tells nothing of the server."""
+    return error in (UNREACHABLE, UNRESOLVED) or (error == TIMEOUT and "connected" not in text)
 
 
 class Sweeper:
@@ -93,7 +103,7 @@ class Sweeper:
 
     def __init__(self, access: Access | None = None) -> None:
         self.tls = access.context if access else None
-        self._user = access.headers if access else {}
+        self.user = access.headers if access else {}
         self._needs_user: set[Request] = set()
         self._addresses: dict[str, str | names.Unresolved] = {}
         self._open: dict[Request, Connection] = {}
@@ -107,6 +117,12 @@ class Sweeper:
 
     def sweep(self, requests: t.Sequence[Request], *, timeout_s: float) -> list[Result]:
         """Send all requests at once; a result for each, in their order, within ``timeout_s`` altogether."""
+        if client.detour:
+            return client.detour().sweep(self, requests, timeout_s)
+        return self.sweep_from_here(requests, timeout_s)
+
+    def sweep_from_here(self, requests: t.Sequence[Request], timeout_s: float) -> list[Result]:
+        """As ``sweep``, without a detour."""
         deadlines = [Deadline(timeout_s) for _request in requests]
         hosts = {request.endpoint.host for request in requests}
         missing = [host for host in hosts if not isinstance(self._addresses.get(host), str)]
@@ -137,7 +153,7 @@ class Sweeper:
         connection = kept or Connection(server, deadline, tls=self.tls, server_name=request.name)
         deadline.certificate = connection.certificate
         try:
-            answer = connection.ask("GET", request.path, {**headers, **(self._user if is_user else {})}, deadline)
+            answer = connection.ask("GET", request.path, {**headers, **(self.user if is_user else {})}, deadline)
         except NO_ANSWER:
             connection.close()
             if kept is None:
@@ -147,7 +163,7 @@ class Sweeper:
             self._open[request] = connection
         else:
             connection.close()
-        if answer.status == 401 and self._user and not is_user:
+        if answer.status == 401 and self.user and not is_user:
             # Only now, and from now on: a wrong user is refused even where all may ask.
             self._needs_user.add(request)
             return self._ask(request, server, deadline)
@@ -212,4 +228,5 @@ __all__ = [
     "Request",
     "Result",
     "Sweeper",
+    "is_unreached",
 ]

@@ -12,6 +12,7 @@ import hashlib
 import os
 import re
 import ssl
+import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError
 
@@ -32,6 +33,12 @@ MISTRUSTED = frozenset({UNTRUSTED, WRONG_NAME, EXPIRED, NOT_YET_VALID})
 _CODES = {9: NOT_YET_VALID, 10: EXPIRED, 62: WRONG_NAME, 64: WRONG_NAME}
 
 
+class _Trust(ssl.SSLContext):
+    """A context that can tell another machine what it trusts."""
+
+    authorities = ""
+
+
 def trusting(path: str) -> ssl.SSLContext:
     """A context that trusts the authorities in the file or folder ``path`` alone, never the system's.
 
@@ -42,7 +49,8 @@ def trusting(path: str) -> ssl.SSLContext:
 
 def trusting_text(authorities: str) -> ssl.SSLContext:
     """The same for certificates in PEM form."""
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)  # checks chain and name
+    context = _Trust(ssl.PROTOCOL_TLS_CLIENT)  # checks chain and name
+    context.authorities = authorities
     context.minimum_version = ssl.TLSVersion.TLSv1_2
     context.hostname_checks_common_name = False  # servers look at the alternative names alone
     context.load_verify_locations(cadata=authorities)
@@ -52,6 +60,13 @@ def trusting_text(authorities: str) -> ssl.SSLContext:
 def authorities(path: str) -> str:
     """The certificates in a file or folder in PEM form, for another machine; a key next to them is left out."""
     return "".join(map(_certificates, _files(path)))
+
+
+def authorities_of(context: ssl.SSLContext | None) -> str | None:
+    """What a context of this module trusts, in PEM form; empty for ``looking``, None for plain HTTP."""
+    if context is None:
+        return None
+    return "" if context.verify_mode == ssl.CERT_NONE else t.cast("_Trust", context).authorities
 
 
 def thumbprint(der: bytes) -> str:
@@ -119,6 +134,7 @@ __all__ = [
     "UNTRUSTED",
     "WRONG_NAME",
     "authorities",
+    "authorities_of",
     "kind_of",
     "looking",
     "thumbprint",

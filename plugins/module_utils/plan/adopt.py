@@ -30,21 +30,27 @@ NAMESERVERS = "EVENTSTORE_NAMESERVERS"
 _MANAGER_PORTS = {"IntHttpPort": "manager_int_http_port", "ExtHttpPort": "manager_ext_http_port"}
 
 
-def adopt(running: Found, name: str = "") -> tuple[Values, list[str]]:
+def adopt(running: Found, name: str = "", own: t.Mapping[str, str] | None = None) -> tuple[Values, list[str]]:
     """(inventory, what it cannot tell). ``running``: host -> its servers.
 
-    ``name``: for a cluster that others have deployed, which has none.
+    ``name``: for a cluster that others have deployed, which has none. ``own``: the addresses of the machines of
+    ``unplaced``, where they are known.
     """
     found = {
         host: packaged.as_deployed(servers, name or _DEFAULTS["cluster_name"]) for host, servers in running.items()
     }
     unknown = [
-        f"{host}: no server runs here, and the inventory leaves the machine out" for host in found if not found[host]
+        f"{host}: no server was found here, and the inventory leaves the machine out"
+        for host in found
+        if not found[host]
     ]
     machines = {host: servers for host, servers in found.items() if servers}
     if not machines:
         return {"eventstore": {"hosts": {}}}, unknown
     hosts = {host: _variables(servers) for host, servers in machines.items()}
+    for host, address in (own or {}).items():
+        if host in hosts and families.is_supported(str(hosts[host]["eventstore_version"])):
+            _advertise(hosts[host], machines[host][0]["options"], address)
     planned = plan(hosts)
     unknown += [
         f"the plan of this inventory: {': '.join(filter(None, (problem['where'], problem['text'])))}"
@@ -54,7 +60,7 @@ def adopt(running: Found, name: str = "") -> tuple[Values, list[str]]:
         place, key = _free_options(hosts[host], server)
         if host in planned["hosts"]:
             free, more = _compared(server, planned["hosts"][host])
-            place |= {key: free} if free else {}
+            place |= {key: {**place.get(key, {}), **free}} if free else {}
             unknown += [f"{host}: {text}" for text in more]
         if server["secrets"]:
             whose = f" of {server['name']} in eventstore_nodes" if place is not hosts[host] else ""
@@ -76,6 +82,30 @@ def adopt(running: Found, name: str = "") -> tuple[Values, list[str]]:
     shared = {name: value for name, value in common(hosts.values()).items() if name != "eventstore_int_ip"}
     rest = {host: {name: value for name, value in own.items() if name not in shared} for host, own in hosts.items()}
     return {"eventstore": {"vars": shared, "hosts": rest}}, unknown
+
+
+def unplaced(running: Found) -> list[str]:
+    """The hosts with a server that listens on all addresses and names none: it advertises one that it has chosen."""
+    return [host for host, servers in running.items() if any(_unadvertised(server["options"]) for server in servers)]
+
+
+def _unadvertised(options: Values) -> list[str]:
+    """The options that would say at which address the others reach the server."""
+    ports = addresses.ports(options).values()
+    missing = (
+        port.host_as for port in ports if options.get(port.ip) == addresses.ANY_IP and not options.get(port.host_as)
+    )
+    return list(dict.fromkeys(missing))
+
+
+def _advertise(values: Values, options: Values, address: str) -> None:
+    """A plan has to know where the servers are, and so makes them advertise it."""
+    if not families.traits(str(values["eventstore_version"])).managers:
+        values.setdefault("eventstore_advertise_host", address)
+        return
+    kinds = ["database", "manager"] if values.get("eventstore_cluster_mode") != "nodes" else ["database"]
+    for kind in kinds:
+        values[f"eventstore_{kind}_options"] = dict.fromkeys(_unadvertised(options), address)
 
 
 def _free_options(values: Values, server: RunningServer) -> tuple[Values, str]:
@@ -206,4 +236,4 @@ def _nodes(nodes: t.Sequence[RunningServer]) -> Values:
     return {**values, "nodes": [{"name": node["name"], **each} for node, each in zip(nodes, own)]}
 
 
-__all__ = ["adopt", "common"]
+__all__ = ["adopt", "common", "unplaced"]

@@ -15,6 +15,7 @@ import typing as t
 from dataclasses import dataclass, field
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, Problem, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import conditions
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
@@ -46,6 +47,44 @@ class Result:
     after: str
     resigned: int = 0
     warnings: list[str] = field(default_factory=list)
+
+
+class Turn(t.NamedTuple):
+    """The cluster before a stop. ``successors``: the nodes to hand over to, none if no hand-over is called for.
+
+    ``refusal``: why one that is called for cannot be made.
+    """
+
+    cluster: ClusterView
+    successors: t.Sequence[Endpoint] = ()
+    refusal: str = ""
+
+
+def awaited(
+    look: t.Callable[[], ClusterView], host: str, leaving: t.Collection[str], *, wait_s: float, whole: bool = False
+) -> Turn:
+    """Wait for what the guard of the stop will wait for, if a node of ``host`` leads or may be elected meanwhile.
+
+    ``leaving``: where the quorum may be lost, the machines that are stopped. Their nodes do not take the lead.
+    """
+
+    def now() -> tuple[Turn, bool]:
+        cluster = look()
+        own = [node for node in cluster.nodes if node.target and node.target.host == host]
+        stop = conditions.Stop(host, tuple(node.addresses for node in own))
+        if not own or not cluster.is_modern:
+            return Turn(cluster), True
+        if cluster.master not in own:
+            return Turn(cluster), cluster.master is not None or not election.is_open(cluster)
+        gone = {host, *leaving}
+        staying = [node for node in cluster.nodes if not (node.target and node.target.host in gone)]
+        successors = [node.key for node in staying if node in cluster.in_sync]
+        if len(successors if leaving else staying) < cluster.quorum_size:  # no one will write, whoever leads
+            return Turn(cluster), True
+        problems = [problem.text for problem in conditions.refusals([cluster], stop, whole=whole)]
+        return Turn(cluster, successors, "; ".join(problems)), not problems
+
+    return wait_until(now, lambda found: found[1], timeout_s=wait_s).last[0]
 
 
 def refusal(cluster: ClusterView, to: t.Collection[Endpoint]) -> Problem | None:
@@ -133,16 +172,6 @@ def _restore(node: ServerView, post: Post) -> str:
     return ""
 
 
-def leads(cluster: ClusterView, stop: conditions.Stop) -> bool:
-    """Whether the stop would end a master that can hand over, and others are there to follow it."""
-    stopped = conditions.nodes_stopped_by(cluster, stop)
-    return (
-        cluster.is_modern
-        and cluster.master in stopped
-        and not {node.key for node in cluster.in_sync} <= {node.key for node in stopped}
-    )
-
-
 def _master(cluster: ClusterView) -> ServerView:
     return t.cast("ServerView", cluster.master)
 
@@ -158,7 +187,8 @@ __all__ = [
     "RESIGN",
     "Post",
     "Result",
+    "Turn",
+    "awaited",
     "hand_over",
-    "leads",
     "refusal",
 ]

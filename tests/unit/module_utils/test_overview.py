@@ -15,6 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.overview import
     rows,
     shortened,
     table,
+    without_domain,
 )
 from tests.doubles.gossip.answers import REFUSED, judge, manager, node
 
@@ -87,13 +88,26 @@ def test_without_a_trusted_certificate_nothing_is_said_of_the_quorum():
 def test_nine_cloud_names_fit_and_stay_different():
     text = json.dumps(cluster(9, silent=3, behind=123456789))
     for number in range(1, 10):
-        text = text.replace(f'"host{number}"', f'"prod-eventstore-ip-10-0-0-{number}.eu-central-1.compute.internal"')
+        text = text.replace(f'"host{number}"', f'"prod-eventstore-ip-10-0-0-{number}.eu-central-1.compute.vpc{number}"')
     lines = table(json.loads(text), planned("x"))
     shown = [line.text for line in lines[1:11]]
     assert max(map(len, shown)) <= WIDTH
     assert len({line.split()[0] for line in shown[1:]}) == 9
     assert all("..." in line for line in shown[1:])
-    assert shown[1].startswith("prod-eventstore-ip-10")
+    assert shown[1].startswith("prod-eventstore-ip-1")
+
+
+@pytest.mark.parametrize(
+    ("names", "shown"),
+    [
+        (["machine", "es1.example.test", "es2.example.test/database"], ["machine", "es1", "es2/database"]),
+        (["es.dc1.example.test", "es.dc2.example.test"], ["es.dc1", "es.dc2"]),
+        (["es1", "es1.example.test"], ["es1", "es1.example.test"]),
+        (["10.0.0.1", "10.1.0.1"], ["10.0.0.1", "10.1.0.1"]),
+    ],
+)
+def test_the_common_domain_is_left_out(names, shown):
+    assert without_domain(names) == shown
 
 
 def test_without_managers_there_is_no_column_for_them():

@@ -52,7 +52,7 @@ def failed(kind: str, text: str) -> Result:
         (
             failed(sweep.UNREACHABLE, "No route to host"),
             "No route to host",
-            "There is no route to 10.0.0.3 from this machine",
+            "There is no route to 10.0.0.3 from the machine that asks",
         ),
         (failed(sweep.CLOSED, "the connection was reset"), "reset", "Check the database node's log on host3"),
         (

@@ -10,7 +10,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import view
-from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import conditions, handover
+from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import handover
 from tests.doubles.gossip import picture
 from tests.doubles.gossip.answers import REFUSED, info, ok
 
@@ -36,7 +36,7 @@ class Cluster:
         }
         views = []
         for number, ip in enumerate(IPS, start=1):
-            target = view.Target(Endpoint(ip, 2113), f"node{number}", kind=view.DATABASE)
+            target = view.Target(Endpoint(ip, 2113), f"node{number}", f"host{number}", kind=view.DATABASE)
             answer = REFUSED if number == down else ok(picture.modern_body(ip, words))
             state = REFUSED if number == down else info(words[ip].split()[0], "24.10.4")
             views.append(view.read(target, answer, state))
@@ -142,14 +142,28 @@ def test_nodes_up_to_5_cannot_resign():
 # -- before a stop -----------------------------------------------------------------------------------------------------
 
 
-def stop_of(number: int) -> conditions.Stop:
-    return conditions.Stop("es-database", (frozenset({KEYS[number - 1]}),))
+def turn(cluster: Cluster, host: str = "host1", *leaving: str) -> handover.Turn:
+    return handover.awaited(cluster.look, host, leaving, wait_s=15.0)
 
 
-def test_a_stop_ends_the_lead_of_the_master_alone():
-    assert [handover.leads(Cluster().look(), stop_of(number)) for number in (1, 2)] == [True, False]
+def test_only_the_machine_of_the_master_hands_over():
+    assert [turn(Cluster(), host)[1:] for host in ("host1", "host2")] == [(KEYS[1:], ""), ((), "")]
 
 
-def test_a_master_that_no_one_could_follow_does_not_hand_over():
-    both = conditions.Stop("es-all", tuple(frozenset({key}) for key in KEYS))
-    assert not handover.leads(Cluster().look(), both)
+def test_it_waits_for_a_follower_that_is_about_to_join_as_the_guard_will():
+    cluster = Cluster(ends=3)
+    cluster.sweeps_until_whole = 5
+    assert turn(cluster)[1:] == (KEYS[1:], "")
+
+
+def test_the_reason_is_kept_where_the_guard_does_not_permit_in_time():
+    cluster = Cluster(ends=3)
+    cluster.sweeps_until_whole = 10**6
+    assert turn(cluster).refusal
+
+
+@pytest.mark.parametrize(
+    ("leaving", "successors"), [(["host1"], KEYS[1:]), (["host1", "host2"], ()), (["host1", "host2", "host3"], ())]
+)
+def test_no_lead_goes_to_nodes_that_are_stopped_too(leaving, successors, clock):
+    assert (turn(Cluster(), "host1", *leaving)[1:], clock.seconds) == ((successors, ""), 0)

@@ -1,0 +1,156 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Sends the requests of a controller from this machine: one line of JSON asks, one line answers.
+
+The controller sends this file and those that it imports on stdin, so nothing is written on the machine, and passwords
+are in no command line. It needs the standard library only.
+"""
+
+from __future__ import annotations
+
+import base64
+import functools
+import json
+import socket
+import ssl
+import sys
+import time
+import typing as t
+from concurrent.futures import ThreadPoolExecutor
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError
+from ansible_collections.eventstore.cluster.plugins.module_utils.http import client, names, sweep, tls
+
+Message = dict[str, t.Any]
+
+# The beginning of each answer: the files of a login may print something, too.
+MARK = b"eventstore-relay "
+# What comes of a connection to a port, the least first.
+SILENT, REFUSED, OPEN = 0, 1, 2
+
+
+def knock(endpoint: Endpoint, timeout_s: float) -> int:
+    """Connect, and send nothing."""
+    try:
+        socket.create_connection(endpoint, timeout_s).close()
+    except ConnectionRefusedError:
+        return REFUSED
+    except (OSError, UnicodeError):
+        return SILENT
+    return OPEN
+
+
+def packed(record: t.Any) -> Message:
+    """A result of a sweep or an answer in the types of JSON."""
+    fields = record._asdict().items()
+    return {name: {"base64": encode(value)} if isinstance(value, bytes) else [value] for name, value in fields}
+
+
+def unpacked(fields: Message) -> Message:
+    """The fields of what was packed."""
+    return {
+        name: base64.b64decode(value["base64"]) if isinstance(value, dict) else value[0]
+        for name, value in fields.items()
+    }
+
+
+def encode(data: bytes) -> str:
+    return base64.b64encode(data).decode()
+
+
+@functools.lru_cache(maxsize=8)
+def _context(authorities: str | None) -> ssl.SSLContext | None:
+    """The reverse of ``tls.authorities_of``."""
+    if authorities is None:
+        return None
+    return tls.trusting_text(authorities) if authorities else tls.looking()
+
+
+def _knock(asked: Message) -> list[int]:
+    with ThreadPoolExecutor(sweep.MAX_THREADS) as pool:
+        return list(pool.map(lambda pair: knock(Endpoint(*pair), asked["timeout_s"]), asked["endpoints"]))
+
+
+def _sweep(asked: Message) -> list[Message]:
+    access = sweep.Access(_context(asked["authorities"]))
+    access.headers = asked["headers"]
+    requests = [sweep.Request(Endpoint(*endpoint), *rest) for endpoint, *rest in asked["requests"]]
+    with sweep.Sweeper(access) as sweeper:
+        return [packed(result) for result in sweeper.sweep(requests, timeout_s=asked["timeout_s"])]
+
+
+def _send(asked: Message) -> Message:
+    try:
+        answer = client.send(
+            asked["method"],
+            Endpoint(*asked["endpoint"]),
+            asked["path"],
+            body=base64.b64decode(asked["body"]),
+            headers=asked["headers"],
+            timeout_s=asked["timeout_s"],
+            tls=_context(asked["authorities"]),
+            server_name=asked["server_name"],
+        )
+    except GossipError as error:
+        return {"problem": error.problem, "where": error.where}
+    return {"answer": packed(answer)}
+
+
+def _addresses(asked: Message) -> Message:
+    """The IPv4 addresses of this machine, and those that its resolver has for some names."""
+    found = names.addresses(asked["names"], asked["timeout_s"])
+    resolved = {name: address for name, address in found.items() if isinstance(address, str)}
+    with open("/proc/net/fib_trie", encoding="ascii") as table:
+        return {"own": local_addresses(table.read()), "resolved": resolved}
+
+
+def local_addresses(fib_trie: str) -> list[str]:
+    """The addresses that the kernel delivers to this machine, without those of loopback and of a link alone."""
+    found, address = [], ""
+    for words in map(str.split, fib_trie.splitlines()):
+        if words[:1] == ["|--"]:
+            address = words[1]
+        elif words[:3] == ["/32", "host", "LOCAL"] and not address.startswith(("127.", "169.254.")):
+            found.append(address)
+    return list(dict.fromkeys(found))
+
+
+_WORK: dict[str, t.Callable[[Message], object]] = {
+    "hello": lambda _asked: None,
+    "knock": _knock,
+    "sweep": _sweep,
+    "send": _send,
+    "addresses": _addresses,
+}
+
+
+def answer(asked: Message) -> Message:
+    """Do the work, unless its time is over: a machine that thaws must not tell a leader to resign hours later."""
+    if time.time() > asked.get("not_after", float("inf")):
+        return {"clock": time.time(), "late": True}
+    done = _WORK[asked["work"]](asked)
+    return {"clock": time.time(), "done": done}
+
+
+def serve() -> None:
+    """Answer until stdin ends."""
+    for line in sys.stdin.buffer:
+        sys.stdout.buffer.write(b"\n" + MARK + json.dumps(answer(json.loads(line))).encode() + b"\n")
+        sys.stdout.buffer.flush()
+
+
+__all__ = [
+    "MARK",
+    "OPEN",
+    "REFUSED",
+    "SILENT",
+    "Message",
+    "answer",
+    "encode",
+    "knock",
+    "local_addresses",
+    "packed",
+    "serve",
+    "unpacked",
+]

@@ -1,0 +1,31 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Finds the servers of a machine that Ansible reaches by a name, or at another address than theirs."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import RunningServer
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import running
+
+
+class Found(t.TypedDict):
+    """``elsewhere``: the addresses of the machine's servers, if none of them is in ``servers``."""
+
+    servers: list[RunningServer]
+    elsewhere: list[str]
+
+
+def find(ip: str, *, search: bool) -> Found:
+    """The servers with ``ip``; with ``search``, else those of the one address that the servers here have."""
+    seen: list[str] = []
+    servers = running.servers(ip, seen)
+    # Each address of the loopback network is a machine of its own, as in the lab.
+    others = sorted({address for address in seen if not (ip.startswith("127.") and address.startswith("127."))})
+    if not servers and search and len(others) == 1 and others[0]:
+        servers = running.servers(others[0])
+    return {"servers": servers, "elsewhere": [] if servers else others}
+
+
+__all__ = ["Found", "find"]

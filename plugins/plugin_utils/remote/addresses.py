@@ -1,0 +1,105 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Asks the machines for their addresses where the inventory has names alone; once in a run, and all at once."""
+
+from __future__ import annotations
+
+import functools
+import hashlib
+import json
+import typing as t
+from concurrent import futures
+from dataclasses import astuple
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import is_ip
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ProblemFacts
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan import names
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import notes
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.limits import Job
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.logins import HostVars, Login
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.relays import Down, Relay
+
+ADDRESS = "eventstore_int_ip"
+RESOLVE_S = 2.0
+# When the names of the others tell their addresses, a machine that hangs is waited for no longer than this.
+STRAGGLER_S = 3.0
+
+
+def complete(machines: t.Mapping[str, dict[str, t.Any]], hostvars: HostVars) -> dict[str, Problem]:
+    """Add ADDRESS to the variables of the machines that have a name in its place; returns why some are left without."""
+    named = [
+        host
+        for host, variables in machines.items()
+        if variables.get(ADDRESS) is None and not is_ip(str(variables.get("ansible_host") or host))
+    ]
+    unclear = {}
+    for host, address in find(named, hostvars).items():
+        if isinstance(address, Problem):
+            unclear[host] = address
+        else:
+            machines[host][ADDRESS] = address
+    return unclear
+
+
+def explained(problems: t.Iterable[ProblemFacts], unclear: t.Mapping[str, Problem]) -> list[ProblemFacts]:
+    """The problems of a plan, with what ``complete`` knows of a missing address."""
+    return [
+        unclear[problem["where"]].facts()
+        if problem["where"] in unclear and problem["text"].startswith(names.NOT_SET)
+        else problem
+        for problem in problems
+    ]
+
+
+def find(hosts: t.Sequence[str], hostvars: HostVars) -> dict[str, str | Problem]:
+    """The address of each of these hosts that is a Linux machine of an inventory, or why it is not known."""
+    if not hosts:
+        return {}
+    logins = [Login(host, hostvars) for host in hosts if "inventory_hostname" in hostvars[host]]
+    remote = {login.host: login for login in logins if login.is_remote_posix}
+    if not remote:
+        return {}
+    wanted = {host: login.address for host, login in remote.items()}
+    note = f"addresses {hashlib.sha256(json.dumps(wanted, sort_keys=True).encode()).hexdigest()}"
+    with notes.alone(note):
+        known = notes.read(note)
+        if known is None:
+            found = _ask(remote, wanted)
+            known = {host: astuple(value) if isinstance(value, Problem) else value for host, value in found.items()}
+            notes.write(note, known)
+    return {host: value if isinstance(value, str) else Problem(*value) for host, value in known.items()}
+
+
+def _ask(logins: t.Mapping[str, Login], wanted: t.Mapping[str, str]) -> dict[str, str | Problem]:
+    relays = {host: Relay(login) for host, login in logins.items()}
+    for machine in relays.values():
+        machine.prepare()
+    asked = {
+        host: Job(functools.partial(machine.ask, "addresses", RESOLVE_S, names=[*wanted.values()])).future
+        for host, machine in relays.items()
+    }
+
+    def chosen() -> dict[str, str | Problem]:
+        said, down = {}, {}
+        for host, answer in asked.items():
+            if not answer.done():
+                down[host] = "no answer"
+            elif isinstance(answer.exception(), Down):
+                down[host] = str(answer.exception())
+            else:
+                said[host] = names.Said(**answer.result())
+        return names.choose(wanted, said, down)
+
+    try:
+        for _answer in futures.as_completed(asked.values()):
+            is_most = 2 * sum(answer.done() for answer in asked.values()) > len(asked)
+            if is_most and all(isinstance(address, str) for address in chosen().values()):
+                futures.wait(asked.values(), STRAGGLER_S)
+                break
+        return chosen()
+    finally:
+        for machine in relays.values():
+            machine.close()
+
+
+__all__ = ["complete", "explained", "find"]

@@ -1,0 +1,71 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""What one task has found out about the network, for the later tasks of the same run.
+
+Each task is a process of its own. The notes are files in Ansible's temporary directory, which ends with the run.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import fcntl
+import json
+import time
+import typing as t
+from pathlib import Path
+from urllib.parse import quote
+
+from ansible import constants
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic
+
+# For so long no task waits again for a machine that did not answer.
+DOWN_S = 30.0
+
+
+def _path(name: str) -> Path:
+    directory = constants.DEFAULT_LOCAL_TMP  # type: ignore[attr-defined]
+    return Path(directory) / f"eventstore-{quote(name, safe='')[-200:]}"
+
+
+def read(name: str) -> t.Any:
+    """The note; None if there is none."""
+    try:
+        return json.loads(_path(name).read_bytes())
+    except (OSError, ValueError):
+        return None
+
+
+def write(name: str, value: object) -> None:
+    with contextlib.suppress(OSError):  # the next task finds it out again
+        atomic.write(str(_path(name)), json.dumps(value).encode(), mode=0o600, durable=False)
+
+
+@contextlib.contextmanager
+def alone(name: str) -> t.Iterator[None]:
+    """Keep the tasks of other hosts waiting while this one finds something out for all."""
+    with _path(f"lock {name}").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        yield
+
+
+def mark_down(host: str, why: str) -> None:
+    write(f"down {host}", {"why": why, "until": time.time() + DOWN_S})
+
+
+def mark_slow(host: str) -> None:
+    """It may hang, or only its disk or sudo: it is used if no other machine can be."""
+    write(f"slow {host}", time.time() + DOWN_S)
+
+
+def is_slow(host: str) -> bool:
+    return time.time() < (read(f"slow {host}") or 0)
+
+
+def why_down(host: str) -> str:
+    """Why the machine could not be used a moment ago; empty if nothing speaks against it."""
+    note = read(f"down {host}")
+    return str(note["why"]) if note and time.time() < note["until"] else ""
+
+
+__all__ = ["alone", "is_slow", "mark_down", "mark_slow", "read", "why_down", "write"]

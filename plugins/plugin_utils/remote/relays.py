@@ -1,0 +1,260 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""The controller's end of ``http.relay``: starts it on a machine, and asks it with a time limit.
+
+Over OpenSSH one process answers all requests of a task. Other connection plugins run one command at a time, and so does
+ssh with a password; there each exchange is a command of its own. Neither needs port forwarding, sudo or a file.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import copy
+import functools
+import json
+import os
+import select
+import shlex
+import subprocess
+import tempfile
+import threading
+import time
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import printable
+from ansible_collections.eventstore.cluster.plugins.module_utils.http import relay
+from ansible_collections.eventstore.cluster.plugins.module_utils.http.relay import Message
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import notes
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.limits import Job, TimeIsUp, patience
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.logins import Login
+
+LOGIN_S = 10.0  # as Ansible's own time for a connection
+# In addition to the time of the requests: for the way there and back, and for a busy machine.
+GRACE_S = 5.0
+
+_PACKAGE = relay.__name__.removesuffix(".http.relay")
+# Each after those that it imports.
+MODULES = ("errors", "foreign", "endpoint", "http.tls", "http.names", "http.client", "http.sweep", "http.relay")
+_LOADER = """
+import sys, types
+if sys.version_info < (3, 9):
+    sys.exit("%s is older than Python 3.9" % sys.executable)
+def module(name):
+    if name not in sys.modules:
+        sys.modules[name] = types.ModuleType(name)
+        parent, _dot, last = name.rpartition(".")
+        if parent:
+            setattr(module(parent), last, sys.modules[name])
+    return sys.modules[name]
+for name, source in SOURCES:
+    exec(compile(source, name, "exec"), vars(module(name)))
+module(name).serve()
+"""
+_START = shlex.quote("import json,sys;exec(json.loads(sys.stdin.buffer.readline()))")
+# python3 is 3.6 on Red Hat 8, and so comes last.
+_PYTHONS = " ".join([*(f"python3.{minor}" for minor in range(15, 8, -1)), "python3"])
+
+
+class Down(Exception):
+    """The machine cannot be used; the text says why."""
+
+
+@functools.cache
+def program() -> bytes:
+    """The first line that a machine gets."""
+    folder = Path(relay.__file__).parents[1]
+    sources = [(f"{_PACKAGE}.{name}", (folder / f"{name.replace('.', '/')}.py").read_text("utf-8")) for name in MODULES]
+    return json.dumps(f"SOURCES = {sources!r}\n{_LOADER}").encode() + b"\n"
+
+
+def command(python: str) -> str:
+    """For the shell of the login, which may be any."""
+    search = f'for p in {_PYTHONS}; do command -v "$p" >/dev/null && break; done; exec "$p"'
+    return "/bin/sh -c " + shlex.quote(f"{f'exec {python}' if python else search} -I -c {_START}")
+
+
+class _Stream:
+    """One ssh that stays for the task, over Ansible's shared connection if there is one."""
+
+    def __init__(self, connection: t.Any, python: str) -> None:
+        connection.host = connection.get_option("host") or connection._play_context.remote_addr
+        argv = connection._build_command(connection.get_option("ssh_executable"), "ssh", "-T", connection.host)
+        self._errors = tempfile.TemporaryFile()  # noqa: SIM115 (until close)
+        # Without the terminal: a question about a host key would be asked by several at once, and cut short.
+        self._process = subprocess.Popen(
+            [*argv, command(python)],
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            stderr=self._errors,
+            bufsize=0,
+            start_new_session=True,
+        )
+        self._pipes = t.cast("tuple[t.IO[bytes], t.IO[bytes]]", (self._process.stdin, self._process.stdout))
+        os.set_blocking(self._pipes[0].fileno(), False)
+        self._unsent = program()
+
+    def exchange(self, line: bytes, seconds: float) -> bytes:
+        stdin, stdout = self._pipes
+        end, unsent, came = time.monotonic() + seconds, self._unsent + line, bytearray()
+        self._unsent = b""
+        while not (came.endswith(b"\n") and relay.MARK in came):
+            readable, writable, _none = select.select(
+                [stdout], [stdin] if unsent else [], [], max(0.0, end - time.monotonic())
+            )
+            if not (readable or writable):
+                raise TimeIsUp
+            if writable:
+                try:
+                    unsent = unsent[os.write(stdin.fileno(), unsent) :]
+                except BrokenPipeError:  # stdout ends, too
+                    unsent = b""
+            if readable:
+                part = os.read(stdout.fileno(), 1 << 20)
+                if not part:
+                    raise Down(self._last_words())
+                came += part
+        return bytes(came)
+
+    def _last_words(self) -> str:
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            self._process.wait(1)
+        self._errors.seek(0)
+        return last_words(self._errors.read())
+
+    def end(self) -> None:
+        """From any thread."""
+        self._process.terminate()
+
+    def close(self) -> None:
+        self._process.terminate()
+        for file in (*self._pipes, self._errors):
+            file.close()
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            self._process.wait(1)
+
+
+class _Commands:
+    """One command of the connection plugin for each exchange."""
+
+    def __init__(self, connection: t.Any, python: str) -> None:
+        self._connection, self._command = connection, command(python)
+        self._job: Job[tuple[int, bytes, bytes]] | None = None
+
+    def exchange(self, line: bytes, seconds: float) -> bytes:
+        self._job = Job(lambda: self._connection.exec_command(self._command, program() + line, sudoable=False))
+        _status, stdout, stderr = self._job.result(seconds)
+        if relay.MARK not in stdout:
+            raise Down(last_words(stderr))
+        return stdout
+
+    def end(self) -> None:
+        if self._job:
+            self._job.abandon()
+
+    close = end
+
+
+def last_words(errors: bytes | str) -> str:
+    """The last line of ssh or Python that is a reason."""
+    text = errors if isinstance(errors, str) else errors.decode(errors="replace")
+    lines = [line.strip() for line in text.splitlines() if line.strip() and not line.startswith("debug")]
+    # After the reason of a jump host, ssh says that some connection was closed.
+    reasons = [line for line in lines if not line.startswith(("Connection closed", "kex_exchange", "stdio forwarding"))]
+    return printable((reasons or lines or ["the connection ended"])[-1], 200).rstrip(".")
+
+
+class Relay:
+    """One machine that sends requests for the controller; threads may ask it at the same time."""
+
+    def __init__(self, login: Login) -> None:
+        self.host = login.host
+        self._login = login
+        self._lock = threading.Lock()
+        self._idle: list[_Stream | _Commands] = []
+        self._busy: set[_Stream | _Commands] = set()
+        self._ahead_s: float | None = None  # of its clock; None until it has answered
+        self._is_closed = False
+
+    @property
+    def is_up(self) -> bool:
+        return self._ahead_s is not None
+
+    def prepare(self) -> None:
+        """Make the connection plugin. Templates and Ansible's loaders are not made for threads that run at once."""
+        with contextlib.suppress(Exception):  # the first question reports it
+            self._connection  # noqa: B018
+
+    @functools.cached_property
+    def _connection(self) -> tuple[t.Any, str]:
+        return self._login.connection(), self._login.python
+
+    def _channel(self) -> _Stream | _Commands:
+        with self._lock:
+            if self._is_closed:
+                raise Down("the task has ended")
+            if self._idle:
+                channel = self._idle.pop()
+            else:
+                plugin, python = self._connection
+                has_password = plugin.transport == "ssh" and any(
+                    plugin.get_option(name) for name in ("password", "pkcs11_provider")
+                )
+                kind = _Stream if plugin.transport == "ssh" and not has_password else _Commands
+                channel = kind(copy.copy(plugin), python)
+            self._busy.add(channel)
+            return channel
+
+    def hello(self, seconds: float | None = None) -> None:
+        """Log in, unless that was done; Down where it fails."""
+        if not self.is_up:
+            self._exchange({"work": "hello"}, seconds or LOGIN_S * patience())
+
+    def ask(self, work: str, timeout_s: float, **asked: object) -> t.Any:
+        """What ``relay.answer`` has done; Down if the machine does not answer in time."""
+        self.hello()
+        seconds = timeout_s + GRACE_S * patience()
+        not_after = time.time() + (self._ahead_s or 0.0) + seconds
+        answer = self._exchange({"work": work, "timeout_s": timeout_s, "not_after": not_after, **asked}, seconds)
+        if answer.get("late"):
+            raise Down("its clock was set forward meanwhile")
+        return answer["done"]
+
+    def here(self, its_time: float) -> float:
+        """A time of the machine's clock by the controller's."""
+        return its_time - (self._ahead_s or 0.0)
+
+    def _exchange(self, asked: Message, seconds: float) -> Message:
+        channel = None
+        try:
+            channel = self._channel()
+            output = channel.exchange(json.dumps(asked).encode() + b"\n", seconds)
+            answer: Message = json.loads(output.rpartition(relay.MARK)[2].partition(b"\n")[0])
+        except (TimeIsUp, Exception) as error:  # a connection plugin or a template can raise anything
+            why = f"no answer within {seconds:.0f} s" if isinstance(error, TimeIsUp) else last_words(str(error))
+            self._ahead_s = None
+            if channel:
+                self._busy.discard(channel)
+                channel.close()
+            if isinstance(error, TimeIsUp) and asked["work"] == "hello" and seconds < LOGIN_S:
+                notes.mark_slow(self.host)
+            elif not self._is_closed:
+                notes.mark_down(self.host, why)
+            raise Down(why) from None
+        self._ahead_s = answer["clock"] - time.time()
+        with self._lock:
+            self._busy.discard(channel)
+            self._idle.append(channel)
+        return answer
+
+    def close(self) -> None:
+        """End its processes."""
+        with self._lock:
+            self._is_closed = True
+            for channel in list(self._busy):
+                channel.end()
+            while self._idle:
+                self._idle.pop().close()
+
+
+__all__ = ["GRACE_S", "LOGIN_S", "MODULES", "Down", "Relay", "command", "last_words", "program"]

@@ -1,0 +1,267 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Chooses for each server whether the controller asks it, or a machine of the cluster does so for the controller.
+
+The first task of a run that asks a server finds the way, and notes it for the later ones. The controller connects to
+the port; only if that fails, or takes long, a machine tries too, and the one that gets further wins.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import threading
+import time
+import typing as t
+from concurrent import futures
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError
+from ansible_collections.eventstore.cluster.plugins.module_utils.http import client, relay, tls
+from ansible_collections.eventstore.cluster.plugins.module_utils.http.sweep import UNREACHABLE, Request, Result, Sweeper
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import grouped
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import notes
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.limits import Job
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.relays import Down, Relay
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
+
+VARIABLE = "eventstore_query_from"
+AUTO, CONTROLLER, MACHINES = CHOICES = ("auto", "controller", "machines")
+# A third way beside CONTROLLER and MACHINES: only the server's own machine reaches it, as when the network is cut.
+OWN = "own machine"
+
+# A controller that connects sooner than this logs in nowhere.
+HEAD_START_S = 0.25
+KNOCK_S = 1.0
+# A controller that reaches other servers spends no more than this on those that are silent.
+FINDING_S = 2.0
+# After so long, the other machines are tried beside the first.
+NEXT_LOGIN_S = 1.0
+# For the machine of a silent server, which is probably down.
+OWN_LOGIN_S = 3.0
+
+
+class Machines(t.Protocol):
+    """The machines that can ask for the controller."""
+
+    def relays(self, endpoints: t.Sequence[Endpoint]) -> list[Relay]:
+        """Those of the cluster of these servers, the preferred one first."""
+
+    def own(self, endpoint: Endpoint) -> Relay | None:
+        """That of one server."""
+
+
+class Router:
+    """A ``client.Detour``. ``choice``: the value of VARIABLE."""
+
+    def __init__(self, machines: Machines, choice: str) -> None:
+        self._machines, self._choice = machines, choice
+        self._ways: dict[Endpoint, str] = {}
+        self._lock = threading.RLock()
+
+    def sweep(self, sweeper: Sweeper, requests: t.Sequence[Request], timeout_s: float) -> list[Result]:
+        """The result of each request, by its way."""
+        endpoints = list(dict.fromkeys(request.endpoint for request in requests))
+        ways = self._find_ways(endpoints)
+        if set(ways.values()) <= {CONTROLLER}:
+            return self._explained(sweeper.sweep_from_here(requests, timeout_s), endpoints)
+        groups = grouped(
+            ((ways[request.endpoint], request.endpoint if ways[request.endpoint] == OWN else None), request)
+            for request in requests
+        )
+        jobs = [
+            (group, Job(functools.partial(self._sweep_by, way, sweeper, group, timeout_s)))
+            for (way, _own), group in groups.items()
+        ]
+        results = {request: result for group, job in jobs for request, result in zip(group, job.result())}
+        return [results[request] for request in requests]
+
+    def send(self, message: client.Message) -> client.Answer:
+        """The answer to one request. It is sent once: a machine that fails meanwhile may have passed it on."""
+        way = self._find_ways([message.endpoint])[message.endpoint]
+        machine = None if way == CONTROLLER else self._machine_for(way, [message.endpoint])
+        if machine is None:
+            if self._choice == MACHINES:
+                raise GossipError(self._why_not([message.endpoint]), where=message.url)
+            return client.send_from_here(message)
+        fields = {**message._asdict(), "body": relay.encode(message.body), "tls": None}
+        try:
+            done = machine.ask("send", authorities=tls.authorities_of(message.tls), **fields)
+        except Down as error:
+            raise GossipError(f"no answer through {machine.host}: {error}", where=message.url) from None
+        if "problem" in done:
+            raise GossipError(f"{done['problem']} (asked from {machine.host})", where=done["where"])
+        return client.Answer(**relay.unpacked(done["answer"]))
+
+    # Finding the way
+
+    def _find_ways(self, endpoints: t.Sequence[Endpoint]) -> dict[Endpoint, str]:
+        if self._choice == CONTROLLER:
+            return dict.fromkeys(endpoints, CONTROLLER)
+        with self._lock:
+            for endpoint in endpoints:
+                way = self._ways.get(endpoint) or notes.read(f"way {endpoint}")
+                if self._choice == MACHINES and way != OWN:
+                    way = MACHINES
+                if way:
+                    self._ways[endpoint] = way
+            unknown = [endpoint for endpoint in endpoints if endpoint not in self._ways]
+            if unknown and self._machines.relays(endpoints):
+                self._try_both(unknown, endpoints)
+            return {endpoint: self._ways.get(endpoint, CONTROLLER) for endpoint in endpoints}
+
+    def _note(self, endpoint: Endpoint, way: str) -> None:
+        self._ways[endpoint] = way
+        if self._choice == AUTO or way == OWN:
+            notes.write(f"way {endpoint}", way)
+
+    def _try_both(self, unknown: t.Sequence[Endpoint], endpoints: t.Sequence[Endpoint]) -> None:
+        """Note the ways that can be told. A port that refuses both is tried again: a firewall may refuse, too."""
+        end = time.monotonic() + FINDING_S
+        knocks = {endpoint: Job(functools.partial(relay.knock, endpoint, FINDING_S)).future for endpoint in unknown}
+        futures.wait(knocks.values(), HEAD_START_S)
+
+        def from_here(endpoint: Endpoint) -> int:
+            return knocks[endpoint].result() if knocks[endpoint].done() else relay.SILENT
+
+        def open_ports() -> set[int]:
+            known = {endpoint.port for endpoint in endpoints if self._ways.get(endpoint) == CONTROLLER}
+            return known | {endpoint.port for endpoint in unknown if from_here(endpoint) == relay.OPEN}
+
+        def is_reached(endpoint: Endpoint) -> bool:
+            return from_here(endpoint) >= (relay.REFUSED if endpoint.port in open_ports() else relay.OPEN)
+
+        doubtful = [endpoint for endpoint in unknown if not is_reached(endpoint)]
+        from_there: dict[Endpoint, int] = {}
+        if doubtful:
+            asking = Job(functools.partial(self._knock_from_a_machine, doubtful, endpoints)).future
+            while not asking.done() and not all(map(is_reached, doubtful)):
+                if open_ports() and time.monotonic() >= end:
+                    break
+                futures.wait([asking], 0.02)
+            from_there = asking.result() if asking.done() else {}
+        for endpoint in unknown:
+            if from_there.get(endpoint, relay.SILENT) > from_here(endpoint):
+                self._note(endpoint, MACHINES)
+            elif is_reached(endpoint) or endpoint.port in open_ports():
+                self._note(endpoint, CONTROLLER)
+            elif from_there and from_here(endpoint) == relay.SILENT:
+                self._note(endpoint, MACHINES)
+
+    def _knock_from_a_machine(
+        self, doubtful: t.Sequence[Endpoint], endpoints: t.Sequence[Endpoint]
+    ) -> dict[Endpoint, int]:
+        """Nothing if no machine can be used."""
+        for _attempt in self._machines.relays(endpoints):
+            machine = self._any_machine(endpoints)
+            if machine is None:
+                break
+            with contextlib.suppress(Down):
+                return dict(zip(doubtful, machine.ask("knock", KNOCK_S, endpoints=doubtful)))
+        return {}
+
+    # Choosing a machine
+
+    def _machine_for(self, way: str, endpoints: t.Sequence[Endpoint]) -> Relay | None:
+        return (self._own_machine(endpoints[0]) if way == OWN else None) or self._any_machine(endpoints)
+
+    def _own_machine(self, endpoint: Endpoint) -> Relay | None:
+        machine = self._machines.own(endpoint)
+        if machine is None or (not machine.is_up and (notes.why_down(machine.host) or notes.is_slow(machine.host))):
+            return None
+        try:
+            machine.hello(OWN_LOGIN_S)
+        except Down:
+            return None
+        return machine
+
+    def _any_machine(self, endpoints: t.Sequence[Endpoint]) -> Relay | None:
+        """The first one that takes the login; the one that did so last has a head start."""
+        machines = self._machines.relays(endpoints)
+        last = notes.read("last machine")
+        machines.sort(key=lambda machine: (not machine.is_up, notes.is_slow(machine.host), machine.host != last))
+        if machines and machines[0].is_up:
+            return machines[0]
+        waiting = [machine for machine in machines if not notes.why_down(machine.host)]
+        logins: dict[futures.Future[None], Relay] = {}
+        for batch, seconds in ((waiting[:1], NEXT_LOGIN_S), (waiting[1:], None)):
+            for machine in batch:
+                machine.prepare()
+            logins |= {Job(machine.hello).future: machine for machine in batch}
+            with contextlib.suppress(futures.TimeoutError):
+                for login in futures.as_completed(logins, seconds):
+                    if not login.exception():
+                        notes.write("last machine", logins[login].host)
+                        return logins[login]
+        return None
+
+    # Sweeping
+
+    def _sweep_by(self, way: str, sweeper: Sweeper, requests: t.Sequence[Request], timeout_s: float) -> list[Result]:
+        endpoints = list(dict.fromkeys(request.endpoint for request in requests))
+        for _attempt in () if way == CONTROLLER else self._machines.relays(endpoints):
+            machine = self._machine_for(way, endpoints)
+            if machine is None:
+                break
+            with contextlib.suppress(Down):
+                results = dict(zip(requests, _sweep_from(machine, sweeper, requests, timeout_s)))
+                results |= self._from_own_machines(machine, sweeper, results, timeout_s)
+                return [results[request] for request in requests]
+        if self._choice == MACHINES:
+            unasked = Result(error=UNREACHABLE, text="it was not asked", detour=self._why_not(endpoints))
+            return [unasked for _request in requests]
+        return self._explained(sweeper.sweep_from_here(requests, timeout_s), endpoints)
+
+    def _from_own_machines(
+        self, asker: Relay, sweeper: Sweeper, results: t.Mapping[Request, Result], timeout_s: float
+    ) -> dict[Request, Result]:
+        """Ask the servers that ``asker`` does not reach from their own machines: it may be the one that is cut off."""
+
+        def ask(endpoint: Endpoint, requests: list[Request]) -> dict[Request, Result]:
+            machine = self._own_machine(endpoint)
+            if machine is None or machine is asker:
+                return {}
+            with contextlib.suppress(Down):
+                again = dict(zip(requests, _sweep_from(machine, sweeper, requests, timeout_s)))
+                if not all(result.is_unreached for result in again.values()):
+                    self._note(endpoint, OWN)
+                    return again
+            return {}
+
+        silent = grouped((request.endpoint, request) for request, result in results.items() if result.is_unreached)
+        for machine in filter(None, map(self._machines.own, silent)):
+            machine.prepare()
+        jobs = [Job(functools.partial(ask, endpoint, requests)) for endpoint, requests in silent.items()]
+        return {request: result for job in jobs for request, result in job.result().items()}
+
+    def _explained(self, results: list[Result], endpoints: t.Sequence[Endpoint]) -> list[Result]:
+        """The controller's own results, with the reason why no machine asked instead."""
+        if not any(result.is_unreached for result in results):
+            return results
+        why = self._why_not(endpoints)
+        return [result._replace(detour=why) if result.is_unreached else result for result in results]
+
+    def _why_not(self, endpoints: t.Sequence[Endpoint]) -> str:
+        if self._choice == CONTROLLER:
+            return f"only the controller may ask (from, or {VARIABLE})"
+        hosts = [machine.host for machine in self._machines.relays(endpoints)]
+        if not hosts:
+            return "the inventory has no other Linux machine of this cluster that could ask"
+        reasons = grouped((notes.why_down(host), host) for host in hosts)
+        if "" in reasons:
+            return ""
+        listed = "; ".join(f"{', '.join(names)}: {why}" for why, names in reasons.items())
+        return f"no machine could ask for the controller ({listed})"
+
+
+def _sweep_from(machine: Relay, sweeper: Sweeper, requests: t.Sequence[Request], timeout_s: float) -> list[Result]:
+    done = machine.ask(
+        "sweep", timeout_s, requests=requests, authorities=tls.authorities_of(sweeper.tls), headers=sweeper.user
+    )
+    results = [Result(**relay.unpacked(fields)) for fields in done]
+    detour = f"{machine.host} asked for the controller"
+    return [result._replace(time=machine.here(result.time), detour=detour) for result in results]
+
+
+__all__ = ["AUTO", "CHOICES", "CONTROLLER", "MACHINES", "VARIABLE", "Machines", "Router"]

@@ -1,0 +1,43 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The address of a machine that has only a name."""
+
+from __future__ import annotations
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.names import Said, choose
+
+NAMES = {"es1": "es1.example.test", "es2": "es2.example.test"}
+PRIVATE = {"es1.example.test": "10.0.0.1", "es2.example.test": "10.0.0.2"}
+PUBLIC = {"es1.example.test": "203.0.113.1", "es2.example.test": "203.0.113.2"}
+
+
+@pytest.mark.parametrize("resolved", [{}, PRIVATE, PUBLIC])
+def test_the_only_address_is_taken_whatever_the_name_says(resolved):
+    said = {"es1": Said(["10.0.0.1"], resolved), "es2": Said(["10.0.0.2"], resolved)}
+    assert choose(NAMES, said, {}) == {"es1": "10.0.0.1", "es2": "10.0.0.2"}
+
+
+def test_of_several_the_name_chooses_also_where_the_machine_itself_takes_it_for_loopback():
+    said = {
+        "es1": Said(["172.17.0.1", "10.0.0.1"], {"es1.example.test": "127.0.1.1"}),
+        "es2": Said(["10.0.0.2"], PRIVATE),
+    }
+    assert choose(NAMES, said, {})["es1"] == "10.0.0.1"
+
+
+@pytest.mark.parametrize("resolved", [{}, PUBLIC])
+def test_otherwise_they_are_listed(resolved):
+    problem = choose(NAMES, {"es1": Said(["10.0.0.1", "10.1.0.1"], resolved)}, {"es2": "off"})["es1"]
+    assert (problem.where, problem.text.rpartition(": ")[2]) == ("es1", "10.0.0.1, 10.1.0.1")
+    assert "eventstore_int_ip" in problem.hint
+
+
+def test_a_machine_that_is_down_has_the_address_of_its_name_if_the_others_do():
+    assert choose(NAMES, {"es1": Said(["10.0.0.1"], PRIVATE)}, {"es2": "off"})["es2"] == "10.0.0.2"
+
+
+@pytest.mark.parametrize("resolved", [{}, PUBLIC, {"es2.example.test": "10.0.0.2"}])
+def test_and_else_it_is_not_guessed(resolved):
+    problem = choose(NAMES, {"es1": Said(["10.0.0.1"], resolved)}, {"es2": "No route to host"})["es2"]
+    assert problem.text.endswith("cannot be asked for its address: No route to host")
