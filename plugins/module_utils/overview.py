@@ -77,7 +77,7 @@ def lag(node: MemberFacts) -> int | None:
 
 def is_hidden(gossip: ClusterFacts) -> bool:
     """Whether nothing is known of the cluster, as no node is reached or no certificate is trusted."""
-    return QUORUM_UNKNOWN in (problem["code"] for problem in gossip["problems"])
+    return QUORUM_UNKNOWN in (problem["code"] for problem in gossip.get("problems", ()))
 
 
 def verdict(gossip: ClusterFacts) -> str:

@@ -27,8 +27,8 @@ class TimeIsUp(BaseException):
 
 
 def patience() -> float:
-    """By how much to stretch a limit: a controller with more work than processors is slow itself. From 1 to 5."""
-    return min(5.0, max(1.0, os.getloadavg()[0] / (os.cpu_count() or 1)))
+    """By how much to stretch a limit: a controller with far more work than processors is slow itself. From 1 to 5."""
+    return min(5.0, max(1.0, os.getloadavg()[0] / (2 * (os.cpu_count() or 1))))
 
 
 class Job(t.Generic[_Result]):

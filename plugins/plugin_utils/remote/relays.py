@@ -30,6 +30,8 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.limits i
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.logins import Login
 
 LOGIN_S = 10.0  # as Ansible's own time for a connection
+# For a machine that is probably down: it was slow before, or its node is silent.
+SHORT_LOGIN_S = 3.0
 # In addition to the time of the requests: for the way there and back, and for a busy machine.
 GRACE_S = 5.0
 
@@ -208,7 +210,8 @@ class Relay:
     def hello(self, seconds: float | None = None) -> None:
         """Log in, unless that was done; Down where it fails."""
         if not self.is_up:
-            self._exchange({"work": "hello"}, seconds or LOGIN_S * patience())
+            usual_s = SHORT_LOGIN_S if notes.is_slow(self.host) else LOGIN_S
+            self._exchange({"work": "hello"}, seconds or usual_s * patience())
 
     def ask(self, work: str, timeout_s: float, **asked: object) -> t.Any:
         """What ``relay.answer`` has done; Down if the machine does not answer in time."""
@@ -236,7 +239,8 @@ class Relay:
             if channel:
                 self._busy.discard(channel)
                 channel.close()
-            if isinstance(error, TimeIsUp) and asked["work"] == "hello" and seconds < LOGIN_S:
+            is_first_doubt = seconds <= SHORT_LOGIN_S and not notes.is_slow(self.host)
+            if isinstance(error, TimeIsUp) and is_first_doubt:
                 notes.mark_slow(self.host)
             elif not self._is_closed:
                 notes.mark_down(self.host, why)
@@ -257,4 +261,4 @@ class Relay:
                 self._idle.pop().close()
 
 
-__all__ = ["GRACE_S", "LOGIN_S", "MODULES", "Down", "Relay", "command", "last_words", "program"]
+__all__ = ["GRACE_S", "LOGIN_S", "MODULES", "SHORT_LOGIN_S", "Down", "Relay", "command", "last_words", "program"]

@@ -21,7 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.http.sweep impo
 from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import grouped
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.limits import Job
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.relays import Down, Relay
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.relays import SHORT_LOGIN_S, Down, Relay
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
@@ -38,8 +38,6 @@ KNOCK_S = 1.0
 FINDING_S = 2.0
 # After so long, the other machines are tried beside the first.
 NEXT_LOGIN_S = 1.0
-# For the machine of a silent server, which is probably down.
-OWN_LOGIN_S = 3.0
 
 
 class Machines(t.Protocol):
@@ -171,7 +169,7 @@ class Router:
         if machine is None or (not machine.is_up and (notes.why_down(machine.host) or notes.is_slow(machine.host))):
             return None
         try:
-            machine.hello(OWN_LOGIN_S)
+            machine.hello(SHORT_LOGIN_S)
         except Down:
             return None
         return machine

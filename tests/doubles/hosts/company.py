@@ -39,8 +39,8 @@ table inet company {{
 _LOGIN = f"""
 useradd --create-home --groups sudo --shell /bin/bash deploy
 echo deploy:{SUDO_PASSWORD} | chpasswd
-install -d -o deploy -m 700 /home/deploy/.ssh
-cat >/home/deploy/.ssh/authorized_keys
+install -d -o deploy -m 700 ~deploy/.ssh
+cat >~deploy/.ssh/authorized_keys
 # Only the jump host forwards ports.
 [ "$(cat /etc/hostname)" = jump ] || echo 'AllowTcpForwarding no' >/etc/ssh/sshd_config.d/company.conf
 systemctl restart ssh

@@ -155,7 +155,7 @@ def operate(company: Company, inventory: str) -> None:
     with writing(trust, ADMIN_PASSWORD):
         company.play(inventory, "backup")
     (name,) = {
-        line for each in ADDRESSES for line in on(each, "ls /var/backups/eventstore 2>/dev/null || true").split()
+        line for each in ADDRESSES for line in on(each, "ls /var/backups/eventstore/orders 2>/dev/null || true").split()
     }
     restored = company.play(inventory, "restore", "-e", f"backup_name={name}", "-e", "stop_cluster=orders")
     assert not restored.says("hand-over"), restored.text

@@ -142,7 +142,7 @@ def test_what_cannot_be_told_is_named():
     for words in (
         "es1: /etc/eventstore/database.yaml: the value of CertificatePassword",
         "es2: /etc/eventstore/database.yaml: site would add ClusterSize",
-        "es4: no server runs here",
+        "es4: no server was found here",
         "eventstore_archive",
     ):
         assert words in text
@@ -160,7 +160,7 @@ def test_of_plain_processes_without_a_manager_the_pid_files_are_not_known():
 def test_without_a_running_server_there_is_nothing_to_adopt():
     adopted, unknown = adopt({"es1": []})
     assert adopted["eventstore"]["hosts"] == {}
-    assert "es1: no server runs here" in unknown[0]
+    assert "es1: no server was found here" in unknown[0]
 
 
 class Unsafe(str):
