@@ -22,9 +22,10 @@ class ActionModule(ControllerAction):
     """Compares the options of running nodes with the plan."""
 
     spec = USER
+    silent: t.Container[str] = ()
 
     def work(self, params: Result) -> Result:
-        targets = nodes.listed(self.plan["endpoints"])
+        targets = [target for target in nodes.listed(self.plan["endpoints"]) if target.name not in self.silent]
         compared: list[str] = []
         try:
             problems = list(self._compare(targets, params, compared))
@@ -42,3 +43,11 @@ class ActionModule(ControllerAction):
             if answer.status == 200:
                 compared.append(target.name)
                 yield from drift(planned(plan["version"], named[target.name]), parse_json(answer.body), target.name)
+
+
+class Answering(ActionModule):
+    """es_drift without the nodes that were ``silent`` a moment ago: one that hangs would cost 10 s."""
+
+    def __init__(self, silent: t.Container[str], **given: t.Any) -> None:
+        super().__init__(**given)
+        self.silent = silent

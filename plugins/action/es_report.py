@@ -3,12 +3,14 @@
 
 from __future__ import annotations
 
+import functools
 import os
 import typing as t
 from datetime import datetime, timezone
 
 from ansible import constants
 
+from ansible_collections.eventstore.cluster.plugins.action import es_drift
 from ansible_collections.eventstore.cluster.plugins.module_utils import overview
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import ADVICE
@@ -136,7 +138,8 @@ class ActionModule(ControllerAction):
         is_refused = any(problem["code"] == "options-unknown" for problem in gossip["problems"])
         if wait["password"] and not is_refused and any(member["answers"] for member in gossip["members"]):
             given = {name: wait[name] for name in ("user", "password") if wait[name]}
-            yield from self.step("es_drift", given)["problems"]
+            silent = [member["name"] for member in gossip["members"] if not member["answers"]]
+            yield from self.step("es_drift", given, make=functools.partial(es_drift.Answering, silent))["problems"]
         if any(self.variables.get(name) for name in settings.SCHEDULES.values()):
             yield from self.step("es_jobs", {})["problems"]
 
