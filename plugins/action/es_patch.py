@@ -20,8 +20,16 @@ class ActionModule(HostAction):
         if result.get("unattended_reboot"):
             result.setdefault("warnings", []).append(
                 f"{self.host} reboots by itself after updates, time: {result['unattended_reboot']} "
-                "(unattended-upgrades). It does not ask the cluster, and machines with the same time go down together. "
-                "Set Automatic-Reboot to false, and run playbook eventstore.cluster.patch"
+                "(unattended-upgrades or dnf-automatic). It does not ask the cluster, and machines with the same time "
+                "go down together. Set Automatic-Reboot to false, or reboot = never, and run playbook "
+                "eventstore.cluster.patch"
+            )
+        if result.get("pinned_release"):
+            result.setdefault("warnings", []).append(f"{self.host}: {result['pinned_release']}")
+        if result.get("kept_back"):
+            result.setdefault("warnings", []).append(
+                f"{self.host}: apt does not update {', '.join(result['kept_back'])}: on hold, or the update would "
+                "remove other packages (see apt-get --simulate full-upgrade)"
             )
         return result
 
@@ -35,4 +43,5 @@ class ActionModule(HostAction):
         yield (
             f"{found} {'pending' if self._task.check_mode else 'installed'}{names}; "
             f"{'must reboot: ' + '; '.join(reboot) if reboot else 'no reboot needed'}"
+            + (f"; has not booted kernel {result['not_booted']}" if result.get("not_booted") else "")
         )

@@ -106,7 +106,8 @@ def reboots(times: t.Mapping[str, str]) -> dict[str, list[str]]:
     said = ", ".join(sorted({times[host] for host in near}))
     advice = (
         f"automatic reboots less than an hour apart ({said}), with which they would be down together. Set "
-        "Automatic-Reboot of unattended-upgrades to false, and run playbook eventstore.cluster.patch"
+        "Automatic-Reboot of unattended-upgrades to false, or reboot of dnf-automatic to never, and run playbook "
+        "eventstore.cluster.patch"
     )
     return {host: [advice] for host in near}
 

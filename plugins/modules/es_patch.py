@@ -11,6 +11,8 @@ version_added: 2.0.0
 description:
   - Updates a machine with C(apt-get) or C(dnf), but not the database. With apt, puts the vendor's packages on hold,
     because their scripts stop the node at each upgrade.
+  - Fails if a source of packages does not answer, if another process keeps the lock of apt for two minutes, or if an
+    update is still pending after the installation.
   - Neither stops services, nor reboots, nor asks the cluster. The playbook C(eventstore.cluster.patch) runs this module
     while the services of the machine are stopped.
 extends_documentation_fragment:
@@ -29,6 +31,11 @@ options:
     type: list
     elements: str
     default: []
+  verify:
+    description: Whether to fail if the machine still has to reboot, or has booted an older kernel than its newest one.
+    type: bool
+    default: false
+    version_added: 2.1.0
 """
 
 EXAMPLES = r"""
@@ -51,8 +58,26 @@ held:
   returned: success
   type: list
   elements: str
+kept_back:
+  description: The packages that have an update which apt does not install, as they are on hold or would remove others.
+  returned: success
+  type: list
+  elements: str
+  version_added: 2.1.0
+pinned_release:
+  description: Why the machine sees no updates of later releases, as on Amazon Linux, or an empty text.
+  returned: success
+  type: str
+  version_added: 2.1.0
+not_booted:
+  description: A newer kernel that was installed before the last boot and does not run, or an empty text. It is no
+    reason in RV(reboot), as another reboot would not change that.
+  returned: success
+  type: str
+  version_added: 2.1.0
 unattended_reboot:
-  description: The time at which C(unattended-upgrades) reboots the machine after an update, or an empty text.
+  description: The time at which C(unattended-upgrades) or C(dnf-automatic) reboots the machine after an update, V(now)
+    if at once, or an empty text.
   returned: success
   type: str
   sample: "02:00"
@@ -64,33 +89,38 @@ reboot:
   sample: ["/run/reboot-required is there, for linux-image-6.1.0-30-amd64"]
 """
 
+import os
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import DistributionError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
-from ansible_collections.eventstore.cluster.plugins.module_utils.software import patches, vendor
+from ansible_collections.eventstore.cluster.plugins.module_utils.software import patches, reboots, vendor
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "update": {"type": "bool", "default": True},
     "services": {"type": "list", "elements": "str", "default": []},
+    "verify": {"type": "bool", "default": False},
 }
 
 
 def run(module: AnsibleModule) -> dict[str, t.Any]:
     """The result of the module."""
-    updates: list[str] = []
     ask = module.run_command
     held, files = vendor.database_packages(ask), patches.unprotected(module.params["services"])
-    if module.params["update"]:
-        updates = [each for each in patches.pending(ask) if each.split()[0] not in held]
+    found = patches.look(ask) if module.params["update"] else patches.Updates([])
+    updates = [update for update in found.pending if update.split()[0] not in held]
     if not module.check_mode:
         patches.hold(held, ask)
         for path, text in files.items():
             atomic.write(path, text.encode(), mode=0o644)
         if updates:
             patches.install(ask)
+    reasons, not_booted = reboots.reasons(ask), reboots.not_booted()
+    if module.params["verify"]:
+        _refuse_unfinished(reasons, not_booted)
     lines = [
         *(f"{name} on hold" for name in held),
         *(f"{path}: {text.strip()}" for path, text in files.items()),
@@ -100,10 +130,25 @@ def run(module: AnsibleModule) -> dict[str, t.Any]:
         "changed": bool(lines),
         "updates": updates,
         "held": held,
-        "unattended_reboot": patches.unattended_reboot(ask),
-        "reboot": patches.reboot_reasons(ask),
+        "kept_back": found.kept_back,
+        "pinned_release": patches.pinned_release() if module.params["update"] else "",
+        "unattended_reboot": reboots.unattended(ask),
+        "reboot": reasons,
+        "not_booted": not_booted,
         **({"diff": {"before": "", "after": "".join(f"{line}\n" for line in lines)}} if module._diff else {}),
     }
+
+
+def _refuse_unfinished(reasons: t.Sequence[str], not_booted: str) -> None:
+    """DistributionError if updates are installed and not in use."""
+    if not_booted:
+        raise DistributionError(
+            f"the machine has booted kernel {os.uname().release}, although {not_booted} is installed",
+            hint="Make that kernel the default of the boot loader, run touch /run/reboot-required, and run it again. "
+            "To stay with the older kernel, remove the newer one",
+        )
+    if reasons:
+        raise DistributionError(f"the machine still has to reboot: {'; '.join(reasons)}", hint="Run it again")
 
 
 def main() -> None:

@@ -1,24 +1,23 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""The updates of the distribution, which leave out the database's own package, and why a machine has to reboot."""
+"""The updates of the distribution, which leave out the database's own package."""
 
 from __future__ import annotations
 
-import os
+import fnmatch
 import re
-import shutil
 import typing as t
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import DistributionError
-from ansible_collections.eventstore.cluster.plugins.module_utils.software.repositories import when_unlocked
+from ansible_collections.eventstore.cluster.plugins.module_utils.software.repositories import is_locked, when_unlocked
 from ansible_collections.eventstore.cluster.plugins.module_utils.software.vendor import DATABASE, Run, program
 
-# Debian: its maintainers' scripts leave the file, and next to it the packages that ask for the reboot.
-REBOOT_REQUIRED = Path("/run/reboot-required")
-KERNELS = Path("/boot")
 # There only where needrestart is installed. It restarts services after updates, and does not ask the cluster.
 NEEDRESTART = Path("/etc/needrestart/conf.d")
+OS_RELEASE = Path("/etc/os-release")
+RELEASEVER = Path("/etc/dnf/vars/releasever")
 
 _APT = (
     *("apt-get", "--quiet", "--assume-yes", "--with-new-pkgs"),
@@ -26,7 +25,10 @@ _APT = (
 )
 _INSTALLED = re.compile(r"^Inst (\S+)(?: \[(\S+)\])? \((\S+)", re.MULTILINE)
 _CONFIGURED = re.compile(r"^Conf (\S+)", re.MULTILINE)
-_LISTED = re.compile(r"^(\S+)\.(?:\w+) +(\S+) +\S+$", re.MULTILINE)
+_KEPT_BACK = re.compile(r"^The following packages have been kept back:\n((?: .*\n)+)", re.MULTILINE)
+# dnf pads the last column, and breaks the line after a long name. Indented lines are packages that others replace.
+_LISTED = re.compile(r"^(\S+)\.\w+\s+(\S*\d\S*-\S+)\s+\S+ *$", re.MULTILINE)
+_NO_SKIP = "--setopt=*.skip_if_unavailable=0"
 
 
 def hold(packages: t.Sequence[str], run: Run) -> None:
@@ -35,23 +37,23 @@ def hold(packages: t.Sequence[str], run: Run) -> None:
         _done(["apt-mark", "hold", *packages], run)
 
 
-def pending(run: Run) -> list[str]:
-    """The updates, such as ``libc6 2.36-9 to 2.36-10``, of the lists of packages as they are now."""
+@dataclass(frozen=True)
+class Updates:
+    """``pending``: such as ``libc6 2.36-9 to 2.36-10``. ``kept_back``: packages whose update apt would not install."""
+
+    pending: list[str]
+    kept_back: list[str] = field(default_factory=list)
+
+
+def look(run: Run) -> Updates:
+    """Fetch the lists of packages, and read the updates. DistributionError if a source or the lock is not available."""
     by = program()
     if by == "apt-get":
-        _done([by, "--quiet", "update"], run)
-        steps = _done([*_APT, "--simulate", "upgrade"], run)
-        found = {
-            name: f"{name} {before} to {after}" if before else f"{name} {after}"
-            for name, before, after in _INSTALLED.findall(steps)
-        }
-        # What a killed run has unpacked only.
-        return [*found.values(), *(name for name in _CONFIGURED.findall(steps) if name not in found)]
+        _fetch_lists(run)
+        _await_lock(run)
+        return _of_apt(run)
     if by == "dnf":
-        status, output, errors = run([by, "--quiet", "--refresh", "check-update", *_dnf_excludes()])
-        if status not in (0, 100):  # 100: there are some
-            raise _failure("dnf check-update", output, errors)
-        return [f"{name} {version}" for name, version in _LISTED.findall(output.partition("\nObsoleting")[0])]
+        return _of_dnf(run, "--refresh")
     raise DistributionError(
         "there is neither apt-get nor dnf on this machine",
         where="updates",
@@ -59,13 +61,68 @@ def pending(run: Run) -> list[str]:
     )
 
 
+def _fetch_lists(run: Run) -> None:
+    """Without the option, which apt before 2.1.16 ignores, a source that does not answer is only a warning."""
+    command = ["apt-get", "--quiet", "--option=APT::Update::Error-Mode=any", "update"]
+    status, output, errors = when_unlocked(command, run)
+    if status or "Failed to fetch" in errors:
+        raise _failure("apt-get update", output, errors)
+
+
+def _await_lock(run: Run) -> None:
+    """Wait for another update, such as the daily one, while the node still runs. Other faults are for ``install``."""
+    status, output, errors = when_unlocked(["apt-get", "--quiet", "check"], run)
+    if status and is_locked(errors):
+        raise _failure("apt-get check", output, errors)
+
+
+def _of_apt(run: Run) -> Updates:
+    steps = _done([*_APT, "--simulate", "upgrade"], run)
+    found = {
+        name: f"{name} {before} to {after}" if before else f"{name} {after}"
+        for name, before, after in _INSTALLED.findall(steps)
+    }
+    unpacked = [name for name in _CONFIGURED.findall(steps) if name not in found]  # by a run that was killed
+    kept = "".join(_KEPT_BACK.findall(steps)).split()
+    others = [name for name in kept if not any(fnmatch.fnmatch(name, pattern) for pattern in DATABASE)]
+    return Updates([*found.values(), *unpacked], others)
+
+
+def _of_dnf(run: Run, *options: str) -> Updates:
+    status, output, errors = run(["dnf", "--quiet", *options, _NO_SKIP, "check-update", *_dnf_excludes()])
+    if status not in (0, 100):  # 100: there are some
+        raise _failure("dnf check-update", output, errors)
+    listed = [f"{name} {version}" for name, version in dict.fromkeys(_LISTED.findall(output))]
+    return Updates((listed or ["(dnf does not name them)"]) if status else [])
+
+
 def install(run: Run) -> None:
-    """Install what is pending. Changed files of the configuration stay."""
+    """Install what is pending; DistributionError if some of it is left. Changed files of the configuration stay."""
     if program() == "apt-get":
         _done(["dpkg", "--force-confdef", "--force-confold", "--configure", "-a"], run)  # apt would only ask for it
         _done([*_APT, "upgrade"], run)
+        left = _of_apt(run).pending
     else:
-        _done(["dnf", "--assumeyes", "upgrade", *_dnf_excludes()], run)
+        # Without --best, dnf passes over an update whose dependencies are missing, and succeeds.
+        _done(["dnf", "--assumeyes", _NO_SKIP, *_dnf_excludes(), "upgrade"], run)
+        left = _of_dnf(run).pending
+    if left:
+        raise DistributionError(
+            f"ended well, and has not installed {', '.join(left)}",
+            where=f"{program()} upgrade",
+            hint="Run that command on the machine to see why. Correct it, or exclude these packages, and run it again",
+        )
+
+
+def pinned_release() -> str:
+    """Why this machine sees no updates although there are some; empty if it sees them."""
+    text = OS_RELEASE.read_text("utf-8", "replace") if OS_RELEASE.is_file() else ""
+    if not re.search(r'(?m)^ID="?amzn"?$', text) or program() != "dnf" or RELEASEVER.exists():
+        return ""
+    return (
+        "Amazon Linux stays with the release of its image, and dnf shows no updates of later releases. Write latest, "
+        f"or the release that you want, into {RELEASEVER}"
+    )
 
 
 def unprotected(services: t.Iterable[str]) -> dict[Path, str]:
@@ -77,44 +134,6 @@ def unprotected(services: t.Iterable[str]) -> dict[Path, str]:
         for name in services
     }
     return {path: text for path, text in texts.items() if not path.is_file() or path.read_text("utf-8") != text}
-
-
-def unattended_reboot(run: Run) -> str:
-    """The time at which unattended-upgrades reboots the machine after an update, ``now`` if at once; empty if never."""
-    if program() != "apt-get":
-        return ""
-    _status, output, _errors = run(["apt-config", "dump", "--format=%f=%v%n", "Unattended-Upgrade"])
-    options = dict(line.partition("=")[::2] for line in output.splitlines())
-    wants = options.get("Unattended-Upgrade::Automatic-Reboot", "").lower() in ("true", "yes", "1", "on", "enable")
-    return options.get("Unattended-Upgrade::Automatic-Reboot-Time", "now") if wants else ""
-
-
-def reboot_reasons(run: Run) -> list[str]:
-    """Why the system asks for a reboot; empty if it does not."""
-    reasons = []
-    if REBOOT_REQUIRED.exists():
-        by = REBOOT_REQUIRED.with_name(f"{REBOOT_REQUIRED.name}.pkgs")
-        names = sorted(set(by.read_text(encoding="utf-8").split())) if by.exists() else []
-        reasons.append(f"{REBOOT_REQUIRED} is there" + (f", for {', '.join(names)}" if names else ""))
-    if shutil.which("needs-restarting"):
-        status, output, _errors = run(["needs-restarting", "--reboothint"])
-        updated = re.findall(r"^ +\* (\S+)", output, re.MULTILINE)
-        if status == 1:
-            reasons.append(f"needs-restarting names {', '.join(updated) or 'a reason'}")
-    newer = newer_kernel(os.uname().release, [path.name for path in KERNELS.glob("vmlinuz-*")])
-    return [*reasons, *([f"it runs kernel {os.uname().release}, and {newer} is installed"] if newer else [])]
-
-
-def newer_kernel(runs: str, images: t.Iterable[str]) -> str:
-    """The newest of the kernels that is newer than that which runs, of its kind, such as cloud-amd64; or empty."""
-
-    def parts(release: str) -> tuple[list[str], list[int]]:
-        return re.findall(r"[a-z]+", release), [int(number) for number in re.findall(r"\d+", release)]
-
-    kind, number = parts(runs)
-    releases = [image.partition("-")[2] for image in images]
-    newer = [each for each in releases if parts(each)[0] == kind and parts(each)[1] > number]
-    return max(newer, key=lambda each: parts(each)[1], default="")
 
 
 def _dnf_excludes() -> list[str]:
@@ -134,12 +153,4 @@ def _failure(command: str, output: str, errors: str) -> DistributionError:
     )
 
 
-__all__ = [
-    "hold",
-    "install",
-    "newer_kernel",
-    "pending",
-    "reboot_reasons",
-    "unattended_reboot",
-    "unprotected",
-]
+__all__ = ["Updates", "hold", "install", "look", "pinned_release", "unprotected"]

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import glob
 import os
+import re
 import shlex
 import time
 
@@ -52,9 +53,14 @@ def when_unlocked(command: list[str], run: Run, **options: str) -> tuple[int, st
     end = time.monotonic() + LOCK_S
     while True:
         status, output, errors = run(command, **options)
-        if not status or "/lock" not in errors or time.monotonic() > end:
+        if not status or not is_locked(errors) or time.monotonic() > end:
             return status, output, errors
         time.sleep(LOCK_S / 100)
+
+
+def is_locked(errors: str) -> bool:
+    """Whether apt, or dpkg, says that another process has its lock."""
+    return bool(re.search("Could not get lock|lock was locked|is locked by another process", errors))
 
 
 def _apt(package: str) -> tuple[list[list[str]], str]:
@@ -78,4 +84,4 @@ def _opened(path: str, run: Run) -> str:
     return archive
 
 
-__all__ = ["fetch", "when_unlocked"]
+__all__ = ["fetch", "is_locked", "when_unlocked"]
