@@ -41,9 +41,15 @@ def load(name: str, files: Files, endpoints: t.Sequence[t.Any], reload: t.Callab
     served = _served(address)
     if served is None:
         raise ServiceError("the node shows no certificate", where=name, hint="Nothing was loaded. Check that it runs")
-    if served.thumbprint == wanted.thumbprint:
-        return f"nothing new, {int((served.ends - time.time()) // 86400)} days left"
     fault = loading.fault(files["certificate"], files["key"], files["authorities"], files["password"])
+    if served.thumbprint == wanted.thumbprint:
+        if fault:  # a renewal has written the key or the CA alone, or none has come in time
+            raise ServiceError(
+                f"the node runs, and could not start again: {fault}",
+                where=name,
+                hint="Correct the files before its next restart",
+            )
+        return f"nothing new, {int((served.ends - time.time()) // 86400)} days left"
     refusals = {} if fault else _refusals(files, [each for each in endpoints if each["name"] != name])
     why = fault or "; ".join(f"{other} {why}" for other, why in refusals.items() if why and _EXPIRED not in why)
     if why:

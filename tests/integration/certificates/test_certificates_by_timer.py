@@ -62,6 +62,10 @@ def test_a_node_loads_what_the_others_accept(
     first = served()
     assert load() == "0 es1/database: nothing new, 99 days left"
     new = leaf(IPS[0], key=rsa_key(4), ends_days=50)
+    (tmp_path / "1/certs/node.key").write_bytes(new.key_pem())  # a renewal that has written no certificate yet
+    said = load()
+    assert said.startswith("1 es1/database: the node runs, and could not start again: ")
+    assert "node.key is not the key of" in said
     assert load(new).startswith("0 es1/database: loaded the certificate CN=eventstoredb-node, for 127.0.91.1")
     assert served() == new.certificate_pem.decode() != first
 
