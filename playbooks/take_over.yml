@@ -13,7 +13,6 @@
   gather_facts: false
   strategy: ansible.builtin.linear
   any_errors_fatal: true
-  diff: false # every option is compared with the running node instead; playbook render writes the files
   tasks:
     - name: Read the options of the running servers
       eventstore.cluster.es_servers:
@@ -77,7 +76,6 @@
   gather_facts: false
   strategy: ansible.builtin.linear
   serial: 1
-  diff: false
   tasks:
     - name: Take the turn of this machine
       block:
@@ -101,7 +99,6 @@
 - name: Wait until the cluster is steady
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   gather_facts: false
-  diff: false
   strategy: ansible.builtin.linear
   tasks:
     - name: Keep updates that no one asked for away from the services

@@ -63,6 +63,9 @@ servers:
     - The servers, database nodes first.
     - A node that another service runs also has C(service) (its unit and package), C(version), C(data) (the directory of
       the database that it has open) and C(authorities) (the certificates that it trusts).
+    - Of its unit it has C(directives) (limits, dependencies and other settings that a unit of this collection lacks),
+      C(variables) (names of further variables that may hold secrets), C(dependants) (units that cannot run without it)
+      and C(followers) (units that start it or wait for it). C(real) has the targets of C(Db), C(Index) and C(Log).
   returned: without O(nodes)
   type: list
   elements: dict

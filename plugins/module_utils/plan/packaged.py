@@ -8,6 +8,7 @@ it, when it is purged. The data, the account, the certificates and the options s
 
 from __future__ import annotations
 
+import posixpath
 import re
 import typing as t
 
@@ -39,7 +40,7 @@ def as_deployed(servers: t.Sequence[RunningServer], name: str) -> list[RunningSe
 
 
 def parted_environment(environment: t.Mapping[str, str], said: str) -> tuple[dict[str, str], dict[str, t.Any]]:
-    """(variables that a node reads and that are no options, options that the others set)."""
+    """(variables that are no options, options that the others set)."""
     known, variables, found = option_set("database", said), {}, {}
     prefixes = known.traits.prefixes
     for name, text in environment.items():
@@ -47,7 +48,7 @@ def parted_environment(environment: t.Mapping[str, str], said: str) -> tuple[dic
         option = known.find(name[len(prefix) :].replace("_", "")) if prefix else None
         if option and not option.environment_only:
             found[option.name] = text
-        elif prefix:
+        else:
             variables[name] = text
     return variables, found
 
@@ -63,12 +64,20 @@ def _deployed(server: RunningServer, name: str, *, alone: bool) -> RunningServer
         **server,
         "name": node,
         "config": config,
-        "options": _settled(server["options"]),
+        "options": _settled(_with_http_port(server["options"], said)),
         "environment": parted_environment(server["environment"], said)[0],
         "secrets": secrets(server, said),
         "command": [f"/opt/eventstore/{said}/{traits.executable}", "--config", config],
         "unit": f"es-{name}-{node}.service",
     }
+
+
+def _with_http_port(found: dict[str, t.Any], said: str) -> dict[str, t.Any]:
+    """Options that tell their series: with default ports, those of 20.6 to 23.6 look like those of 5.x."""
+    option = option_set("database", said).find("HttpPort")
+    if option is None or "ExtHttpPort" not in addresses.ports(found):
+        return found
+    return {**found, option.name: option.default}
 
 
 def _settled(found: dict[str, t.Any]) -> dict[str, t.Any]:
@@ -98,6 +107,8 @@ def differ(name: str, runs: t.Any, planned: t.Any, server: t.Mapping[str, t.Any]
     """Whether an option of the running node is another one than planned; seeds may name the node itself, or not."""
     if runs in _NOTHING and planned in _NOTHING:
         return False
+    if name in server.get("real", {}) and is_same_place(name, str(planned), server):
+        return False
     if name in _FOR_OTHERS and is_others(server) and _is_alone(server["options"]):
         return False
     if name != SEEDS or not isinstance(runs, list) or not isinstance(planned, list):
@@ -105,6 +116,27 @@ def differ(name: str, runs: t.Any, planned: t.Any, server: t.Mapping[str, t.Any]
     ports = addresses.ports(server["options"])
     own = {str(server["options"].get(port.ip)) for port in ports.values()}
     return _others(runs, own) != _others(planned, own)
+
+
+def is_same_place(name: str, planned: str, server: t.Mapping[str, t.Any]) -> bool:
+    """Whether a planned directory is the node's Db, Index or Log, by the name that it uses or behind a link."""
+    known = (server["options"].get(name), server.get("real", {}).get(name))
+    return posixpath.normpath(planned) in [posixpath.normpath(str(path)) for path in known if path]
+
+
+def left_behind(server: t.Mapping[str, t.Any]) -> list[str]:
+    """What an inventory cannot say of the unit that runs a node, and what to do about each."""
+    unit, found = server["unit"], []
+    if server.get("variables"):
+        found.append(
+            f"{unit} sets {', '.join(server['variables'])}. Write their values into eventstore_environment, secrets "
+            "encrypted by ansible-vault encrypt_string"
+        )
+    if server.get("directives"):
+        found.append(
+            f"{unit} has {', '.join(server['directives'])}. Put what you need into a drop-in of the new service"
+        )
+    return found
 
 
 def _others(seeds: t.Iterable[str], own: t.Container[str]) -> set[str]:
@@ -117,4 +149,14 @@ def is_default(name: str, value: t.Any, said: str) -> bool:
     return option is not None and (option.default == value or str(option.default) == str(value))
 
 
-__all__ = ["as_deployed", "differ", "is_default", "is_others", "parted_environment", "secrets", "version"]
+__all__ = [
+    "as_deployed",
+    "differ",
+    "is_default",
+    "is_others",
+    "is_same_place",
+    "left_behind",
+    "parted_environment",
+    "secrets",
+    "version",
+]

@@ -47,6 +47,7 @@ def take_over(
     ]
     turns: dict[str, dict[str, t.Any]] = {}
     stopped: dict[str, set[str]] = {}  # the nodes that an interrupted run has left so, by their names in gossip
+    with_others = set()  # their nodes tell their version; units of an earlier take-over tell an outdated one
     lines = []
     leader = gossip["master"] or {}
     for host, facts in machines.items():
@@ -57,6 +58,8 @@ def take_over(
             continue
         found = [(f"{host}/{node['name']}", node, *_find(node, planned, facts)) for node in planned["nodes"]]
         stopped[host] = {name for name, _node, _server, state in found if state == INTERRUPTED}
+        if all(state == RUNS for *_rest, state in found):
+            with_others.add(host)
         turn = turns[host] = {"replaces": {}, "copy_of": ""}
         # As the machines: those that are stopped first, the leader last.
         found.sort(key=lambda each: (each[3] != INTERRUPTED, each[0] == leader.get("name")))
@@ -78,7 +81,12 @@ def take_over(
     if mixed:  # what each node says of its version would contradict that of the others
         problems = [mixed, *(problem for problem in problems if problem.code != versions.OTHER_VERSION)]
     problems += (problem for host, facts in machines.items() for problem in _twins(host, facts, turns.get(host, {})))
-    seen = [problem for facts in machines.values() for problem in facts["look"].get("problems", [])]
+    seen = [
+        problem
+        for host, facts in machines.items()
+        for problem in facts["look"].get("problems", [])
+        if problem["code"] != versions.OTHER_VERSION or host not in with_others
+    ]
     return {
         "problems": [
             *(problem.facts() for problem in problems),
@@ -97,13 +105,21 @@ def _find(node: NodePlan, planned: MachinePlan, facts: Facts) -> tuple[dict[str,
         if server["config"] == node["config"]:
             return server, DONE
     others = [server for server in servers if packaged.is_others(server)]
-    same = [server for server in others if server["data"] in node["data"]]
+    same = [server for server in others if _has_data_of(node, server)]
     if len(planned["nodes"]) == 1 and len(others) == 1:
         same = others
     if same:
         return same[0], RUNS
     written = [each for each in facts["look"].get("nodes", []) if each["name"] == node["name"] and each["cluster_size"]]
     return None, INTERRUPTED if written else ABSENT
+
+
+def _has_data_of(node: NodePlan, server: Facts) -> bool:
+    """Whether the server has the database of the planned node open."""
+    is_as_configured = server.get("real", {}).get("Db") == server["data"]
+    return server["data"] in node["data"] or (
+        is_as_configured and packaged.is_same_place("Db", node["data"][0], server)
+    )
 
 
 def _problems(
@@ -119,9 +135,16 @@ def _problems(
     if server["user"] != planned["user"]:
         text = f"it runs as {server['user']}, and eventstore_user is {planned['user']}"
         yield Problem("other-account", text, f"Set eventstore_user: {server['user']}", where)
-    if server["data"] and server["data"] not in node["data"]:
+    if server["data"] and not _has_data_of(node, server):
         text = f"it has its data in {server['data']}, and the plan in {node['data'][0]}"
         yield Problem("other-data", text, f"Set eventstore_data_dir: {server['data']}", where)
+    if server.get("dependants"):
+        text = f"systemd would stop {', '.join(server['dependants'])} together with {server['unit']}, for good"
+        hint = (
+            f"There, replace Requires=, BindsTo= or PartOf= by After={node['service']}.service, and run systemctl "
+            "daemon-reload"
+        )
+        yield Problem("has-dependants", text, hint, where)
     accept = f"or accept all such changes: -e take_over_changes={plan['cluster_name']}"
     options, held = parted(_planned_options(node, said), None)
     for name, runs, wanted, variable in _differences(node, options, server, said):
@@ -143,6 +166,11 @@ def _problems(
             text = f"{name} is a secret that only {'the plan' if name in held else 'the running node'} has"
             hint = f"Let {OPTIONS} have what the node has, encrypted by ansible-vault encrypt_string; {accept}"
             yield Problem("secret-missing", text, hint, where)
+    missing = [name for name in server.get("variables", []) if name not in node["environment"]]
+    if missing and not accepted:
+        text = f"it runs with {', '.join(missing)} in its environment, and the plan does not"
+        hint = f"Let {ENVIRONMENT} have what the node has, secrets encrypted by ansible-vault encrypt_string; {accept}"
+        yield Problem("variable-missing", text, hint, where)
 
 
 def _planned_options(node: NodePlan, said: str) -> dict[str, t.Any]:
@@ -169,7 +197,8 @@ def _differences(
         if name not in server["secrets"] and str(one) != str(other) and packaged.differ(name, one, other, server):
             yield name, one, other, variables.get(name, OPTIONS)
     now, then = (packaged.parted_environment(each["environment"], said)[0] for each in (server, node))
-    for name in sorted({**now, **then}):
+    # A variable of the runtime that only the plan has is none of the node's options: the operator has added it.
+    for name in sorted({*now, *(name for name in then if name.startswith(known.traits.prefixes))}):
         if now.get(name) != then.get(name) and not is_secret_variable(name):
             yield name, now.get(name), then.get(name), ENVIRONMENT
 
@@ -204,6 +233,10 @@ def _lines(host: str, node: NodePlan, server: Facts) -> list[str]:
     """What happens to the node, and what does not come along."""
     found = [f"{host}: {server['service']} -> {node['service']}, data stay in {server['data'] or node['data'][0]}"]
     found += [f"{host}: {line} of {server['unit']} does not come along" for line in server.get("directives", [])]
+    if server.get("directives"):
+        found.append(f"{host}: put what you need of these into /etc/systemd/system/{node['service']}.service.d")
+    for other in server.get("followers", []):
+        found.append(f"{host}: {other} starts {server['unit']} or waits for it; let it name {node['service']}.service")
     if server.get("changed"):
         names = ", ".join(server["changed"][:5])
         found.append(f"{host}: changed or added in {server['folder']}, and lost with the next upgrade: {names}")

@@ -10,11 +10,12 @@ from __future__ import annotations
 import os
 import re
 import typing as t
+from dataclasses import dataclass, replace
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import programs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, packaged, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, foreign_unit, packaged, systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.control import Control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import (
     Definition,
@@ -24,10 +25,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.definit
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import Running
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.upgrade import Change
 from ansible_collections.eventstore.cluster.plugins.module_utils.software import vendor
+from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import last_version
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import is_release
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
+    from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.permission import Permission
 
 # A unit below /etc/systemd/system, as that of a package of 5.x, cannot be masked, and an upgrade of the package fails
 # if it is moved away. A drop-in keeps each unit from being started, also after the package was installed again.
@@ -87,8 +90,14 @@ class OthersProvider(systemd.SystemdProvider):
 class Others(Running):
     """The node of a service that this collection did not write. Nothing is noted next to its configuration."""
 
+    working_directory = "/"
+
     def places(self) -> list[data.Place]:
         return []
+
+    def is_barred(self) -> bool:
+        """Whether a take-over keeps the service from being started."""
+        return (systemd.UNITS / f"{self.definition.name}.service.d" / packaged.BARRED).exists()
 
 
 def others(name: str, *, version: str, timeout_s: float) -> Others:
@@ -103,17 +112,31 @@ def others(name: str, *, version: str, timeout_s: float) -> Others:
     definition = Definition(
         name=name, kind="database", argv=found.command, environment=found.environment, timeout_s=timeout_s
     )
-    return Others(
+    running = Others(
         definition,
         OthersProvider(definition),
         options=option_set("database", version),
         config=found.config,
         effective=found.effective,
     )
+    running.working_directory = found.working_directory
+    return running
+
+
+@dataclass(frozen=True)
+class Run:
+    """How a service runs its node, ran it last, or would start it. A field is empty where nothing tells it."""
+
+    service: str
+    directory: str
+    index: str
+    version: str
 
 
 class Exchange(Change):
     """The node in another service."""
+
+    _no_rollback = ""  # why the previous service must not start if the new one fails
 
     def stop(self, result: Outcome, confirm: t.Callable[[], None] = lambda: None) -> None:
         """Stop the service that runs the node now."""
@@ -124,24 +147,29 @@ class Exchange(Change):
         """ServiceError if the node would not be the same one in the new service, or could not go back."""
         super().prepare(result, present=present)
         old, new = self._previous.running, self.running
-        used = next(filter(None, map(data.used_by, old.pids())), None)
-        wanted = str(new.effective.value("Db")) if new.effective else ""
-        if used and wanted and os.path.realpath(wanted) != os.path.realpath(used):
-            raise ServiceError(
-                f"the node has its data in {used}, and Db is {wanted}",
-                where=new.config,
-                hint=f"Nothing was stopped. Set eventstore_data_dir: {used}",
-            )
-        answer = old.inspect().answer if old.effective and old.pids() else {}
-        starts = _version(new)
-        if answer and starts and not is_release(answer["version"], starts):
-            raise ServiceError(
-                f"the node runs {answer['version']}, and {self._end} would start {starts}",
-                where=self._start,
-                hint="Nothing was stopped. Set eventstore_version to the version that runs, and upgrade afterwards; an "
-                "older version must not meet the data of a newer one",
-            )
+        is_back = isinstance(new, Others)
+        if not old.pids():
+            self._refuse_files(self._previous if is_back else self)
+        if isinstance(old, Others) and old.is_barred() and not old.pids() and data.noted(new.config):
+            # The node was taken over before, and may have been moved or upgraded since.
+            stale = _mismatch(_last_run(new), _next_run(old), old.config, is_back=True)
+            self._no_rollback = stale.problem if stale else ""
+        else:
+            refusal = _mismatch(_last_run(old), _next_run(new), new.config, is_back=is_back)
+            if refusal:
+                raise refusal
+            _refuse_dependants(self._start, self._end)
         result.change(f"{self._start} runs the node", "True\n", "False\n")
+
+    @staticmethod
+    def _refuse_files(own: Control) -> None:
+        """ServiceError if the data of a stopped node are gone, or are not the database of the other nodes."""
+        losses = [loss for place in own.running.places() for loss in data.losses(place)]
+        for problem in losses or [problem for _place, problem in own._strays()]:
+            raise ServiceError.of(problem)
+
+    def stays(self, _permitted: Permission) -> tuple[bool, str]:
+        return bool(self._no_rollback), self._no_rollback and f", because {self._no_rollback}"
 
     def go(self, result: Outcome) -> None:
         for place in self.running.places():  # from now on no start of it is on an empty directory
@@ -153,12 +181,99 @@ class Exchange(Change):
         self.install(result, present=None, enabled=False)
 
 
-def _version(running: Running) -> str:
-    """The version that a start brings; of others' services as their program says, empty if it says none."""
-    if not isinstance(running, Others):
-        return running.options.version
+def _mismatch(last: Run, coming: Run, config: str, *, is_back: bool) -> ServiceError | None:
+    """Why the ``coming`` start, with the file ``config``, would not continue the ``last`` run."""
+    is_written = is_back or coming.directory  # in check mode, the collection's own file is not there yet
+    if last.directory and is_written and not _is_same_path(last.directory, coming.directory):
+        remedy = f"Set Db: {last.directory} there" if is_back else f"Set eventstore_data_dir: {last.directory}"
+        return ServiceError(
+            f"the node has its data in {last.directory}, and Db is {coming.directory or 'not known'}",
+            where=config or coming.service,
+            hint=f"Nothing was stopped. {remedy}",
+        )
+    if is_back and last.directory and last.index and not _is_same_path(last.index, coming.index):
+        return ServiceError(
+            f"the node has its index in {last.index}, and Index is {coming.index}",
+            where=config or coming.service,
+            hint=f"Nothing was stopped. Set Index: {last.index} there",
+        )
+    if is_back and not (last.version and coming.version):
+        return ServiceError(
+            f"the program of {coming.service if last.version else last.service} does not tell its version",
+            where=last.service,
+            hint="Nothing was stopped. Repair it until it answers --version: an older version must not open the data "
+            "of a newer one",
+        )
+    if last.version and coming.version and not is_release(last.version, coming.version):
+        remedy = (
+            f"Install the package of {last.version} first"
+            if is_back
+            else "Set eventstore_version to the version that runs, and upgrade afterwards"
+        )
+        return ServiceError(
+            f"the node runs {last.version}, and {coming.service} would start {coming.version}",
+            where=last.service,
+            hint=f"Nothing was stopped. {remedy}; an older version must not open the data of a newer one",
+        )
+    return None
+
+
+def _is_same_path(one: str, other: str) -> bool:
+    try:
+        return os.path.samefile(one, other)
+    except OSError:
+        return bool(other) and os.path.realpath(one) == os.path.realpath(other)
+
+
+def _refuse_dependants(old: str, new: str) -> None:
+    """ServiceError if systemd would stop other units with the old service: they could not start again."""
+    names = foreign_unit.dependants(f"{old}.service")
+    if names:
+        raise ServiceError(
+            f"systemd would stop {', '.join(names)} together with it, for good",
+            where=f"{old}.service",
+            hint=f"Nothing was stopped. There, replace Requires=, BindsTo= or PartOf= by After={new}.service, and run "
+            "systemctl daemon-reload",
+        )
+
+
+def _last_run(running: Running) -> Run:
+    """What the node's process says; of a stopped node, what its files say."""
+    pids, configured = running.pids(), _configured(running)
+    used = next(filter(None, map(data.used_by, pids)), None)
+    answer = running.inspect().answer if running.effective and pids else {}
+    if isinstance(running, Others):
+        noted = configured.directory if configured.directory and data.find(configured.directory) else None
+        command: t.Sequence[str] = running.definition.argv
+    else:
+        noted, command = data.noted(running.config), systemd.installed_command(running.definition.name)
+    directory = used or noted or ""
+    # Where the configuration has been changed since, it does not tell where the index is.
+    index = configured.index if _is_same_path(directory, configured.directory) else ""
+    named = "" if isinstance(running, Others) else last_version.version_of(command)
+    version = answer.get("version") or named or (_ask_version(command[0]) if command else "")
+    return Run(configured.service, directory, index, version)
+
+
+def _next_run(running: Running) -> Run:
+    """What a start of the service brings."""
+    version = _ask_version(running.definition.program) if isinstance(running, Others) else running.options.version
+    return replace(_configured(running), version=version)
+
+
+def _configured(running: Running) -> Run:
+    """The directories that the files of the service name."""
+    place = data.place_of(running.effective, running.config) if running.effective else None
+    if place is None or place.in_memory:
+        return Run(running.definition.name, "", "", "")
+    home = running.working_directory if isinstance(running, Others) else running.definition.directory
+    return Run(running.definition.name, os.path.join(home, place.db), os.path.join(home, place.index), "")
+
+
+def _ask_version(program: str) -> str:
+    """The version that a program prints; empty if it prints none."""
     environment = {"PATH": os.defpath, "HOME": "/nonexistent"}
-    output = programs.said(running.definition.program, "--version", fails=True, environment=environment)
+    output = programs.said(program, "--version", fails=True, environment=environment)
     found = re.search(r"version (\d+\.\d+\.\d+)", output)
     return found[1] if found else ""
 

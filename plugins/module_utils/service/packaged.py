@@ -14,6 +14,7 @@ import functools
 import os
 import re
 import shlex
+import shutil
 import typing as t
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -21,7 +22,7 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils import families
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, family, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, family, foreign_unit, systemd
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
@@ -30,18 +31,13 @@ TAKE_OVER = "playbook eventstore.cluster.take_over"
 _EXECUTABLES = {traits.unit: traits.executable for traits in map(families.traits, families.SAMPLES)}
 SCRIPT_BYTES = 65536
 
-# Directives that the plan has as options or variables.
-_CARRIED = ("Environment", "EnvironmentFile", "ExecStart")
-# What a unit of a node has in any case, so that no one misses it in another unit.
-_USUAL = re.compile(
-    "After|Description|Documentation|Group|LimitNOFILE|PIDFile|Requires|Restart(Sec)?|TimeoutStopSec|Type|User|Want(s|edBy)"
-)
 # A drop-in that keeps a unit from being started, where it cannot be masked.
 BARRED = "es_taken_over.conf"
 _HIDDEN = ("/usr/local/lib/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system")  # below a mask in /etc
 _PROGRAM = re.compile(rf"(?:[^\s'\";]*/)?(?:{'|'.join(family.DEFAULT_FILES)})(?=[\s;'\"]|$)[^;'\"]*")
 # Where a script names the program to stop it or to look for it, it does not start it.
 _IN_SCRIPT = re.compile(rf"(?m)^(?:.*[;&|]|.*\bexec)?[ \t]*({_PROGRAM.pattern})")
+_CHANGES_DIRECTORY = re.compile(r"""(?m)(?:^|[;&'"])[ \t]*cd[ \t]+["']?([^\s;&|'"$`]+)""")
 
 
 @dataclass(frozen=True)
@@ -49,7 +45,6 @@ class Service:
     """``unit``: such as eventstore.service. ``command``, ``environment``: what it starts the node with.
 
     ``pid``: of the node, None if it does not run. ``state``: whether it starts with the machine, as systemd says it.
-    ``directives``: what drop-ins say besides.
     """
 
     unit: str
@@ -58,7 +53,12 @@ class Service:
     pid: int | None
     command: tuple[str, ...] = ()
     environment: t.Mapping[str, str] = field(default_factory=dict)
-    directives: tuple[str, ...] = ()
+    working_directory: str = "/"
+
+    @property
+    def directives(self) -> tuple[str, ...]:
+        """What else the node has from its unit."""
+        return tuple(foreign_unit.settings(self.unit, self.fragment or os.devnull, self.pid))
 
     @property
     def program(self) -> str:
@@ -72,7 +72,7 @@ class Service:
             return family.config_file(self.pid) or ""
         chosen = family.chosen_file(self.command)
         places = family.DEFAULT_FILES.get(os.path.basename(self.command[0]) if self.command else "", [])
-        return chosen or next(filter(os.path.isfile, places), "")
+        return os.path.join(self.working_directory, chosen) if chosen else next(filter(os.path.isfile, places), "")
 
     @functools.cached_property
     def effective(self) -> Effective | None:
@@ -83,7 +83,8 @@ class Service:
     def directory(self) -> str:
         """Where the node has its data: as it has them open, or else as its options say."""
         effective = self.effective
-        return (data.used_by(self.pid) if self.pid else None) or str(effective.value("Db") if effective else "")
+        configured = os.path.join(self.working_directory, str(effective.value("Db"))) if effective else ""
+        return (data.used_by(self.pid) if self.pid else None) or configured
 
     @property
     def title(self) -> str:
@@ -102,7 +103,7 @@ def services() -> list[Service]:
         return []
     running = {unit: pid for pid in nodes() if (unit := procfs.unit(pid))}
     barred = (path.parent.name.removesuffix(".d") for path in systemd.UNITS.glob(f"*.service.d/{BARRED}"))
-    made = (path.name for path in sorted(systemd.UNITS.glob("*.service")) if _start(_lines([path])))
+    made = (path.name for path in sorted(systemd.UNITS.glob("*.service")) if _start(foreign_unit.read_lines([path])))
     found = (service(unit, running.get(unit)) for unit in dict.fromkeys([*_EXECUTABLES, *running, *barred, *made]))
     return list(filter(None, found))
 
@@ -133,21 +134,19 @@ def service(unit: str, pid: int | None = None) -> Service | None:
     is_masked = state["LoadState"] == "masked"
     hidden = (f"{folder}/{unit}" for folder in _HIDDEN if os.path.isfile(f"{folder}/{unit}"))
     fragment = next(hidden, "") if is_masked else state["FragmentPath"]
-    drop_ins = sorted((systemd.UNITS / f"{unit}.d").glob("*.conf"))
-    lines, more = _lines([Path(fragment or os.devnull), *drop_ins]), _lines(drop_ins)
-    if Path(fragment).parent == systemd.UNITS:  # made by hand, or by a package of 5.x, which says nothing unusual
-        more = {name: lines[name] for name in lines if name in more or not _USUAL.fullmatch(name)}
+    lines = foreign_unit.read_lines([Path(fragment or os.devnull), *foreign_unit.drop_ins(unit)])
     words = procfs.command_line(pid) if pid else _start(lines) or [_EXECUTABLES.get(unit, "")]
     program = next((at for at, word in enumerate(words[:2]) if os.path.basename(word) in family.DEFAULT_FILES), 0)
-    variables = [word.split("=", 1) for line in lines.get("Environment", []) for word in shlex.split(line)]
+    environment = procfs.environment(pid) if pid else _environment(lines)
+    directory = (procfs.directory(pid) if pid else _working_directory(lines)) or "/"
     service = Service(
         unit=unit,
         state=state["UnitFileState"] or state["LoadState"],
         fragment=fragment,
         pid=pid,
-        command=tuple(words[program:]),
-        environment=procfs.environment(pid) if pid else {each[0]: each[1] for each in variables if len(each) == 2},
-        directives=tuple(f"{name}={value}" for name in more if name not in _CARRIED for value in more[name]),
+        command=(*(_absolute(word, directory, environment) for word in words[program:][:1]), *words[program + 1 :]),
+        environment=environment,
+        working_directory=directory,
     )
     left = family.DEFAULT_FILES.get(_EXECUTABLES.get(unit, ""), [""])[0]
     return service if fragment or os.path.isfile(left) else None
@@ -162,24 +161,41 @@ def _start(lines: t.Mapping[str, t.Sequence[str]]) -> list[str]:
     return []
 
 
+def _working_directory(lines: t.Mapping[str, t.Sequence[str]]) -> str:
+    """Where a unit, or the script that it runs, starts its node."""
+    directory = [*lines.get("WorkingDirectory", [])[-1:], "/"][0].removeprefix("-")
+    for command in lines.get("ExecStart", [])[-1:]:
+        text = command if _PROGRAM.search(command) else _script(command.lstrip("@-:+!").partition(" ")[0])
+        for target in _CHANGES_DIRECTORY.findall(text):
+            directory = os.path.join(directory, target)
+    return directory
+
+
+def _environment(lines: t.Mapping[str, t.Sequence[str]]) -> dict[str, str]:
+    """The variables of a unit that does not run; those of its files win. systemd.exec(5)."""
+    words: list[str] = []
+    for line in lines.get("Environment", []):
+        words = [*words, *shlex.split(line)] if line else []
+    found = dict(word.partition("=")[::2] for word in words if "=" in word)
+    paths: list[Path] = []
+    for line in lines.get("EnvironmentFile", []):
+        paths = [*paths, Path(line.removeprefix("-"))] if line else []
+    return found | {name: values[-1].strip("\"'") for name, values in foreign_unit.read_lines(paths).items()}
+
+
+def _absolute(program: str, directory: str, environment: t.Mapping[str, str]) -> str:
+    """A program as a shell in ``directory`` finds it."""
+    if "/" in program:
+        return os.path.normpath(os.path.join(directory, program))
+    return shutil.which(program, path=environment.get("PATH")) or program
+
+
 def _script(path: str) -> str:
     """A program that is a short text."""
     with contextlib.suppress(OSError, ValueError):
         if os.path.isabs(path) and os.path.getsize(path) <= SCRIPT_BYTES:
             return Path(path).read_text("utf-8")
     return ""
-
-
-def _lines(paths: t.Iterable[Path]) -> dict[str, list[str]]:
-    """The values of each directive in a unit and its drop-ins: of a masked one systemd tells nothing."""
-    found: dict[str, list[str]] = {}
-    for path in paths:
-        with contextlib.suppress(OSError):
-            for line in path.read_text("utf-8", "replace").splitlines():
-                name, equals, value = line.partition("=")
-                if equals and not line.startswith(("#", ";")):
-                    found.setdefault(name.strip(), []).append(value.strip())
-    return found
 
 
 def package_of(path: str) -> str:

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import re
 import typing as t
 from pathlib import Path
 
@@ -31,6 +32,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types impo
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import (
     data,
     family,
+    foreign_unit,
     packaged,
     planned,
     readiness,
@@ -45,6 +47,8 @@ with contextlib.suppress(ImportError):  # the module requires it
     import yaml
 
 ANSWER_S = 20.0  # a node that starts, or a machine that is busy
+# Options that name a file or a directory. LogConfig without a slash is looked for in several directories.
+_PATH = re.compile("Db|Index|Log|.+(File|Path|Config)")
 
 
 def servers(ip: str) -> list[RunningServer]:
@@ -99,7 +103,13 @@ def _of_others(service: packaged.Service, effective: Effective | None) -> dict[s
     sections = {name: value for name, value in written.items() if isinstance(value, dict)}
     # Also without the option: the default of KurrentDB is another directory than the plan's.
     log = {} if effective.options.traits.managers else {"Log": str(effective.value("Log"))}
-    return {**sections, **log, **_given(effective, {each.source for each in effective.values()} - {layers.DEFAULT})}
+    given = {**log, **_given(effective, {each.source for each in effective.values()} - {layers.DEFAULT})}
+    paths = {
+        name: os.path.normpath(os.path.join(service.working_directory, value))
+        for name, value in given.items()
+        if _PATH.fullmatch(name) and value and isinstance(value, str) and (name != "LogConfig" or "/" in value)
+    }
+    return {**sections, **given, **paths}
 
 
 def _started_with(pid: int, service: packaged.Service) -> Effective | None:
@@ -140,7 +150,15 @@ def _server(
         "group": accounts.group_name(owner.st_gid),
         "watchdog": _watchdog(options.get("WatchdogConfig")),
     }
-    return t.cast("RunningServer", {**found, **(_more(pid, others, effective) if others and effective else {})})
+    if not others or not effective:
+        return found
+    unprefixed = {
+        name: text for name, text in foreign_unit.variables(others.unit, pid).items() if name not in variables
+    }
+    withheld = sorted(filter(is_secret_variable, unprefixed))
+    found["environment"] |= {name: text for name, text in unprefixed.items() if name not in withheld}
+    real = {name: os.path.realpath(str(options[name])) for name in ("Db", "Index", "Log") if options.get(name)}
+    return t.cast("RunningServer", {**found, **_more(pid, others, effective), "variables": withheld, "real": real})
 
 
 def _more(pid: int, service: packaged.Service, effective: Effective) -> dict[str, t.Any]:
@@ -169,6 +187,8 @@ def _more(pid: int, service: packaged.Service, effective: Effective) -> dict[str
         "folder": os.path.dirname(service.program),
         "changed": _changed(os.path.dirname(service.program), service.package),
         "directives": list(service.directives),
+        "dependants": foreign_unit.dependants(service.unit),
+        "followers": foreign_unit.followers(service.unit),
     }
 
 

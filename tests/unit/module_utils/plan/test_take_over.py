@@ -356,3 +356,64 @@ def test_a_secret_that_only_the_plan_has_is_not_shown(cluster: Cluster) -> None:
     mine["eventstore_environment"] = {**mine["eventstore_environment"], "EVENTSTORE_DEFAULT_ADMIN_PASSWORD": "hunter2"}
     assert cluster.said().count("is a secret that only the plan has") == 2
     assert "hunter2" not in cluster.said()
+
+
+def readopt(cluster: Cluster, **more: t.Any) -> list[str]:
+    """Let every node be like this, and adopt them again; the comments of the inventory."""
+    for host, facts in cluster.machines.items():
+        facts["servers"] = [node(host, **copy.deepcopy(more))]
+    adopted, unknown = adopt({host: facts["servers"] for host, facts in cluster.machines.items()}, "orders")
+    cluster.variables = described(adopted)
+    return unknown
+
+
+def test_a_unit_that_requires_the_old_service_is_refused_whatever_is_accepted(cluster: Cluster) -> None:
+    cluster.machines["n3"]["servers"] = [node("n3", dependants=["shop.service"], followers=["report.service"])]
+    assert cluster.said(changes="orders").startswith("n3/database: systemd would stop shop.service together with")
+    assert any("report.service starts eventstore.service or waits" in line for line in cluster.plan()["lines"])
+
+
+def test_variables_of_the_unit_come_along_or_are_asked_for(cluster: Cluster) -> None:
+    unknown = readopt(cluster, environment={"DOTNET_gcServer": "0"}, variables=["AWS_PROFILE"], directives=["Nice=1"])
+    assert cluster.variables["n1"]["eventstore_environment"] == {"DOTNET_gcServer": "0"}
+    assert "n1: es-orders-database.service" not in "".join(unknown)
+    assert "n1: eventstore.service sets AWS_PROFILE. Write their values into eventstore_environment" in "".join(unknown)
+    assert "n1: eventstore.service has Nice=1" in "".join(unknown)
+    assert cluster.said().count("it runs with AWS_PROFILE in its environment, and the plan does not") == 3
+    assert cluster.said(changes="orders") == ""
+    for variables in cluster.variables.values():
+        variables["eventstore_environment"] = {"AWS_PROFILE": "archive", "DOTNET_gcServer": "0", "TZ": "UTC"}
+    assert cluster.said() == ""
+    cluster.variables["n2"]["eventstore_environment"] = {"AWS_PROFILE": "archive"}
+    assert cluster.said().startswith("n2/database: it runs with DOTNET_gcServer 0, and the plan has none")
+
+
+@pytest.mark.parametrize("planned", ["/var/lib/eventstore", "/var/lib/eventstore/", "/data/store"])
+def test_data_behind_a_link_are_the_same_under_both_names(cluster: Cluster, planned: str) -> None:
+    readopt(cluster, data="/data/store", real={"Db": "/data/store"})
+    cluster.variables["n1"]["eventstore_data_dir"] = planned
+    assert cluster.said() == ""
+
+
+def test_a_link_that_leads_elsewhere_since_the_start_is_not_the_data(cluster: Cluster) -> None:
+    readopt(cluster, data="/data/store", real={"Db": "/data/empty"})
+    assert "it has its data in /data/store, and the plan in /var/lib/eventstore" in cluster.said()
+
+
+@pytest.mark.parametrize("version", ["20.10.5", "21.10.11", "22.10.5", "23.6.0"])
+def test_an_insecure_node_with_default_ports_is_adopted_as_insecure(cluster: Cluster, version: str) -> None:
+    server = node("n1", version)
+    server["options"] = {"Db": server["data"], "IntIp": ADDRESSES["n1"], "ExtIp": ADDRESSES["n1"], "Insecure": True}
+    server["options"]["Log"], server["environment"] = "/var/log/eventstore", {}
+    cluster.variables = described(adopt({"n1": [server]}, "orders")[0])
+    cluster.machines = {"n1": {**cluster.machines["n1"], "servers": [server]}}
+    assert cluster.variables["n1"]["eventstore_tls"] == "insecure"
+    assert cluster.said(stop="orders") == ""
+
+
+def test_the_unit_of_an_earlier_take_over_does_not_tell_the_version_of_a_running_package(cluster: Cluster) -> None:
+    stale = {"code": "other-version", "text": "es-orders-database last ran 23.10.6", "hint": "", "where": "n2"}
+    cluster.machines["n2"]["look"]["problems"] = [stale]
+    assert cluster.said() == ""
+    cluster.machines["n2"]["servers"] = []
+    assert "last ran 23.10.6" in cluster.said()

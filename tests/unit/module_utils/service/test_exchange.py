@@ -6,15 +6,20 @@ On machines with systemd and packages: molecule/take-over.
 
 from __future__ import annotations
 
+import contextlib
 from types import SimpleNamespace
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import programs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, exchange, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.control import Control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import Definition
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.exchange import Exchange
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import Running
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
 
 
@@ -100,23 +105,144 @@ def test_where_neither_starts_both_reasons_are_said(log):
         start(log, fails=["start"], previous=["start"])
 
 
+class Machine:
+    """A node that was taken over and is stopped: its files, those of the package, and what systemd says."""
+
+    def __init__(self, path, monkeypatch):
+        self.path, self.shown, self.pids = path, {}, {"own": [], "package": []}
+        for name in ("units/eventstore.service.d", "old", "new"):
+            (path / name).mkdir(parents=True)
+        for name in ("old", "new"):
+            (path / name / "writer.chk").write_bytes((4096).to_bytes(8, "little"))
+        self.bar = path / "units/eventstore.service.d/es_taken_over.conf"
+        self.bar.touch()
+        self.own, self.package = {"Db": f"{path}/old"}, {"Db": f"{path}/old"}
+        self.last = self.planned = self.packaged = "24.10.14"
+        self.noted, self.strays = f"{path}/old", []
+        monkeypatch.setattr(systemd, "UNITS", path / "units")
+        monkeypatch.setattr(systemd, "show", lambda _unit, *names: {name: self.shown.get(name, "") for name in names})
+        monkeypatch.setattr(Control, "_strays", lambda control: self.strays if control.running.places() else [])
+
+    def _service(self, kind, name, options, program):
+        config, known = self.path / f"{name}.yaml", option_set("database", self.planned)
+        config.write_text("".join(f"{option}: {value}\n" for option, value in options.items()) + "Insecure: true\n")
+        effective = layers.effective(known, file=config.read_text())
+        definition = Definition(name=name, kind="database", argv=(str(program),))
+        running = kind(definition, None, options=known, config=str(config), effective=effective)
+        running.pids = lambda: self.pids["own" if kind is Running else "package"]
+        running.inspect = lambda: SimpleNamespace(answer={"version": self.last})
+        return running
+
+    def prepare(self, *, back):
+        paths = {"own": self.path / self.last / "eventstored", "package": self.path / "eventstored"}
+        paths["own"].parent.mkdir()
+        for program in paths.values():
+            program.write_text(f"#!/bin/sh\necho 'EventStoreDB version {self.packaged}'\n")
+            program.chmod(0o755)
+        (self.path / "units/es-orders.service").write_text(f"{systemd.MARK}ExecStart={paths['own']}\n")
+        own = self._service(Running, "es-orders", self.own, paths["own"])
+        package = self._service(exchange.Others, "eventstore", self.package, paths["package"])
+        if self.noted:
+            data.note(own.config, self.noted)
+        old, new = (own, package) if back else (package, own)
+        made = Exchange(new, Control(old), old.definition.name, new.definition.name)
+        made.prepare(Outcome(), present=True)
+        return made
+
+    def move(self):
+        self.noted = self.own["Db"] = f"{self.path}/new"
+
+    def move_index(self):
+        self.own["Index"] = f"{self.path}/index"
+
+    def upgrade(self):
+        self.last = self.planned = "25.1.4"
+
+    def upgrade_and_forget(self):
+        """The inventory is that of the take-over again."""
+        self.last = "25.1.4"
+
+    def lose_disk(self):
+        (self.path / "old/writer.chk").unlink()
+
+    def get_other_database(self):
+        self.strays = [(None, Problem("two-databases", "it has another database than the others", ""))]
+
+    def break_package(self):
+        self.packaged = ""
+
+    def get_dependant(self):
+        self.shown["RequiredBy"] = "shop.service"
+
+
+@pytest.fixture
+def machine(tmp_path, monkeypatch):
+    return Machine(tmp_path, monkeypatch)
+
+
 @pytest.mark.parametrize(
-    ("old", "new", "said"),
+    ("since", "said"),
     [
-        ({"program": "/absent"}, {}, "there would be no way back"),
-        ({}, {"db": "/other"}, "has its data in /data, and Db is /other. Nothing was stopped"),
-        ({"runs": "24.10.13"}, {}, "runs 24.10.13, and es-orders would start 24.10.14"),
-        ({"runs": "24.10.14.0"}, {}, ""),
+        (Machine.move, r"has its data in .*/new, and Db is .*/old. Nothing was stopped. Set Db: .*/new there"),
+        (Machine.move_index, r"has its index in .*/index, and Index is .*/old/index"),
+        (Machine.upgrade, "runs 25.1.4, and eventstore would start 24.10.14. Nothing was stopped. Install the package"),
+        (Machine.upgrade_and_forget, "runs 25.1.4, and eventstore would start 24.10.14"),
+        (Machine.lose_disk, "had its data in .*/old, and now there is no database"),
+        (Machine.get_other_database, "another database"),
+        (Machine.break_package, "the program of eventstore does not tell its version"),
+        (Machine.get_dependant, "would stop shop.service together with it"),
     ],
 )
-def test_a_node_that_would_be_another_one_is_not_stopped(log, monkeypatch, old, new, said):
-    monkeypatch.setattr(data, "used_by", lambda _pid: "/data")
-    exchange = Noted(log, Steps("eventstore", log, **{"runs": "24.10.14", **old}), **new)
-    if said:
-        with pytest.raises(ServiceError, match=said):
-            exchange.prepare(Outcome(), present=True)
-    else:
-        exchange.prepare(Outcome(), present=True)
+def test_a_stopped_node_does_not_go_back_to_what_would_be_another_one(machine, since, said):
+    since(machine)
+    with pytest.raises(ServiceError, match=said):
+        machine.prepare(back=True)
+
+
+def test_a_stopped_node_goes_back_to_its_own_data_under_any_name(machine):
+    (machine.path / "link").symlink_to("old")
+    machine.package["Db"] = f"{machine.path}/link/"
+    assert machine.prepare(back=True).stays(None) == (False, "")
+
+
+@pytest.mark.parametrize(("since", "why"), [(Machine.move, "has its data in"), (Machine.upgrade, "would start 24.10")])
+def test_a_second_take_over_that_fails_does_not_fall_back_to_an_outdated_package(machine, since, why):
+    since(machine)
+    stays, said = machine.prepare(back=False).stays(None)
+    assert stays
+    assert why in said
+
+
+def test_an_interrupted_take_over_can_fall_back_to_the_package(machine):
+    assert machine.prepare(back=False).stays(None) == (False, "")
+
+
+def test_a_package_that_was_upgraded_after_the_way_back_is_not_taken_over_by_the_old_version(machine):
+    machine.bar.unlink()
+    machine.packaged = "25.1.4"
+    with pytest.raises(ServiceError, match=r"runs 25\.1\.4, and es-orders would start 24\.10\.14"):
+        machine.prepare(back=False)
+
+
+@pytest.mark.parametrize(
+    ("db", "runs", "said"),
+    [
+        ("new", "24.10.14", "has its data in .*/old, and Db is .*/new. Nothing was stopped. Set eventstore_data_dir"),
+        ("old", "24.10.13", "runs 24.10.13, and es-orders would start 24.10.14"),
+        ("old", "24.10.14.0", ""),
+    ],
+)
+def test_a_running_node_that_would_be_another_one_is_not_stopped(machine, monkeypatch, db, runs, said):
+    monkeypatch.setattr(data, "used_by", lambda _pid: f"{machine.path}/old")
+    machine.bar.unlink()
+    machine.pids["package"], machine.own["Db"], machine.last = [1], f"{machine.path}/{db}", runs
+    with pytest.raises(ServiceError, match=said) if said else contextlib.nullcontext():
+        machine.prepare(back=False)
+
+
+def test_a_node_without_a_way_back_is_not_stopped(log):
+    with pytest.raises(ServiceError, match="there would be no way back"):
+        Noted(log, Steps("eventstore", log, program="/absent")).prepare(Outcome(), present=True)
     assert log == []
 
 

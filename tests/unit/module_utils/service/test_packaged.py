@@ -47,7 +47,7 @@ class Package:
         if unit != "eventstore.service":
             return dict.fromkeys(names, "")
         known = {"FragmentPath": str(self.fragment), **self.state}
-        return {name: known[name] for name in names}
+        return {name: known.get(name, "") for name in names}
 
     def machine(self, **variables: t.Any) -> MachinePlan:
         given = {
@@ -171,7 +171,7 @@ def test_a_unit_made_by_hand_is_a_second_service_too(
     unit.write_text(f"[Service]\nExecStart={start.format(db=db, script=program)}\n")
     known = {"LoadState": "loaded", "UnitFileState": "enabled", "FragmentPath": str(unit)}
     monkeypatch.setattr(
-        systemd, "show", lambda name, *names: {each: known[each] if name == unit.name else "" for each in names}
+        systemd, "show", lambda name, *names: {each: known.get(each, "") if name == unit.name else "" for each in names}
     )
     package.config.unlink()
     data.note(package.machine()["nodes"][0]["config"], str(db))
@@ -209,7 +209,8 @@ def test_a_service_for_the_data_of_a_node_that_runs_in_another_one_is_not_to_be_
         systemd,
         "show",
         lambda name, *names: {
-            each: {**known, "FragmentPath": str(fragments[name])}[each] if name in fragments else "" for each in names
+            each: {**known, "FragmentPath": str(fragments[name])}.get(each, "") if name in fragments else ""
+            for each in names
         },
     )
     machine = package.machine(eventstore_data_dir=str(db))
@@ -263,6 +264,53 @@ def test_what_a_unit_made_by_hand_says_besides_is_known(package: Package) -> Non
     found = packaged.find("eventstore.service")
     assert found is not None
     assert found.directives == ("Nice=-5", "Slice=db.slice")
+
+
+def test_limits_and_dependencies_are_those_that_systemd_has(package: Package) -> None:
+    control = package.path / "system.control/eventstore.service.d/50-MemoryMax.conf"
+    of_all = package.path / "units/service.d/all.conf"
+    for path, line in ((control, "MemoryMax=6G"), (of_all, "Nice=3")):
+        path.parent.mkdir(parents=True)
+        path.write_text(f"[Service]\n{line}\n")
+    package.fragment.write_text(f"{UNIT}CPUAffinity=0 \\\n 1\nExecStartPre=/usr/bin/unlock --password hunter2\n")
+    package.state |= {
+        "DropInPaths": f"{control} {of_all}",
+        "LimitNOFILE": "64000",
+        "Requires": "sysinit.target system.slice pool-mount.service",
+        "After": "network-online.target systemd-journald.socket",
+    }
+    found = packaged.find("eventstore.service")
+    assert found is not None
+    assert [" ".join(line.split()) for line in found.directives] == [
+        *("CPUAffinity=0 1", "ExecStartPre=/usr/bin/unlock ...", "MemoryMax=6G"),
+        *("LimitNOFILE=64000", "Requires=pool-mount.service"),
+    ]
+
+
+@pytest.mark.parametrize(
+    ("lines", "script"),
+    [
+        ("ExecStart={script}", "#!/bin/sh\ncd /opt/store\nexec ./eventstored --db data\n"),
+        ("WorkingDirectory=/opt/store\nExecStart={script}", "#!/bin/sh\nexec ./eventstored --db data\n"),
+        ("ExecStart=/bin/sh -c 'cd /opt/store && exec ./eventstored --db data'", ""),
+    ],
+)
+def test_a_relative_program_and_directory_are_where_the_unit_starts_them(
+    package: Package, lines: str, script: str
+) -> None:
+    (package.path / "start").write_text(script)
+    package.fragment.write_text(f"[Service]\n{lines.format(script=package.path / 'start')}\n")
+    found = packaged.find("eventstore.service")
+    assert found is not None
+    assert (found.program, found.directory) == ("/opt/store/eventstored", "/opt/store/data")
+
+
+def test_a_stopped_node_has_the_directory_of_its_file_of_variables(package: Package) -> None:
+    (package.path / "variables").write_text('# the big disk\nEVENTSTORE_DB="/big"\n')
+    package.fragment.write_text(f"{UNIT}EnvironmentFile=-{package.path}/variables\nEnvironment=EVENTSTORE_DB=/x\n")
+    found = packaged.find("eventstore.service")
+    assert found is not None
+    assert found.directory == "/big"
 
 
 def test_a_node_that_does_not_run_is_named(package: Package) -> None:

@@ -1,0 +1,142 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""What systemd gives the node of a unit that others wrote, and a unit of this collection would not.
+
+systemd is asked, because the unit's own folder does not tell it all: ``systemctl set-property`` writes elsewhere, a
+link in ``UNIT.requires`` is a dependency, a start script exports variables, and other units name this one.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import pwd
+import re
+import shlex
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import systemd
+
+Lines = t.Mapping[str, t.Sequence[str]]
+
+OPEN_FILES = 32768  # LimitNOFILE of the collection's units
+# Directives that the plan has as options or variables, or that are read from systemd and the process instead.
+_CARRIED = re.compile("Environment(File)?|ExecStart|User|Group|LimitNOFILE|After|Requires|Wants|BindsTo|Requisite")
+# What a unit of a node has in any case, so that no one misses it in another unit.
+_USUAL = re.compile("Description|Documentation|PIDFile|Restart(Sec)?|TimeoutStopSec|Type|WantedBy")
+# Their values can hold a password.
+_COMMANDS = re.compile("Exec.*|SetCredential.*")
+_NEEDS = ("Requires", "Requisite", "BindsTo", "Wants", "After")
+# What the collection's units depend on, too; they get the mounts of their directories from RequiresMountsFor=.
+_IMPLIED = re.compile(
+    r"(sysinit|basic|local-fs|syslog|network|network-online|multi-user)\.target|.+\.slice|-\.mount|tmp\.mount"
+    r"|systemd-(journald(-dev-log)?\.socket|(tmpfiles-setup|remount-fs)\.service)"
+)
+# systemd stops these units with the unit, or starts the unit again for them.
+_DEPENDANTS = ("RequiredBy", "RequisiteOf", "BoundBy", "ConsistsOf", "PropagatesStopTo", "UpheldBy")
+# What systemd and a shell set for each process. systemd.exec(5).
+_OF_SYSTEMD = re.compile(
+    "PATH|LANG|LOGNAME|USER|SHELL|INVOCATION_ID|JOURNAL_STREAM|SYSTEMD_EXEC_PID|PIDFILE|MAINPID|NOTIFY_SOCKET"
+    "|(RUNTIME|STATE|CACHE|LOGS|CONFIGURATION|CREDENTIALS)_DIRECTORY|(MEMORY_PRESSURE|WATCHDOG|LISTEN)_.+"
+    "|PWD|OLDPWD|SHLVL|_"
+)
+
+
+def drop_ins(unit: str) -> list[Path]:
+    """The drop-ins of a unit, but those of all services. Of a masked unit systemd names none."""
+    named = [Path(word) for word in systemd.show(unit, "DropInPaths")["DropInPaths"].split()]
+    paths = {*named, *(systemd.UNITS / f"{unit}.d").glob("*.conf")}
+    return sorted((path for path in paths if path.parent.name != "service.d"), key=lambda path: (path.name, path))
+
+
+def read_lines(paths: t.Iterable[Path]) -> dict[str, list[str]]:
+    """The values of each directive in a unit and its drop-ins: of a masked one systemd tells nothing."""
+    found: dict[str, list[str]] = {}
+    for path in paths:
+        with contextlib.suppress(OSError):
+            text = re.sub(r"(?m)^[ \t]*[#;].*\n?", "", path.read_text("utf-8", "replace"))
+            for line in text.replace("\\\n", " ").splitlines():
+                name, equals, value = line.partition("=")
+                if equals:
+                    found.setdefault(name.strip(), []).append(value.strip())
+    return found
+
+
+def settings(unit: str, fragment: str, pid: int | None) -> list[str]:
+    """What the node has from its unit and would not have in another one, as lines of a drop-in."""
+    added = read_lines(path for path in drop_ins(unit) if not _is_ours(path))
+    lines = {name: values for name, values in read_lines([Path(fragment)]).items() if not _USUAL.fullmatch(name)}
+    for name, values in added.items():
+        lines.setdefault(name, []).extend(values)
+    found = [
+        f"{name}={_program(value) if _COMMANDS.fullmatch(name) else value}"
+        for name, values in lines.items()
+        if not _CARRIED.fullmatch(name)
+        for value in filter(None, values)
+    ]
+    state = systemd.show(unit, "LimitNOFILE", *_NEEDS)
+    limit = _open_files(pid) if pid else state["LimitNOFILE"]
+    if limit in ("infinity", "unlimited") or (limit.isdigit() and int(limit) > OPEN_FILES):
+        found.append(f"LimitNOFILE={limit.replace('unlimited', 'infinity')}")
+    for name in _NEEDS:
+        needed = sorted(other for other in state[name].split() if not _IMPLIED.fullmatch(other))
+        found += [f"{name}={other}" for other in needed]
+    return list(dict.fromkeys(found))
+
+
+def _is_ours(path: Path) -> bool:
+    with contextlib.suppress(OSError):
+        return path.read_text("utf-8", "replace").startswith(systemd.OURS)
+    return False
+
+
+def _program(command: str) -> str:
+    """A command without its arguments."""
+    program, *arguments = command.partition(":")[0].split()
+    return f"{program} ..." if arguments or ":" in command else program
+
+
+def _open_files(pid: int) -> str:
+    """The number of files that a process may open now; a start script, or its runtime, can have raised it."""
+    with contextlib.suppress(OSError):
+        found = re.search(r"Max open files +(\S+)", Path(f"/proc/{pid}/limits").read_text("ascii"))
+        return found[1] if found else ""
+    return ""
+
+
+def variables(unit: str, pid: int) -> dict[str, str]:
+    """The variables that the node has from its unit, from a file of variables or from a start script."""
+    of_all = _assignments(programs.said("systemctl", "show-environment"))
+    with contextlib.suppress(KeyError, OSError):
+        of_all["HOME"] = pwd.getpwuid(os.stat(f"/proc/{pid}").st_uid).pw_dir
+    written = _assignments(systemd.show(unit, "Environment")["Environment"])
+    return {
+        name: value
+        for name, value in procfs.environment(pid).items()
+        if name in written or not (_OF_SYSTEMD.fullmatch(name) or of_all.get(name) == value)
+    }
+
+
+def _assignments(text: str) -> dict[str, str]:
+    try:
+        words = shlex.split(text)
+    except ValueError:  # systemctl quotes control characters in its own way
+        words = text.split()
+    return dict(word.partition("=")[::2] for word in words)
+
+
+def dependants(unit: str) -> list[str]:
+    """The units that cannot run without this one."""
+    return sorted({other for units in systemd.show(unit, *_DEPENDANTS).values() for other in units.split()})
+
+
+def followers(unit: str) -> list[str]:
+    """The services, timers and the like that start this unit or wait for it, and can run without it."""
+    state = systemd.show(unit, "WantedBy", "Before", "TriggeredBy")
+    found = {other for units in state.values() for other in units.split() if not other.endswith(".target")}
+    return sorted(found.difference(dependants(unit)))
+
+
+__all__ = ["dependants", "drop_ins", "followers", "read_lines", "settings", "variables"]
