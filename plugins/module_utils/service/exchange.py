@@ -25,8 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.definit
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import Running
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.upgrade import Change
 from ansible_collections.eventstore.cluster.plugins.module_utils.software import vendor
-from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import last_version
-from ansible_collections.eventstore.cluster.plugins.module_utils.versions import is_release
+from ansible_collections.eventstore.cluster.plugins.module_utils.versions import is_release, release
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
@@ -250,8 +249,10 @@ def _last_run(running: Running) -> Run:
     directory = used or noted or ""
     # Where the configuration has been changed since, it does not tell where the index is.
     index = configured.index if _is_same_path(directory, configured.directory) else ""
-    named = "" if isinstance(running, Others) else last_version.version_of(command)
-    version = answer.get("version") or named or (_ask_version(command[0]) if command else "")
+    program = command[0] if command else ""
+    # The collection installs each version in a directory of its name.
+    named = "" if isinstance(running, Others) else _directory_version(program)
+    version = answer.get("version") or named or (_ask_version(program) if program else "")
     return Run(configured.service, directory, index, version)
 
 
@@ -268,6 +269,11 @@ def _configured(running: Running) -> Run:
         return Run(running.definition.name, "", "", "")
     home = running.working_directory if isinstance(running, Others) else running.definition.directory
     return Run(running.definition.name, os.path.join(home, place.db), os.path.join(home, place.index), "")
+
+
+def _directory_version(program: str) -> str:
+    name = os.path.basename(os.path.dirname(program))
+    return name if release(name) else ""
 
 
 def _ask_version(program: str) -> str:
