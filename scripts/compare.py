@@ -5,7 +5,8 @@
 
 Each runs alone on 127.0.0.1 with the ports of its version, one after the other, from 20.6 on once without and once with
 TLS. Compared are the answers about the node, its options, gossip, statistics, events, users and scavenges, the exit
-codes, and the files. Exit code 1: something differs.
+codes, and the files. It prints one screen, of what the collection depends on; --all prints every difference.
+Exit code 1: something that it prints differs.
 """
 
 from __future__ import annotations
@@ -78,6 +79,12 @@ _VARIES = re.compile(
     r"[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}|\d{4}-\d\d-\d\d[T ][\d:.]+(Z|\+[\d:]+)?|/tmp/[^\s\"]*|\d{3,}"
 )
 _NAMES = ("name", "optionName", "loginName", "eventId")
+# What the collection never reads: texts about options, statistics but the free space, the shape of a feed, and logs.
+_UNREAD = re.compile(
+    r"GET /info/options[^:]*: (?!status).*\.(description|group|possibleValues|schema|deprecationMessage)\b"
+    r"|GET /stats[^:]*: (?!status|.*availableBytes)|GET /streams/[^:]*: (?!status)|file log/"
+)
+SCREEN = 40  # lines
 
 
 def facts(value: t.Any, path: str = "") -> t.Iterator[str]:
@@ -100,6 +107,7 @@ def observe(home: Path, version: str) -> set[str]:
     traits = families.traits(version)
     program = str(home / traits.executable)
     environment = {"PATH": os.environ["PATH"], "HOME": str(home), "LD_LIBRARY_PATH": str(home)}
+    environment |= vendor.without_telemetry(version)
     with tempfile.TemporaryDirectory() as folder:
         Path(folder, "text.yaml").write_text("no: [yaml", encoding="utf-8")
         Path(folder, "unknown.yaml").write_text("NoSuchOption: 1\n", encoding="utf-8")
@@ -228,21 +236,31 @@ def compare(archive: str, folder: Path) -> list[str]:
     return [f"{sign} {fact}" for sign, fact in sorted(found, key=lambda each: each[::-1])]
 
 
+def essential(differences: t.Sequence[str]) -> list[str]:
+    """The differences in what the collection reads, each once, whoever asks and whether over TLS or not."""
+    read = (line for line in differences if not _UNREAD.search(line))
+    return list(dict.fromkeys(line.replace("over TLS: ", "").replace(" as admin", "") for line in read))
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(prog="python scripts/compare.py")
     parser.add_argument("archive", help="a .deb, .rpm, .tar.gz or .zip of the vendor")
+    parser.add_argument("--all", action="store_true", help="print every difference")
+    options = parser.parse_args()
     try:
         with tempfile.TemporaryDirectory() as folder:
-            found = compare(parser.parse_args().archive, Path(folder))
+            found = compare(options.archive, Path(folder))
     except (EventStoreError, OSError) as error:
         print(f"compare: {error}", file=sys.stderr)
         return 2
-    print(*found, f"{len(found)} differences", sep="\n")
-    return bool(found)
+    shown = found if options.all else essential(found)[:SCREEN]
+    more = "" if len(shown) == len(found) else f" of {len(found)}; --all prints the others"
+    print(*shown, f"{len(shown)} differences{more}", sep="\n")
+    return bool(shown)
 
 
 if __name__ == "__main__":
     sys.exit(main())
 
 
-__all__ = ["compare", "facts", "observe"]
+__all__ = ["compare", "essential", "facts", "observe"]

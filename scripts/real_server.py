@@ -173,6 +173,7 @@ class Packaged(Run):
             for name, ip in MACHINES.items()
         }
         packaged = {"packaged_version": self.version, "packaged_tls": True, "packaged_options": options}
+        packaged["packaged_environment"] = vendor.without_telemetry(self.version)
         self._write("packaged.yml", packaged={"vars": {**reached, **packaged}, "hosts": hosts})
         self._write("hosts.yml", eventstore={"vars": reached, "hosts": hosts})
         (BOX / "packages").mkdir()

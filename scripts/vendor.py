@@ -7,6 +7,7 @@ python scripts/vendor.py kurrentdb_26.1.0_amd64.deb    # writes an inventory, an
 from __future__ import annotations
 
 import argparse
+import json
 import re
 import shutil
 import subprocess
@@ -18,6 +19,7 @@ ROOT = Path(__file__).resolve().parent.parent
 sys.path[:0] = [str(ROOT), str(ROOT / "collections")]
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import families  # noqa: E402
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set  # noqa: E402
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import DistributionError, EventStoreError  # noqa: E402
 from ansible_collections.eventstore.cluster.plugins.module_utils.software import archive as archives  # noqa: E402
 from ansible_collections.eventstore.cluster.plugins.module_utils.software.package import MAGIC  # noqa: E402
@@ -70,8 +72,16 @@ def take(archive: str, checksum: str, lab: Path) -> str:
     series = "" if traits.managers else families.parse(version).series
     (lab / series).mkdir(parents=True, exist_ok=True)
     text = TEXT.format(version=version, archive=archive, checksum=checksum)
+    text += (
+        f"    eventstore_environment: {json.dumps(without_telemetry(version))}\n" if without_telemetry(version) else ""
+    )
     (lab / series / INVENTORY).write_text(text, encoding="utf-8")
     return series
+
+
+def without_telemetry(version: str) -> dict[str, str]:
+    """The environment with which a real server reports nothing to the vendor. KurrentDB reads this prefix, too."""
+    return {"EVENTSTORE_TELEMETRY_OPTOUT": "true"} if option_set("database", version).find("TelemetryOptout") else {}
 
 
 def _unpacker(path: str) -> str:
@@ -121,4 +131,4 @@ if __name__ == "__main__":
     sys.exit(main())
 
 
-__all__ = ["INVENTORY", "take"]
+__all__ = ["INVENTORY", "take", "without_telemetry"]

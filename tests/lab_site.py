@@ -69,7 +69,12 @@ class Site:
         for host in data["eventstore"]["hosts"].values():
             host.update({name: value for name, value in variables.items() if name in host})
         if os.environ.get("ARCHIVE"):
-            data["eventstore"]["vars"].update(self._real_server(str(family or variables.get("eventstore_version", ""))))
+            real = self._real_server(str(family or variables.get("eventstore_version", "")))
+            # What a test is about stays: its own archive, and its variables next to those of the real server.
+            own, needed = variables.get("eventstore_environment") or {}, real.pop("eventstore_environment", {})
+            real["eventstore_environment"] = {**needed, **own} if isinstance(own, dict) else own
+            real["eventstore_archive"] = variables.get("eventstore_archive") or real["eventstore_archive"]
+            data["eventstore"]["vars"].update(real)
         planned = data["eventstore"]["vars"]
         self.version = str(planned["eventstore_version"])
         if family and "{{" in self.version:
@@ -100,7 +105,7 @@ class Site:
             **found,
             "eventstore_discovery": "seeds",
             "eventstore_tls": "insecure",
-            "eventstore_environment": events,
+            "eventstore_environment": {**found.get("eventstore_environment", {}), **events},
         }
 
     @property
@@ -218,6 +223,11 @@ class Site:
         """Skip a test of what only managers do, if the archive of make test-plays ARCHIVE=… has none."""
         if not families.traits(self.version).managers:
             pytest.skip(f"needs managers, and {self.version} has none")
+
+    def need_stand_in(self, why: str) -> None:
+        """Skip a test that a real server cannot pass."""
+        if os.environ.get("ARCHIVE"):
+            pytest.skip(f"needs the stand-in: {why}")
 
     def manager(self, host: str) -> psutil.Process:
         self.need_managers()

@@ -20,6 +20,7 @@ def forget_former_data(cluster: Site) -> None:
 
 
 def test_a_cluster_becomes_a_copy_of_another_one_without_its_passwords(cluster: Site) -> None:
+    cluster.need_managers()  # later nodes have no users without TLS
     folder, users = cluster.folder, f"http://{cluster.nodes[0]}/users"
     forget_former_data(cluster)
     where = {

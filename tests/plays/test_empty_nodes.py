@@ -129,6 +129,7 @@ def test_a_manager_starts_its_empty_node_after_those_with_data(tmp_path_factory:
     )
     listed = f"{{{{ [{{'name': 'database'}}, {second}][:1 if inventory_hostname == 'node3' else 2] }}}}"
     site = Site(tmp_path_factory.mktemp("several"), "127.0.76", eventstore_nodes=listed)
+    site.need_managers()
 
     def runs(node: str) -> bool:
         return any(f"/node1/config/{node}.yaml" in word for each in site.processes("") for word in each.cmdline())

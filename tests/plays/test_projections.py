@@ -22,6 +22,7 @@ def statuses(site: Site) -> dict[str, str]:
 
 @pytest.mark.parametrize("cluster", ["modern"], indirect=True)
 def test_a_roll_enables_again_what_its_election_broke_and_status_names_a_full_disk(cluster: Site) -> None:
+    cluster.need_stand_in("a file makes a projection fail, and the disk full")
     cluster.change(eventstore_database_options=PROJECTIONS)
     cluster.deploy()
     cluster.done("playbooks/rolling_restart.yml")

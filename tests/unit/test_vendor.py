@@ -34,7 +34,9 @@ def test_a_package_says_its_version_whatever_its_file_is_called(tmp_path):
         "eventstore_version": "26.1.0",
         "eventstore_archive": str(package),
         "eventstore_archive_checksum": digest(package),
+        "eventstore_environment": {"EVENTSTORE_TELEMETRY_OPTOUT": "true"},
     }
+    assert vendor.without_telemetry("22.10.5") == {}  # it would not start with an unknown variable
 
 
 @pytest.mark.skipif(not packages.is_possible(), reason="needs dpkg-deb")
