@@ -167,6 +167,11 @@ class Exchange(Change):
         for problem in losses or [problem for _place, problem in own._strays()]:
             raise ServiceError.of(problem)
 
+    def begin(self, result: Outcome, permitted: Permission, *, joins: bool) -> None:
+        if self._check_mode:  # only for the diff of the unit
+            self.install(result, present=True, enabled=self._enabled)
+        super().begin(result, permitted, joins=joins)
+
     def stays(self, _permitted: Permission) -> tuple[bool, str]:
         return bool(self._no_rollback), self._no_rollback and f", because {self._no_rollback}"
 
