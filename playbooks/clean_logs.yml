@@ -5,6 +5,8 @@
 #   -e clean_logs_days=30   the age in days from which a directory is removed
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
+  vars:
+    check_playbook: clean_logs
 
 - name: Remove old logs
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"

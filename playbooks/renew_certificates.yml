@@ -6,6 +6,8 @@
 # To change the authority, put its new root certificate next to the old one and run this. Then remove the old one and run this again.
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
+  vars:
+    check_playbook: renew_certificates
 
 - name: Let all nodes trust the authorities of all certificates
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"

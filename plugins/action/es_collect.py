@@ -19,12 +19,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.admin import co
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import facts
+from ansible_collections.eventstore.cluster.plugins.module_utils.paths import join
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import servers, units
 from ansible_collections.eventstore.cluster.plugins.modules.es_collect import ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result, TaskFailure
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import MachinePlan, Plan
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
 
 Members = t.Iterable[tuple[str, bytes]]
 ANSWERS = {"info": "/info", "gossip": "/gossip", "stats": "/stats", "options": "/info/options"}
@@ -49,8 +51,16 @@ class ActionModule(HostAction):
         _add(archive, found)
         return {**result, "archive": archive, "files": len(found)}
 
-    def run_on_windows(self) -> Result:
-        return {"changed": False, "archive": self._begin()[1], "files": 0}
+    def on_windows(self, host: Host) -> Result:
+        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import logs
+
+        params, archive = self._begin()
+        span = collect.read_span(params["since"], params["before"], datetime.now(timezone.utc))
+        wanted = _wanted(self.plan["hosts"][self.host], self.plan["version"])
+        files = logs.gather(host, wanted, span, params["limit"] * 2**20, everything=params["all"])
+        found = [(f"{self.host}/{name}", content) for name, content in files]
+        _add(archive, found)
+        return {"changed": False, "archive": archive, "files": len(found)}
 
     def _begin(self) -> tuple[Result, str]:
         """The arguments, and the archive with what the cluster says."""
@@ -94,7 +104,11 @@ class ActionModule(HostAction):
 def _wanted(machine: MachinePlan, version: str) -> Result:
     """Where the machine keeps what explains its servers."""
     manager = machine["manager"]
-    logs = [node["log"] or families.traits(version).log for node in machine["nodes"]]
+    # On Windows, nodes log next to their program by default.
+    default = (
+        join(machine["software"]["home"], "logs") if machine["platform"] == "windows" else families.traits(version).log
+    )
+    logs = [node["log"] or default for node in machine["nodes"]]
     logs += [str(manager["options"].get("Log", ""))] if manager else []
     return {
         "logs": sorted({path for path in logs if path}),

@@ -22,6 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_use
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import planned
 from ansible_collections.eventstore.cluster.plugins.module_utils.software.archive import check_checksum, open_archive
+from ansible_collections.eventstore.cluster.plugins.module_utils.work import settings
 from ansible_collections.eventstore.cluster.plugins.modules.es_preflight import ARGUMENTS, RULES
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result, TaskFailure
 
@@ -75,7 +76,15 @@ class ActionModule(HostAction):
         from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import preflight
 
         plan = self.checked(ARGUMENTS, **RULES)["plan"]
-        return self._named(preflight.inspect(host, plan), plan)
+        result = preflight.inspect(host, plan)
+        given = {name: self.variables.get(name) for name in settings.SCHEDULES.values()}
+        for name, schedule in self._templar.template(given).items():
+            if schedule:
+                hint = "Leave it out for Windows machines"
+                result["problems"].append(
+                    Problem("not-for-windows", f"{name} is set, and Windows has no timers", hint).facts()
+                )
+        return self._named(result, plan)
 
     def _named(self, result: Result, plan: Result) -> Result:
         """The result with what is wrong with an archive that the host needs, and the host in all problems."""

@@ -7,6 +7,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import recovery
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts
+from ansible_collections.eventstore.cluster.plugins.module_utils.machines import looks_of
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 
 DOCUMENTATION = r"""
@@ -17,13 +18,18 @@ description:
   - Orders the machines by how far their logs go, the furthest first. Reports a problem if an acknowledged write could
     be lost because no majority of the nodes has data.
 extends_documentation_fragment: eventstore.cluster.filters
-positional: _input, plan, results
+positional: _input, plan, results, hostvars
 options:
   results:
     description: For each reachable machine, the results of M(ansible.builtin.slurp) in a loop over pairs of a node's
       name and a file's name, V(epoch.chk) or V(writer.chk). The result for a missing file has no C(content).
     type: dict
     required: true
+  hostvars:
+    description: The variables of the hosts, C(hostvars). On Windows, M(eventstore.cluster.es_preflight) has read the
+      checkpoints, and they are taken from there.
+    type: dict
+    version_added: 2.1.0
 """
 
 EXAMPLES = r"""
@@ -41,7 +47,10 @@ _value:
 
 
 def es_recovery(
-    gossip: ClusterFacts, plan: Plan, results: t.Mapping[str, t.Sequence[t.Mapping[str, t.Any]]]
+    gossip: ClusterFacts,
+    plan: Plan,
+    results: t.Mapping[str, t.Sequence[t.Mapping[str, t.Any]]],
+    hostvars: t.Mapping[str, t.Mapping[str, t.Any]] | None = None,
 ) -> dict[str, t.Any]:
     """Which machines of a cluster without quorum to start; ``results``: the checkpoints that each machine has read."""
     checkpoints: dict[str, dict[str, dict[str, str]]] = {}
@@ -49,6 +58,10 @@ def es_recovery(
         for result in read:
             node, file = result["item"]
             checkpoints.setdefault(str(host), {}).setdefault(str(node), {})[str(file)] = str(result.get("content", ""))
+    for host, look in (looks_of(results, hostvars) if hostvars else {}).items():
+        for seen in look["nodes"]:
+            for name, content in seen.get("checkpoints", {}).items():
+                checkpoints.setdefault(host, {}).setdefault(str(seen["name"]), {})[str(name)] = str(content or "")
     return recovery.recover(gossip, plan, checkpoints)
 
 

@@ -270,15 +270,7 @@ def _directories(machine: InspectedMachine) -> Problems:
 def _last_version(machine: InspectedMachine, last_versions: t.Mapping[str, str]) -> Problems:
     """A node that is started in a version that may not follow the one it ran last can spoil its data."""
     version = dotnet.version(machine)
-    others = {service: each for service, each in last_versions.items() if each != version}
-    for service, each in others.items():
-        yield Problem(
-            versions.OTHER_VERSION,
-            f"{service} last ran {each}, but eventstore_version is {version}",
-            f"To upgrade: playbook rolling_upgrade, or full_stop_upgrade, while the cluster runs {each}; each also "
-            f"finishes an interrupted upgrade. To keep the version: -e eventstore_version={each}. If you know that the "
-            f"data have version {version}: -e preflight_last_version={version}",
-        )
+    yield from last_version.problems(last_versions, version)
     if not last_versions:
         for path in last_version.waiting(machine):
             yield Problem(

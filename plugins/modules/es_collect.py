@@ -21,7 +21,7 @@ attributes:
   diff_mode: {support: none}
   platform:
     platforms: all
-    details: From Windows hosts, only what their nodes answer over HTTP.
+    details: From Windows hosts, logs, configuration files and the settings of the services.
 options:
   path:
     description: The directory on the controller for the file.

@@ -26,7 +26,7 @@ _SPAN = re.compile(r"([0-9]{1,5}) ?(m|h|d)")
 _UNITS = {"m": 60, "h": 3600, "d": 86400}
 # A line of a node of 3.x can have the time of the day only.
 _TIME = re.compile(rb"(?:(\d{4}[-.]\d\d[-.]\d\d)[T ])?(\d\d:\d\d:\d\d)(?:[.,]\d+)?(Z|[+-]\d\d:\d\d)?")
-_LOGS = (".log", ".json", ".txt")
+LOGS = (".log", ".json", ".txt")
 _KERNEL = (
     "/etc/os-release",
     "/proc/version",
@@ -73,7 +73,7 @@ def _moment(name: str, text: str, now: datetime) -> float:
 
 def logs(directories: t.Iterable[str], span: Span, budget: int) -> Files:
     """The lines of a time span, the newest files first, until ``budget`` bytes are spent; then only their ends."""
-    found = {path for directory in directories for path in Path(directory).rglob("*") if path.suffix in _LOGS}
+    found = {path for directory in directories for path in Path(directory).rglob("*") if path.suffix in LOGS}
     times = {path: path.stat().st_mtime for path in found if path.is_file() and not path.is_symlink()}
     for path in sorted(times, key=lambda path: -times[path]):
         if times[path] < span.since or budget <= 0:
@@ -85,21 +85,28 @@ def logs(directories: t.Iterable[str], span: Span, budget: int) -> Files:
 
 
 def _lines(path: Path, span: Span) -> t.Iterator[bytes]:
-    """A line without a time belongs to the one before it."""
-    inside = False
     with path.open("rb") as stream:
-        for line in stream:
-            found = _TIME.search(line, 0, 80)
-            with contextlib.suppress(ValueError):  # 2026-11-99, or a time of no day
-                inside = span.since <= _time_of(found, path.parent.name) <= span.until if found else inside
-            if inside:
-                yield line
+        yield from lines_in(stream, path.parent.name, span)
 
 
-def _time_of(found: re.Match[bytes], day: str) -> float:
+def lines_in(lines: t.Iterable[bytes], day: str, span: Span, zone: str = "") -> t.Iterator[bytes]:
+    """The lines of a time span. A line without a time belongs to the one before it.
+
+    ``day``: the name of the log's directory. ``zone``: that of its machine, as +01:00, if it is not this one.
+    """
+    inside = False
+    for line in lines:
+        found = _TIME.search(line, 0, 80)
+        with contextlib.suppress(ValueError):  # 2026-11-99, or a time of no day
+            inside = span.since <= _time_of(found, day, zone) <= span.until if found else inside
+        if inside:
+            yield line
+
+
+def _time_of(found: re.Match[bytes], day: str, machine_zone: str) -> float:
     """On the machine's clock where it has no zone: so nodes up to 5.x write it. ``day``: in UTC, for one without."""
     date, clock, zone = (text.decode() if text else "" for text in found.groups())
-    text = f"{date.replace('.', '-') or day}T{clock}{zone.replace('Z', '+00:00')}"
+    text = f"{date.replace('.', '-') or day}T{clock}{zone.replace('Z', '+00:00') or machine_zone}"
     moment = datetime.fromisoformat(text).timestamp()
     if date:
         return moment
@@ -180,4 +187,16 @@ def without(text: bytes, hidden: t.Iterable[bytes]) -> bytes:
     return text
 
 
-__all__ = ["Span", "configuration", "journal", "logs", "machine", "masked", "read_span", "secrets", "without"]
+__all__ = [
+    "LOGS",
+    "Span",
+    "configuration",
+    "journal",
+    "lines_in",
+    "logs",
+    "machine",
+    "masked",
+    "read_span",
+    "secrets",
+    "without",
+]

@@ -13,11 +13,11 @@ import contextlib
 import functools
 import os
 import typing as t
-from dataclasses import dataclass
-from pathlib import Path
+from dataclasses import dataclass, field
+from pathlib import Path, PurePath
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import families
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, HostError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import readiness
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.control import Control
@@ -28,6 +28,8 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import Running
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
     from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.permission import Permission
+
+AnyPath = t.TypeVar("AnyPath", bound=PurePath)
 
 
 class Change(Control):
@@ -82,18 +84,41 @@ class Change(Control):
         return False, ""
 
     def _take_back(self, result: Outcome, permitted: Permission, failure: ServiceError) -> t.NoReturn:
-        start, end = self._start, self._end
-        where, stays = f"{self._definition.name}, {start} -> {end}", False
+        def revive() -> None:
+            self.back(result)
+            self._previous.install(result, present=True, enabled=self._enabled)
+            self._previous.start(result)
+            permitted.wait_until_back(self._previous.crash_loop_problem)
+
+        steps = Rollback(self._definition.name, self._start, self._end, self.stays, lambda: self.stop(result), revive)
+        steps.take(permitted, failure)
+
+
+@dataclass(frozen=True)
+class Rollback:
+    """The way from ``end``, which has failed, back to ``start``; the same on Linux and Windows.
+
+    ``stays``: as ``Change.stays``. ``revive``: puts back what has run before, starts it, and waits for it.
+    """
+
+    name: str
+    start: str
+    end: str
+    stays: t.Callable[[Permission], tuple[bool, str]]
+    stop: t.Callable[[], None]
+    revive: t.Callable[[], None]
+
+    def take(self, permitted: Permission, failure: EventStoreError) -> t.NoReturn:
+        """Go back, and fail with what runs now."""
+        start, end = self.start, self.end
+        where, stays = f"{self.name}, {start} -> {end}", False
         try:
             permitted.keep()
             stays, more = self.stays(permitted)
-            self.stop(result)
+            self.stop()
             if not stays:
-                self.back(result)
-                self._previous.install(result, present=True, enabled=self._enabled)
-                self._previous.start(result)
-                permitted.wait_until_back(self._previous.crash_loop_problem)
-        except ServiceError as error:
+                self.revive()
+        except (ServiceError, HostError) as error:
             fails = "it does not stop" if stays else f"{start} does not come back"
             raise ServiceError(
                 f"{end} failed: {failure}. And {fails}: {error}",
@@ -106,43 +131,74 @@ class Change(Control):
         ) from failure
 
 
+class Disk:
+    """The files of this machine. A Windows host has a subclass."""
+
+    def read(self, path: PurePath) -> bytes | None:
+        """None if there is no such file."""
+        return Path(path).read_bytes() if Path(path).exists() else None
+
+    def copy(self, source: PurePath, target: PurePath, owner_of: PurePath | None = None) -> None:
+        """Copy in one step. Owner and mode are those of ``owner_of``, but never wider than the source's own mode.
+
+        The source may have the file's first secret: then its own group reads it, where others cannot any more.
+        """
+        own, like = os.stat(source), os.stat(owner_of or source)
+        loses_readers = like.st_mode & ~own.st_mode & 0o004
+        owner = (like.st_uid, own.st_gid if loses_readers else like.st_gid)
+        atomic.write(Path(target), Path(source).read_bytes(), mode=like.st_mode & own.st_mode & 0o7777, owner=owner)
+
+    def move(self, source: PurePath, target: PurePath) -> None:
+        os.replace(source, target)
+
+    def remove(self, path: PurePath) -> None:
+        os.unlink(path)
+
+
 @dataclass(frozen=True)
 class StagedFiles:
     """The ``files`` of a service that goes from version ``start`` to ``end``."""
 
     start: str
     end: str
-    files: tuple[Path, ...]
+    files: tuple[PurePath, ...]
+    disk: Disk = field(default_factory=Disk)
 
     @property
     def _kept(self) -> str:
         return self.start if self.start != self.end else "before"
 
-    def current(self, path: Path) -> Path:
+    def current(self, path: AnyPath) -> AnyPath:
         """Where the text of the new version is now."""
         staged = _beside(path, self.end)
-        return staged if staged.exists() else path
+        with _os_errors_of(path):
+            return path if self.disk.read(staged) is None else staged
 
     def forward(self) -> None:
         """Put the files of the new version in their places; those of the old one stay next to them."""
         for path in self.files:
             staged = _beside(path, self.end)
             with _os_errors_of(path):
-                if staged.exists() and path.exists() and staged.read_bytes() != path.read_bytes():
-                    _copy(path, _beside(path, self._kept))
-                    _copy(staged, path, owner_of=path)
-                    staged.unlink()
-                elif staged.exists():  # equal, and then what is kept is older; or the first one
-                    staged.replace(path) if not path.exists() else staged.unlink()
+                new = self.disk.read(staged)
+                if new is None:
+                    continue
+                old = self.disk.read(path)
+                if old is None:
+                    self.disk.move(staged, path)
+                    continue
+                if new != old:  # else what is kept is older
+                    self.disk.copy(path, _beside(path, self._kept))
+                    self.disk.copy(staged, path, owner_of=path)
+                self.disk.remove(staged)
 
     def back(self) -> None:
         """Put the files of the old version back; those of the new one wait again."""
         for path in self.files:
             kept = _beside(path, self._kept)
             with _os_errors_of(path):
-                if kept.exists():
-                    _copy(path, _beside(path, self.end))
-                    _copy(kept, path)
+                if self.disk.read(kept) is not None:
+                    self.disk.copy(path, _beside(path, self.end))
+                    self.disk.copy(kept, path)
 
 
 class Upgrade(Change):
@@ -189,38 +245,32 @@ class Upgrade(Change):
                 self.refuse_other_version(seen.answer)
 
     def stays(self, permitted: Permission) -> tuple[bool, str]:
-        lost = families.lost_on_return(self._start, self._end)
-        if not self._may_revive or not lost:
-            return not self._may_revive, ""
-        master = permitted.master_version()
-        if not master:  # or none that can be asked
-            return False, f". If a master of {self._end} has written, then on {self._start} {lost}"
-        if is_release(master, self._end):
-            return True, f", because a master of {self._end} has written, and on {self._start} {lost}"
-        return False, ""
+        return stays_stopped(self._start, self._end, permitted, revive=self._may_revive)
 
 
-def _beside(path: Path, version: str) -> Path:
+def stays_stopped(start: str, end: str, permitted: Permission, *, revive: bool) -> tuple[bool, str]:
+    """Whether a node that has failed in ``end`` must not run ``start`` again; and what else to tell the operator."""
+    lost = families.lost_on_return(start, end)
+    if not revive or not lost:
+        return not revive, ""
+    master = permitted.master_version()
+    if not master:  # or none that can be asked
+        return False, f". If a master of {end} has written, then on {start} {lost}"
+    if is_release(master, end):
+        return True, f", because a master of {end} has written, and on {start} {lost}"
+    return False, ""
+
+
+def _beside(path: AnyPath, version: str) -> AnyPath:
     return path.with_name(f"{path.name}.{version}")
 
 
-def _copy(source: Path, target: Path, owner_of: Path | None = None) -> None:
-    """Copy in one step. Owner and mode are those of ``owner_of``, but never wider than the source's own mode.
-
-    The source may have the file's first secret: then its own group reads it, where others cannot any more.
-    """
-    own, like = source.stat(), (owner_of or source).stat()
-    loses_readers = like.st_mode & ~own.st_mode & 0o004
-    owner = (like.st_uid, own.st_gid if loses_readers else like.st_gid)
-    atomic.write(target, source.read_bytes(), mode=like.st_mode & own.st_mode & 0o7777, owner=owner)
-
-
 @contextlib.contextmanager
-def _os_errors_of(path: Path) -> t.Iterator[None]:
+def _os_errors_of(path: PurePath) -> t.Iterator[None]:
     try:
         yield
     except OSError as error:
         raise ServiceError(f"cannot be replaced: {error.strerror}", where=str(path), hint="Run as root") from error
 
 
-__all__ = ["Change", "StagedFiles", "Upgrade"]
+__all__ = ["Change", "Disk", "Rollback", "StagedFiles", "Upgrade", "stays_stopped"]

@@ -4,11 +4,13 @@
 
 from __future__ import annotations
 
+import ntpath
 import os
 import typing as t
 from pathlib import Path, PurePosixPath
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import WRITER
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
     InspectedMachine,
     MachinePlan,
@@ -17,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types impo
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.daemon import Record
-from ansible_collections.eventstore.cluster.plugins.module_utils.versions import Version, release
+from ansible_collections.eventstore.cluster.plugins.module_utils.versions import OTHER_VERSION, Version, release
 
 NODE_EXECUTABLE = "--node-executable"
 
@@ -37,6 +39,19 @@ def last_versions(machine: InspectedMachine) -> dict[str, str]:
         if version:
             found[service["service"]] = version
     return found
+
+
+def problems(found: t.Mapping[str, str], version: str) -> t.Iterator[Problem]:
+    """The services that last ran another version than the planned one. ``found``: service -> that version."""
+    for service, last in found.items():
+        if last != version:
+            yield Problem(
+                OTHER_VERSION,
+                f"{service} last ran {last}, but eventstore_version is {version}",
+                f"To upgrade: playbook rolling_upgrade, or full_stop_upgrade, while the cluster runs {last}; each also "
+                f"finishes an interrupted upgrade. To keep the version: -e eventstore_version={last}. If you know that "
+                f"the data have version {version}: -e preflight_last_version={version}",
+            )
 
 
 def _names(machine: InspectedMachine, service: str) -> list[str]:
@@ -64,7 +79,7 @@ def waiting(machine: MachinePlan) -> list[Path]:
 def full_stop_mark(machine: MachinePlan) -> Path:
     """The file that is there from when a healthy cluster may be stopped for the planned version until that runs."""
     first = machine["nodes"][0]["config"] if machine["nodes"] else f"{machine['config_dir']}/left"
-    return Path(f"{first}.{os.path.basename(machine['software']['home'])}.full-stop")
+    return Path(f"{first}.{ntpath.basename(machine['software']['home'])}.full-stop")
 
 
 def _stopped_in(machine: InspectedMachine) -> str:
@@ -88,4 +103,4 @@ def _only_possible(machine: MachinePlan) -> str:
     return max(filter(release, others), key=Version.parse, default="")
 
 
-__all__ = ["full_stop_mark", "last_versions", "version_of", "waiting"]
+__all__ = ["full_stop_mark", "last_versions", "problems", "version_of", "waiting"]

@@ -72,13 +72,6 @@ def _reasons(
         return
     hop = hops[0]
     stops_all = hop["mode"] == STOP_ALL
-    windows = sorted(host for host, machine in plan["hosts"].items() if machine["platform"] == "windows")
-    if windows:
-        yield (
-            f"{', '.join(windows)} run Windows, where only the installer of a version can replace its service. Some "
-            "releases of it do nothing in a session such as Ansible's, and a way back would need it too",
-            "Role upgrade's README says how to take the hop by hand",
-        )
     if len(hops) > 1:
         yield (
             f"{version} is {len(hops)} hops away, and each is its own run",

@@ -84,6 +84,30 @@ def may_local_service_change(sddl: str) -> bool:
     return _permit(entries(sddl) or (), _CHANGING)
 
 
+def may_local_service_write(sddl: str) -> bool:
+    """Whether LOCAL SERVICE may add, change and delete the files in a directory, as far as its text says."""
+    for_files = [entry for entry in entries(sddl) or () if "OI" in entry.flags]
+    own = [entry for entry in entries(sddl) or () if "IO" not in entry.flags]
+    return (
+        _permit(own, 0x2 | ALL | WRITE) and _permit(for_files, 0x2 | ALL | WRITE) and _permit(for_files, 0x10000 | ALL)
+    )
+
+
+def protect(path: str, *, writable: bool) -> list[str]:
+    """The command that leaves a directory to administrators, SYSTEM and LOCAL SERVICE."""
+    full = [f"*{ALIASES[alias]}:(OI)(CI)F" for alias in ("BA", "SY")]
+    return ["icacls.exe", path, "/inheritance:r", "/grant:r", *full, _right(writable=writable)]
+
+
+def grant(path: str, *, writable: bool) -> list[str]:
+    """The command that adds the rights of LOCAL SERVICE to those of a directory."""
+    return ["icacls.exe", path, "/grant", _right(writable=writable)]
+
+
+def _right(*, writable: bool) -> str:
+    return f"*{LOCAL_SERVICE}:(OI)(CI){'M' if writable else 'RX'}"
+
+
 def _permit(found: t.Iterable[Entry], bits: int) -> bool:
     """Whether entries about LOCAL SERVICE give one of these rights, and none denies it."""
     return {entry.kind for entry in found if entry.sid in _ITS_GROUPS and entry.rights & bits} == {"A"}
@@ -97,6 +121,9 @@ __all__ = [
     "WRITE",
     "Entry",
     "entries",
+    "grant",
     "is_for_local_service",
     "may_local_service_change",
+    "may_local_service_write",
+    "protect",
 ]

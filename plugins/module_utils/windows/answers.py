@@ -16,6 +16,8 @@ MARK = "ES1:"
 # low half of the HRESULT is the error's number (winerror.h: access denied, sharing and lock violation; WinBase.h,
 # ReplaceFile: unable to remove the replaced file, to move the replacement, and to move it after the first step).
 BUSY = (5, 32, 33, 1175, 1176, 1177)
+# What PowerShell 5.1 makes of an empty line on stderr.
+_EMPTY_ERROR = "System.Management.Automation.RemoteException"
 
 
 class Ran(t.NamedTuple):
@@ -56,7 +58,8 @@ def ran(stdout: str) -> Ran | None:
     for number in range(len(lines) - 1, -1, -1):
         code = re.fullmatch(r"ES1:RC:(-?[0-9]{1,10})\s*", lines[number])
         if code:
-            return Ran(int(code[1]), "\n".join(line.rstrip() for line in lines[:number]).strip("\n"))
+            printed = [line.rstrip() for line in lines[:number] if line.rstrip() != _EMPTY_ERROR]
+            return Ran(int(code[1]), "\n".join(printed).strip("\n"))
     return None
 
 

@@ -33,14 +33,18 @@ _INVISIBLE = ("Cc", "Cf", "Cs", "Zl", "Zp", "Cn", "Co")
 _SERVICE_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]{0,79}")
 # The functions that parts use. GetBaseException: PowerShell wraps what a .NET method throws.
 _FUNCTIONS = {
-    "EsPart": "($part) { 'ES1:' + [System.Convert]::ToBase64String([System.Text.Encoding]::UTF8.GetBytes(((& { "
+    "EsPart": "($part) { 'ES1:' + [Convert]::ToBase64String([Text.Encoding]::UTF8.GetBytes(((& { "
     "try { & $part } catch { 'ES1:ERROR:' + $_.Exception.GetBaseException().HResult + '|' + "
     "$_.Exception.GetBaseException().Message } }) -join [char]10))) }",
-    "EsRead": "($path) { if ([System.IO.File]::Exists($path)) { 'ES1:FILE:' + "
-    "[System.IO.File]::GetLastWriteTimeUtc($path).ToString('s') + '|' + "
-    "[System.Convert]::ToBase64String([System.IO.File]::ReadAllBytes($path)) } else { EsKind $path } }",
-    "EsKind": "($path) { if ([System.IO.File]::Exists($path)) { 'ES1:FILE' } "
-    "elseif ([System.IO.Directory]::Exists($path)) { 'ES1:DIRECTORY' } else { 'ES1:ABSENT' } }",
+    # Not by ReadAllBytes, which fails while a node has the file open for writing.
+    "EsRead": "($path) { if ([IO.File]::Exists($path)) { $file = [IO.File]::Open($path, 'Open', 'Read', 'ReadWrite'); "
+    "try { 'ES1:FILE:' + [IO.File]::GetLastWriteTimeUtc($path).ToString('s') + '|' + "
+    "[Convert]::ToBase64String((New-Object IO.BinaryReader($file)).ReadBytes($file.Length)) } "
+    "finally { $file.Close() } } else { EsKind $path } }",
+    "EsLink": "($from, $ip, $port, $then) { $link = New-Object Net.Sockets.TcpClient((New-Object Net.IPEndPoint("
+    "[Net.IPAddress]::Any, $from))); try { $link.Connect($ip, $port); & $then } finally { $link.Close() } }",
+    "EsKind": "($path) { if ([IO.File]::Exists($path)) { 'ES1:FILE' } "
+    "elseif ([IO.Directory]::Exists($path)) { 'ES1:DIRECTORY' } else { 'ES1:ABSENT' } }",
     "EsPut": "($new, $path, $old) { if ([System.IO.File]::Exists($new)) { if ([System.IO.File]::Exists($path)) { "
     "[System.IO.File]::Replace($new, $path, $old) } else { [System.IO.File]::Move($new, $path) } } }",
     "EsRemove": "($path) { if ([System.IO.File]::Exists($path)) { Remove-Item -LiteralPath $path -Force "
@@ -109,9 +113,12 @@ def _place(path: str, *, or_drive: bool = False) -> str:
 
 
 def run(program: str, *arguments: str) -> str:
-    """Run a program; ``ran`` reads the answer. The code is printed because ssh keeps only 8 bits of it."""
+    """Run a program; ``ran`` reads the answer. The code is printed because ssh keeps only 8 bits of it.
+
+    net.exe writes the reason of a failure to stderr.
+    """
     words = " ".join(literal(check_text(word, where=f"{program}, argument")) for word in (program, *arguments))
-    return f"& {words}\n''\n'ES1:RC:' + $global:LASTEXITCODE"
+    return f"& {words} 2>&1\n''\n'ES1:RC:' + $global:LASTEXITCODE"
 
 
 def read_file(path: str) -> str:
@@ -148,6 +155,13 @@ def replace(files: t.Sequence[tuple[str, str, str]], *, keep: bool) -> str:
     return _do(*puts, *(() if keep else (f"[System.IO.File]::Delete({_place(old)})" for _new, _path, old in files)))
 
 
+def copy(source: str, path: str) -> str:
+    """Give a file the content of another one, in one step. May be sent again after an error."""
+    new, old = f"{path}.es-new", f"{path}.es-old"
+    content = f"[System.IO.File]::ReadAllBytes({_place(source)})"
+    return f"[System.IO.File]::WriteAllBytes({_place(new)}, {content}); {replace([(new, path, old)], keep=False)}"
+
+
 def move(path: str, destination: str) -> str:
     """Move a directory to where nothing is; Move-Item would put it into a directory that is there."""
     return _do(_move(path, destination))
@@ -160,6 +174,12 @@ def remove(*paths: str) -> str:
 
 def make_directories(*paths: str) -> str:
     return _do(*(f"$null = [System.IO.Directory]::CreateDirectory({_place(path)})" for path in paths))
+
+
+def make_directory_in(home: str, path: str) -> str:
+    """Create a directory below ``home``, but not ``home`` itself."""
+    create = f"$null = [System.IO.Directory]::CreateDirectory({_place(path)})"
+    return _do(f"if ([System.IO.Directory]::Exists({_place(home)})) {{ {create} }}")
 
 
 def unpack(archive: str, checksum: str, directory: str) -> str:
@@ -197,6 +217,28 @@ def directories(path: str) -> str:
     where = _place(path, or_drive=True)
     found = _ask("DIRECTORIES", _texts(f"[System.IO.Directory]::GetDirectories({where})"))
     return f"if ([System.IO.Directory]::Exists({where})) {{ {found} }} else {{ 'ES1:DIRECTORIES:' }}"
+
+
+def files_below(path: str) -> str:
+    """``FILES`` below a directory: time of the last change (UTC) and path of each; see ``texts``."""
+    found = f"(New-Object IO.DirectoryInfo({_place(path)})).GetFiles('*', 'AllDirectories')"
+    row = "$_.LastWriteTimeUtc.ToString('s') + ' ' + $_.FullName"
+    listed = _ask("FILES", _texts(f"({found} | ForEach-Object {{ {row} }})"))
+    return f"if ([IO.Directory]::Exists({_place(path)})) {{ {listed} }} else {{ 'ES1:FILES:' }}"
+
+
+def read_part(path: str, start: int, count: int) -> str:
+    """``PART``: at most so many bytes of a file that a node may have open, in base64."""
+    part = _ask("PART", f"[Convert]::ToBase64String((New-Object IO.BinaryReader($file)).ReadBytes({count}))")
+    return (
+        f"$file = [IO.File]::Open({_place(path)}, 'Open', 'Read', 'ReadWrite'); "
+        f"try {{ $null = $file.Seek({start}, 'Begin'); {part} }} finally {{ $file.Close() }}"
+    )
+
+
+def local_time() -> str:
+    """``TIME`` on the host's clock, with its zone, as ``2026-11-23T09:51:30.0000000+01:00``."""
+    return _ask("TIME", "[DateTime]::Now.ToString('o')")
 
 
 def programs() -> str:
@@ -237,6 +279,20 @@ def process_of(service: str) -> str:
     time = "$_.StartTime.ToUniversalTime().ToString('s')"
     answer = f"'ES1:PROCESS:' + $_.Id + ' ' + {time}"
     return f"Get-Process -Id ({found}).ProcessId -ErrorAction Stop | ForEach-Object {{ {answer} }}"
+
+
+def set_command_line(service: str, line: str) -> str:
+    """``CHANGED`` with the return value of Win32_Service.Change. sc.exe cannot be given the quotes of a path."""
+    query = literal(f"SELECT * FROM Win32_Service WHERE {_named(service)}")  # noqa: S608 -- the name is checked
+    arguments = f"@{{PathName = {literal(line)}}}"
+    call = f"Invoke-CimMethod -Query {query} -MethodName 'Change' -Arguments {arguments} -ErrorAction Stop"
+    return _ask("CHANGED", f"({call}).ReturnValue")
+
+
+def register_task(name: str, xml: str) -> str:
+    """Create a scheduled task, or replace the one of that name."""
+    task = f"-TaskName {literal(name)} -Xml {literal(xml)}"
+    return _do(f"$null = Register-ScheduledTask {task} -Force -ErrorAction Stop")
 
 
 def _named(service: str) -> str:
@@ -330,24 +386,31 @@ __all__ = [
     "check_path",
     "check_service_name",
     "check_text",
+    "copy",
     "directories",
     "encoded",
+    "files_below",
     "free_bytes",
     "install",
     "is_text",
     "kind_of",
     "literal",
+    "local_time",
     "make_directories",
+    "make_directory_in",
     "move",
     "permissions",
     "process_of",
     "processes",
     "programs",
     "read_file",
+    "read_part",
+    "register_task",
     "remove",
     "replace",
     "run",
     "scripts",
+    "set_command_line",
     "sid_of",
     "split",
     "time",

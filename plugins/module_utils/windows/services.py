@@ -28,7 +28,13 @@ STATES = {
 NOT_INSTALLED = 1060
 STOPPED, RUNNING = STATES[1], STATES[4]
 KEY = "HKLM\\SYSTEM\\CurrentControlSet\\Services\\"
+DELAYED, MANUAL, DISABLED = "delayed", "manual", "disabled"
+AUTOMATIC = ("auto", DELAYED)
+LOCAL_SERVICE, LOCAL_SYSTEM = "NT AUTHORITY\\LocalService", "LocalSystem"
+# The values of the option user. Other accounts need a password.
+ACCOUNTS = {"LocalService": LOCAL_SERVICE, "LocalSystem": LOCAL_SYSTEM}
 
+_MODES = {DELAYED: "delayed-auto", MANUAL: "demand", DISABLED: "disabled"}
 _STATE = re.compile(r":\s*([1-7])\s+([A-Z_]+)\b")
 _VALUE = re.compile(r"^\s+(\S+)\s+(REG_[A-Z_]+)(?:\s+(.*?))?\s*$")
 _START = {2: "auto", 3: "manual", 4: "disabled"}
@@ -44,6 +50,7 @@ class Settings:
     """
 
     program: str = ""
+    account: str = ""
     start_mode: str = ""
     is_deleted: bool = False
     recovery: tuple[str, ...] = ()
@@ -66,14 +73,19 @@ def uninstall(program: str, name: str) -> list[str]:
     return [program, "uninstall", "-InstanceName", name]
 
 
-def create(program: str, name: str, config: str) -> list[list[str]]:
-    """A node as a service, as the vendor's installation page of 26.1 has it; and restarted after an error, too."""
+def create(program: str, name: str) -> list[str]:
+    """A node as a service that cannot start until it has got its settings."""
+    return ["sc.exe", "create", name, "start=", "disabled", "binpath=", program]
+
+
+def set_recovery(name: str) -> list[list[str]]:
+    """Restarts after a crash, and after an exit that reports an error."""
     restarts = "/".join(["restart/5000"] * 3)
-    return [
-        ["sc.exe", "create", name, "start=", "delayed-auto", "binpath=", f"{program} --config={config}"],
-        ["sc.exe", "failure", name, "reset=", "0", "actions=", restarts],
-        ["sc.exe", "failureflag", name, "1"],
-    ]
+    return [["sc.exe", "failure", name, "reset=", "0", "actions=", restarts], ["sc.exe", "failureflag", name, "1"]]
+
+
+def set_account(name: str, account: str) -> list[str]:
+    return ["sc.exe", "config", name, "obj=", account]
 
 
 def delete(name: str) -> list[str]:
@@ -88,9 +100,9 @@ def stop(name: str) -> list[str]:
     return ["net.exe", "stop", name]
 
 
-def set_start_mode(name: str, *, automatic: bool) -> list[str]:
+def set_start_mode(name: str, mode: str) -> list[str]:
     # To sc.exe, the name with its equals sign and the value are two words.
-    return ["sc.exe", "config", name, "start=", "delayed-auto" if automatic else "demand"]
+    return ["sc.exe", "config", name, "start=", _MODES[mode]]
 
 
 def read_state(ran: Ran, *, name: str) -> str | None:
@@ -119,6 +131,7 @@ def read_settings(ran: Ran) -> Settings:
         mode = "delayed"
     return Settings(
         program=values.get("imagepath", ""),
+        account=values.get("objectname", ""),
         start_mode=mode,
         is_deleted=bool(_number(values.get("deleteflag"))),
         recovery=_recovery(values.get("failureactions", "")),
@@ -144,19 +157,15 @@ def _recovery(text: str) -> tuple[str, ...]:
         return ()
 
 
-def recovery_problems(name: str, settings: Settings) -> list[str]:
-    """What Windows will not do when the manager ends, and what to type to have it done."""
-    if not any(action.startswith("restart") for action in settings.recovery):
-        return [
-            f"{name}: Windows does not restart it after a failure. To enable restarts: sc.exe failure {name} reset= "
-            "86400 actions= restart/5000/restart/5000/restart/60000"
-        ]
-    if not settings.on_error:
-        return [
-            f"{name}: Windows restarts it after a crash, but not after an exit with an error. To enable that too: "
-            f"sc.exe failureflag {name} 1. Windows never restarts it after exit code 0"
-        ]
-    return []
+def recovers(settings: Settings) -> bool:
+    """Whether Windows restarts the service after a failure, with whatever delay."""
+    return settings.on_error and any(action.startswith("restart") for action in settings.recovery)
+
+
+def account_in(settings: Settings) -> str:
+    """LOCAL_SERVICE or LOCAL_SYSTEM, in any of their spellings; empty for another account."""
+    name = settings.account.rpartition("\\")[2].replace(" ", "").lower()
+    return {"localservice": LOCAL_SERVICE, "localsystem": LOCAL_SYSTEM, "system": LOCAL_SYSTEM}.get(name, "")
 
 
 def not_installed(name: str, command: str, ran: Ran) -> HostError:
@@ -173,11 +182,19 @@ def not_installed(name: str, command: str, ran: Ran) -> HostError:
 
 
 __all__ = [
+    "ACCOUNTS",
+    "AUTOMATIC",
+    "DELAYED",
+    "DISABLED",
+    "LOCAL_SERVICE",
+    "LOCAL_SYSTEM",
+    "MANUAL",
     "NOT_INSTALLED",
     "RUNNING",
     "STATES",
     "STOPPED",
     "Settings",
+    "account_in",
     "create",
     "delete",
     "install",
@@ -186,7 +203,9 @@ __all__ = [
     "query_settings",
     "read_settings",
     "read_state",
-    "recovery_problems",
+    "recovers",
+    "set_account",
+    "set_recovery",
     "set_start_mode",
     "start",
     "stop",

@@ -27,12 +27,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.software.archiv
     open_archive,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.software.installed import MARKER, TEMPORARY
-from ansible_collections.eventstore.cluster.plugins.module_utils.windows import answers, network, script
+from ansible_collections.eventstore.cluster.plugins.module_utils.windows import acl, answers, network, script, services
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import (
     ABSENT,
     DIRECTORY,
     FILE,
     Host,
+    command_line,
     refuse_options,
 )
 
@@ -51,7 +52,8 @@ class Distribution:
         self._program = ntpath.join(self._home, *self._executable.split("/"))
         self._checksum = installed.check_request(params) or ""
         self._is_given = bool(params["src"] or params["url"])
-        refuse_options(params, "owner", "group", "remote_src", "programs")
+        accounts = () if params["owner"] in services.ACCOUNTS else ("owner",)
+        refuse_options(params, *accounts, "group", "remote_src", "programs")
 
     def bring_to(self, state: str) -> dict[str, t.Any]:
         """``present`` or ``absent``; the result of the task."""
@@ -70,7 +72,7 @@ class Distribution:
             with self._archive() as path:
                 after["entries"] = self._unpack(path, missing)
         if missing and not self._host.check_mode and not unpacks:
-            self._host.make_directories(*missing)
+            self._make(missing)
         removed = self._superfluous()
         for path in removed if not self._host.check_mode else ():
             self._remove(path)
@@ -84,6 +86,7 @@ class Distribution:
         given = [script.read_file(self._marker), script.kind_of(self._home), script.free_bytes(drive)]
         self._host.prefetch(
             script.kind_of(self._program),
+            script.kind_of(parent),
             *(script.kind_of(path) for path in self._all_directories),
             *(given if self._is_given else ()),
             *([script.directories(parent)] if self._is_given and self._params["keep_versions"] else ()),
@@ -153,10 +156,10 @@ class Distribution:
         if not zip_like(path):
             raise DistributionError("is not a zip file", where=path, hint="Use the vendor's archive for Windows")
         if not self._host.check_mode:
-            self._bring(path, top, size, missing)
+            self._bring(path, top, size, missing, has_manager=network.MANAGER_PROGRAM in entries)
         return entries
 
-    def _bring(self, path: str, top: str, size: int, missing: t.Sequence[str]) -> None:
+    def _bring(self, path: str, top: str, size: int, missing: t.Sequence[str], *, has_manager: bool) -> None:
         host, parent = self._host, ntpath.dirname(self._home)
         free = int(host.ask(script.free_bytes(parent[0]), expected="FREE", where=f"drive {parent[0]}"))
         installed.require_room(size, free, where=f"{host.name}, drive {parent[0]}")
@@ -164,17 +167,20 @@ class Distribution:
         copied = f"{temporary}.zip"
         unpacked = ntpath.join(temporary, top) if top else temporary
         marker = script.check_path(ntpath.join(unpacked, MARKER), where="path")
-        remove = script.remove(temporary, copied)  # first what an interrupted run has left
-        make = script.make_directories(*(script.check_path(each, where="path") for each in (parent, *missing)))
-        host.prefetch(remove, make)
-        for part in (remove, make):
-            host.do(part, where=parent)
+        new = [parent] if host.kind_of(parent) == ABSENT else []
+        # First what an interrupted run has left.
+        self._make([*new, *missing], script.remove(temporary, copied))
         try:
             host.send(path, copied)
             unpack = script.unpack(copied, self._checksum.partition(":")[2], temporary)
             text = json.dumps({"checksum": self._checksum})
             install = script.install(unpacked, self._home, (marker, text), left=(temporary, copied))
-            host.prefetch(unpack, install, *([script.directories(parent)] if self._params["keep_versions"] else ()))
+            # Nodes up to 5.x log next to their program by default (Locations.cs), and only they have managers.
+            logs = ntpath.join(self._home, "logs")
+            grant = acl.grant(logs, writable=True)
+            for_logs = [script.make_directory_in(self._home, logs), script.run(*grant)] if has_manager else []
+            listing = [script.directories(parent)] if self._params["keep_versions"] else []
+            host.prefetch(unpack, install, *for_logs, *listing)
             said = host.answer(unpack, where=copied)
             if said.kind == "HASH":
                 raise DistributionError(
@@ -186,6 +192,20 @@ class Distribution:
         except EventStoreError:
             host.forget(temporary, copied)
             raise
+        if for_logs:
+            host.do(for_logs[0], where=logs)
+            host.require(grant, host.run(*grant))
+
+    def _make(self, paths: t.Sequence[str], *before: str) -> None:
+        """Create directories that only administrators and the service may use: below a drive all users could."""
+        commands = [acl.protect(path, writable=path in self._params["directories"]) for path in paths]
+        steps = [*before, *([script.make_directories(*paths)] if paths else [])]
+        self._host.prefetch(*steps, *(script.run(*words) for words in commands))
+        for part in steps:
+            self._host.do(part, where=", ".join(paths) or self._home)
+        for words in commands:
+            self._host.commands.append(command_line(*words))
+            self._host.require(words, self._host.run(*words))
 
     def _temporary(self, path: str) -> str:
         return ntpath.join(ntpath.dirname(path), f"{TEMPORARY}{ntpath.basename(path)}")

@@ -9,6 +9,7 @@ splits lines. The server takes LF, CRLF and a BOM (measured on 3.4.0), so a file
 from __future__ import annotations
 
 import base64
+import codecs
 import contextlib
 import datetime
 import ntpath
@@ -20,10 +21,13 @@ from ansible.errors import AnsibleError
 from ansible_collections.eventstore.cluster.plugins.module_utils import families
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, HostError, WatchdogError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files.posix import left_alone, removed
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.upgrade import Disk
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import acl, script
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import ABSENT, DIRECTORY, FILE, Host
 
 if t.TYPE_CHECKING:
+    from pathlib import PurePath
+
     from ansible_collections.eventstore.cluster.plugins.module_utils.files.wanted import Desired
 
 
@@ -57,7 +61,10 @@ def text_of(host: Host, path: str) -> str | None:
 def text_in(content: bytes, path: str) -> str:
     """The text of a content that is a file's."""
     try:
-        return content.decode("utf-8-sig").replace("\r\n", "\n")
+        # Out-File of PowerShell 5.1 writes UTF-16, and the servers read it.
+        return content.decode("utf-16" if content.startswith(codecs.BOM_UTF16_LE) else "utf-8-sig").replace(
+            "\r\n", "\n"
+        )
     except UnicodeDecodeError as error:
         raise ConfigError(
             f"byte {error.start + 1} is not UTF-8 text", where=path, hint="Remove the file, or save it as UTF-8"
@@ -183,6 +190,25 @@ def _warn_of_access(task: Task, path: str) -> None:
         )
 
 
+class HostDisk(Disk):
+    """The files of a Windows host, for an upgrade. A file that is replaced keeps its permissions."""
+
+    def __init__(self, host: Host) -> None:
+        self._host = host
+
+    def read(self, path: PurePath) -> bytes | None:
+        return self._host.read(str(path))
+
+    def copy(self, source: PurePath, target: PurePath, owner_of: PurePath | None = None) -> None:  # noqa: ARG002
+        self._host.do(script.copy(str(source), str(target)), where=str(target))
+
+    def move(self, source: PurePath, target: PurePath) -> None:
+        self._host.do(script.replace([(str(source), str(target), f"{target}.es-old")], keep=False), where=str(target))
+
+    def remove(self, path: PurePath) -> None:
+        self._host.remove(str(path))
+
+
 def remove(task: Task, path: str) -> dict[str, t.Any]:
     """Remove the file; the whole result of the task."""
     host = task.host
@@ -194,4 +220,4 @@ def remove(task: Task, path: str) -> dict[str, t.Any]:
     return removed(path, changed=kind != ABSENT)
 
 
-__all__ = ["Task", "current", "prefetch", "remove", "replace", "text_in", "text_of", "write"]
+__all__ = ["HostDisk", "Task", "current", "prefetch", "remove", "replace", "text_in", "text_of", "write"]

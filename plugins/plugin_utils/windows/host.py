@@ -39,6 +39,16 @@ class Host:
     _known: dict[str, str] = field(default_factory=dict)
     asked: tuple[float, float] = (0.0, 0.0)
 
+    @property
+    def plan(self) -> t.Any:
+        """The plan of the play; None for a task outside the collection's roles."""
+        return getattr(self.action, "plan", None)
+
+    @property
+    def address(self) -> str:
+        """The address to which Ansible connects."""
+        return str(self.action._play_context.remote_addr)
+
     def require_plain_task(self) -> None:
         """HostError for keywords that would be ignored in silence."""
         if self.action._play_context.become:
@@ -88,6 +98,28 @@ class Host:
         printed = [text for batch in script.scripts(given) for text in self._send(batch)]
         self._known.update(zip(then, printed[len(parts) :]))
         return [self._ran(text, *command) for text, command in zip(printed, commands)]
+
+    def require(self, command: t.Sequence[str], ran: answers.Ran) -> None:
+        """HostError unless a program whose exit code can be trusted has exited with 0."""
+        if ran.code:
+            raise HostError(
+                f"{command[0]} exited with {ran.code}: {ran.output}",
+                where=f"{self.name}, {command_line(*command)}",
+                hint="Connect as an administrator",
+            )
+
+    def change(self, part: str, *, shown: str) -> answers.Said | None:
+        """Run a part that changes something, which ``commands`` has as ``shown``; nothing in check mode."""
+        self.commands.append(shown)
+        if self.check_mode:
+            return None
+        self._known.clear()
+        return self.answer(part, where=shown)
+
+    def run_alone(self, part: str) -> str:
+        """What a part prints that may change something, and must begin at once."""
+        self._known.clear()
+        return self._send([part])[0]
 
     def _ran(self, printed: str, program: str, *arguments: str) -> answers.Ran:
         found = answers.ran(printed)

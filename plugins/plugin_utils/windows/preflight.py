@@ -7,6 +7,7 @@ Not looked at, as nothing reliable tells it in every language: firewalls, accoun
 
 from __future__ import annotations
 
+import base64
 import collections
 import datetime
 import functools
@@ -16,7 +17,7 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils import families, peers, space
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, watchdog
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import WRITER
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import EPOCH, WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, HostError, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import ALLOWED_SKEW_S
@@ -25,7 +26,15 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import InspectedMachine, servers, units
 from ansible_collections.eventstore.cluster.plugins.module_utils.preflight import SOFTWARE_BYTES, space_note
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, planned
-from ansible_collections.eventstore.cluster.plugins.module_utils.windows import acl, network, script, services, urlacl
+from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import last_version
+from ansible_collections.eventstore.cluster.plugins.module_utils.windows import (
+    acl,
+    command,
+    network,
+    script,
+    services,
+    urlacl,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import text_of
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import FILE, Host
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.servers import holder, listeners, options_of
@@ -34,6 +43,8 @@ Problems = t.Iterator[Problem]
 
 # The host says its time in whole seconds.
 RESOLUTION_S = 1.0
+# Azure puts this file at the root of the temporary disk, which is D: by default.
+TEMPORARY_DISK = "\\DATALOSS_WARNING_README.txt"
 
 
 def inspect(host: Host, machine: InspectedMachine) -> dict[str, t.Any]:
@@ -47,25 +58,37 @@ def inspect(host: Host, machine: InspectedMachine) -> dict[str, t.Any]:
     software, manager = machine["software"], machine["manager"]
     _prefetch(host, machine)
     installed = host.kind_of(ntpath.join(software["home"], software["executable"])) == FILE
-    running = _running(host, machine)
+    running, last_versions = _services_found(host, machine)
+    mark = str(last_version.full_stop_mark(machine))
     texts: dict[str, str] = {}
     tight: list[Problem] = []
+    unfit = list(_services(machine))
+    is_wrapped = any(problem.code == "no-service" for problem in unfit)  # then the operator's own node has the ports
     problems = [
         *_session(host),
         *_clock(host),
-        *_services(machine),
+        *unfit,
         *_software(host, machine, installed=installed),
-        *_addresses_and_ports(host, machine, runs=bool(running)),
+        *_addresses_and_ports(host, machine, runs=bool(running) or is_wrapped),
         *_directories(host, machine),
         *_space(host, machine, tight, installed=installed, runs=bool(running)),
         *_files(host, machine, texts),
-        *_data(host, machine, texts),
+        *([] if machine.get("start_empty") else _data(host, machine, texts)),
+        *last_version.problems(last_versions, ntpath.basename(software["home"])),
         *peers.dns_problems(machine, functools.partial(_resolve, host)),
     ]
+    notes = [*map(space_note, tight), *_notes(host, machine)]
+    checkpoints = {node["name"]: _checkpoints(host, node["options"]["Db"]) for node in machine["nodes"]}
+    for node in machine["nodes"]:
+        problem = _temporary_disk(host, node["options"]["Db"])
+        if problem and checkpoints[node["name"]][WRITER] is None:
+            problems.append(problem)
+        elif problem:  # a cluster that runs there must still be operated
+            notes.append(f"{problem.text}. {problem.hint}")
     return {
         "changed": False,
         "problems": [problem.facts() for problem in problems],
-        "notes": [*map(space_note, tight), *_notes(host, machine)],
+        "notes": notes,
         "full_disks": [problem.facts() for problem in tight if problem.code == space.FULL],
         "software_installed": installed,
         "running": running,
@@ -76,11 +99,34 @@ def inspect(host: Host, machine: InspectedMachine) -> dict[str, t.Any]:
                     each["service"] in (node["service"], manager and manager["service"]) for each in running
                 ),
                 "cluster_size": in_use.cluster_size(texts.get(node["config"])),
-                "has_data": host.kind_of(ntpath.join(node["options"]["Db"], WRITER)) == FILE,
+                "insecure": in_use.insecure(texts.get(node["config"])),
+                "has_data": checkpoints[node["name"]][WRITER] is not None,
+                "checkpoints": checkpoints[node["name"]],
             }
             for node in machine["nodes"]
         ],
+        "last_versions": last_versions,
+        "full_stop_mark": mark,
+        "full_stop_begun": host.kind_of(mark) == FILE,
     }
+
+
+def _checkpoints(host: Host, directory: str) -> dict[str, str | None]:
+    """The checkpoints that say how far the log of a node goes, in base64; None where there is none."""
+    found = {name: host.read(ntpath.join(directory, name)) for name in (EPOCH, WRITER)}
+    return {name: None if content is None else base64.b64encode(content).decode() for name, content in found.items()}
+
+
+def _temporary_disk(host: Host, directory: str) -> Problem | None:
+    warning = directory[:2] + TEMPORARY_DISK
+    if host.kind_of(warning) != FILE:
+        return None
+    return Problem(
+        "temporary-disk",
+        f"{directory} is on the temporary disk of an Azure machine, which loses all data when the machine is resized "
+        f"or moved: {warning} exists",
+        "Set eventstore_data_dir to a directory on a data disk",
+    )
 
 
 def _prefetch(host: Host, machine: InspectedMachine) -> None:
@@ -88,17 +134,20 @@ def _prefetch(host: Host, machine: InspectedMachine) -> None:
     software, manager = machine["software"], machine["manager"]
     programs = [software["executable"], *([network.MANAGER_PROGRAM] if manager else [])]
     paths = [*(ntpath.join(software["home"], program) for program in programs), *_places(machine)]
-    paths += [ntpath.join(node["options"]["Db"], WRITER) for node in machine["nodes"]]
+    databases = [node["options"]["Db"] for node in machine["nodes"]]
+    paths += [str(last_version.full_stop_mark(machine)), *(path[:2] + TEMPORARY_DISK for path in databases)]
     files = [service["config"] for service in servers(machine)] + ([manager["watchdog"]["path"]] if manager else [])
+    files += [ntpath.join(path, name) for path in databases for name in (EPOCH, WRITER)]
     commands = [
         *(services.query(script.check_service_name(each["service"])) for each in units(machine)),
+        *(services.query_settings(each["service"]) for each in units(machine)),
         *(network.SESSION, network.ADDRESSES, network.LISTENERS, network.QUEUES),
         urlacl.SHOW,
     ]
     drives = {software["root"][0].lower(), *(node["options"]["Db"][0].lower() for node in machine["nodes"])}
     host.prefetch(
         script.time(),
-        *(script.run(*command) for command in commands),
+        *(script.run(*words) for words in commands),
         *(script.kind_of(path) for path in paths),
         *(script.read_file(path) for path in files),
         *(script.process_of(each["service"]) for each in units(machine)),
@@ -108,16 +157,23 @@ def _prefetch(host: Host, machine: InspectedMachine) -> None:
     )
 
 
-def _running(host: Host, machine: InspectedMachine) -> list[dict[str, t.Any]]:
+def _services_found(host: Host, machine: InspectedMachine) -> tuple[list[dict[str, t.Any]], dict[str, str]]:
+    """The services that run; and the version that each ran last, whose directory its program is in."""
     found: list[dict[str, t.Any]] = []
+    versions = {}
     for service in units(machine):
         name = script.check_service_name(service["service"])
-        if services.read_state(host.run(*services.query(name)), name=name) in (None, services.STOPPED):
+        state = services.read_state(host.run(*services.query(name)), name=name)
+        if state is not None:
+            versions[name] = command.version_of(
+                services.read_settings(host.run(*services.query_settings(name))).program
+            )
+        if state in (None, services.STOPPED):
             continue
         said = host.say(script.process_of(name), where=f"process of {name}")
         pid = int(said.value.partition(" ")[0]) if said.kind == "PROCESS" else None
         found.append({"service": name, "config": service["config"], "pid": pid})
-    return found
+    return found, {name: version for name, version in versions.items() if version}
 
 
 def _session(host: Host) -> Problems:
@@ -157,28 +213,36 @@ def _services(machine: InspectedMachine) -> Problems:
             f"eventstore_service_provider is {machine['provider']}, but this machine is Windows",
             "Set eventstore_service_provider: auto",
         )
-    if not machine["manager"] and families.traits(ntpath.basename(machine["software"]["home"])).managers:
+    version = ntpath.basename(machine["software"]["home"])
+    traits = families.traits(version)
+    if not machine["manager"] and traits.managers:
         yield Problem(
             "no-service",
             "eventstore_cluster_mode is nodes, and on Windows 3.x to 5.x run as a service only below a manager",
             "Set eventstore_cluster_mode: managers",
         )
+    elif not traits.managers and not traits.windows_service:
+        yield Problem(
+            "no-service",
+            f"eventstore_version is {version}, and a node of it cannot be a service of Windows",
+            "Plan 24.10.6, 25.1.0 or a later one, or run the nodes on Linux",
+        )
+    if machine["user"] and machine["user"] not in services.ACCOUNTS:
+        yield Problem(
+            "not-for-windows",
+            f"eventstore_user is {machine['user']}, but on Windows it is {' or '.join(services.ACCOUNTS)}",
+            "Leave it out for Windows machines: the services then run as LOCAL SERVICE",
+        )
     for variable, given in (
-        ("eventstore_user", machine["user"]),
         ("eventstore_group", machine["group"]),
         ("eventstore_environment", any(each["environment"] for each in units(machine))),
     ):
         if given:
             yield Problem(
                 "not-for-windows",
-                f"{variable} is set, and the vendor's installer of the service takes none",
-                f"Leave it out for Windows machines; the service has the machine's environment, as {_account(machine)}",
+                f"{variable} is set, and a service of Windows takes none",
+                "Leave it out for Windows machines; the service has the machine's environment",
             )
-
-
-def _account(machine: InspectedMachine) -> str:
-    """That of the vendor's installer for a manager, and for a node that of ``sc.exe create``."""
-    return "LOCAL SERVICE" if machine["manager"] else "LocalSystem"
 
 
 def _software(host: Host, machine: InspectedMachine, *, installed: bool) -> Problems:
@@ -278,7 +342,7 @@ def _files(host: Host, machine: InspectedMachine, texts: dict[str, str]) -> Prob
 def _data(host: Host, machine: InspectedMachine, texts: t.Mapping[str, str]) -> Problems:
     """Nodes that would start without their data: these are where the node's file says, and the plan says otherwise.
 
-    Data that were moved are there no longer. Of a copy nothing could be read while the node holds its files.
+    Data that were moved are there no longer.
     """
     for node in machine["nodes"]:
         before, now = _place(texts.get(node["config"], ""), node["config"]), planned.place(node)

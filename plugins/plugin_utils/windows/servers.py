@@ -50,6 +50,7 @@ class Node:
     http: frozenset[Endpoint]
     listens: frozenset[Endpoint]
     cluster_size: int
+    effective: layers.Effective
 
 
 @dataclass(frozen=True)
@@ -64,7 +65,7 @@ class Files:
 
 @dataclass(frozen=True)
 class Running:
-    """The database nodes that run below the service; ``cluster_size``: None where one of their files is not known."""
+    """The database nodes that run below the service; ``cluster_size``: None where a file is not known, or newer."""
 
     addresses: t.Mapping[int, frozenset[Endpoint]]
     cluster_size: int | None
@@ -82,7 +83,7 @@ class Server:
         self.is_node = self.kind == "database"
         self.found = ServiceState(None, services.Settings())
 
-    def prefetch(self, state: str, program: str) -> None:
+    def prefetch(self, state: str, program: str, more: t.Sequence[str] = ()) -> None:
         """Ask in one start of PowerShell what will be asked, as far as that is known before the first answer."""
         directory = ntpath.dirname(self._config)
         paths = [self._config, *(ntpath.join(directory, name) for name in NEIGHBOURS)] if self._config else []
@@ -93,7 +94,7 @@ class Server:
             parts.append(script.processes())
         if program:
             parts.append(script.kind_of(program))
-        self._host.prefetch(*parts)
+        self._host.prefetch(*parts, *more)
 
     @property
     def parts(self) -> list[str]:
@@ -118,13 +119,16 @@ class Server:
             self._host.prefetch(*self.parts)
         return self.read()
 
-    def files(self, *, required: bool) -> Files:
-        """What is known from the files; an error for the manager's own if it has to be there."""
+    def files(self, *, required: bool, current: t.Callable[[str], str] = str) -> Files:
+        """What is known from the files; an error for the manager's own if it has to be there.
+
+        ``current``: where the text of a file is now, which an upgrade has written next to it.
+        """
         if not self._config:
             return Files()
         written: dict[str, str] = {}
         try:
-            effective = self._effective(self.kind, self._config, self._version, written)
+            effective = self._effective(self.kind, current(self._config), self._version, written)
         except EventStoreError as error:
             if required:
                 raise
@@ -135,7 +139,7 @@ class Server:
         nodes: dict[str, Node] = {}
         with contextlib.suppress(EventStoreError):  # the manager itself says what is wrong with its file
             for path in self._node_configs(effective, written):
-                nodes[path] = _node(self._effective("database", path, VERSIONS[-1], written))
+                nodes[path] = _node(self._effective("database", current(path), VERSIONS[-1], written))
         return Files(effective, written, nodes)
 
     def _node_configs(self, effective: layers.Effective, written: dict[str, str]) -> list[str]:
@@ -187,9 +191,11 @@ class Server:
         for process in family if self.is_node else family[1:]:
             held = network.held_by(process.pid, listening)
             if held or process.is_program(*network.NODE_PROGRAMS):
-                known = next((node for path, node in files.nodes.items() if path in process.command), None)
-                addresses[process.pid] = held | (known.http if known else frozenset())
-                sizes.append(known.cluster_size if known else None)
+                path = next((path for path in files.nodes if path in process.command), "")
+                addresses[process.pid] = held | (files.nodes[path].http if path else frozenset())
+                # A node counts by the size with which it was started.
+                is_current = path and files.written.get(path, "") <= self.found.started
+                sizes.append(files.nodes[path].cluster_size if is_current else None)
         return Running(addresses, None if None in sizes else max(filter(None, sizes), default=None))
 
     def taken(self, files: Files) -> list[str]:
@@ -224,7 +230,7 @@ def options_of(kind: str, version: str, text: str, path: str) -> layers.Effectiv
 
 def _node(effective: layers.Effective) -> Node:
     listens = frozenset(each.endpoint for each in readiness.listeners(effective))
-    return Node(addresses.known_as(effective.by_name), listens, effective.value("ClusterSize"))
+    return Node(addresses.known_as(effective.by_name), listens, effective.value("ClusterSize"), effective)
 
 
 def holder(listener: network.Listener) -> str:

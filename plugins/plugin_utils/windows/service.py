@@ -11,26 +11,40 @@ of these says counts: the state is that of the service control manager, the proo
 from __future__ import annotations
 
 import contextlib
-import ntpath
-import re
+import functools
 import typing as t
+from dataclasses import replace
+from pathlib import PureWindowsPath
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import families
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import readiness, states
+from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, HostError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import readiness, states, upgrade
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import joining, permission
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.conditions import Stop
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.policy import StopPolicy
+from ansible_collections.eventstore.cluster.plugins.module_utils.versions import is_release
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.windows import answers, network, script, services
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import servers
+from ansible_collections.eventstore.cluster.plugins.module_utils.windows import (
+    answers,
+    command,
+    network,
+    script,
+    services,
+)
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import guard, servers
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import HostDisk
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import (
     FILE,
     Host,
     command_line,
     refuse_options,
 )
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.registration import Launch, Registration
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
 
 Params = t.Mapping[str, t.Any]
 
@@ -40,11 +54,17 @@ SEEN_TIMEOUT_S = 10.0
 
 def refuse_unsupported(params: Params) -> None:
     """ServiceError for a node that cannot be a service, or a manager that there is not; options are never ignored."""
-    refuse_options(params, "arguments", "environment", "user", "group", "start_empty", "replaces", "upgrade")
+    refuse_options(params, "arguments", "environment", "group", "replaces")
     version, is_node = params["version"], params["kind"] == "database"
     traits = families.traits(version)
     if params["provider"] not in ("auto", "windows"):
         problem = f"provider is {params['provider']}, but this machine is Windows"
+    elif params["user"] and params["user"] not in services.ACCOUNTS:
+        problem = f"user is {params['user']}, but on Windows it is {' or '.join(services.ACCOUNTS)}"
+    elif params["state"] == "reloaded":
+        problem = "state is reloaded, but Windows has no signal for that"
+    elif params["upgrade"] and params["state"] != "restarted":
+        problem = f"state is {params['state']}, but an upgrade is a restart"
     elif traits.windows_service if is_node else traits.managers:
         return
     elif not is_node:
@@ -56,7 +76,7 @@ def refuse_unsupported(params: Params) -> None:
             f"a node of {version} cannot be a service of Windows: it does not answer the service control manager. "
             "24.10.6 and later ones of 24.10, and 25.1.0 and later can"
         )
-    hint = "Nothing was changed. Set provider, kind and version of the service"
+    hint = "Nothing was changed. Correct this option of the task"
     raise ServiceError(problem, where=params["name"], hint=hint)
 
 
@@ -74,52 +94,81 @@ class WindowsService:
         self._is_node = params["kind"] == "database"
         # A node ends with 0 to cut its log, which Windows takes for a wish.
         self._again = families.traits(params["version"]).truncations if self._is_node else 0
-        if self._is_node and re.search(r"\s", self._program + self._config):
-            raise self._error(
-                f"a path has a space: {self._program} --config={self._config}",
-                "Nothing was changed. Windows could start another program than the one that is meant; choose "
-                "directories without spaces",
-            )
         self._result = states.Outcome()
-        # What net.exe has printed, where it was run together with the installer; nothing in check mode.
-        self._start_ran: list[answers.Ran] | None = None
+        self._registration = Registration(host, self._server, params, self._result)
+        self._is_new = False
+        # What net.exe gave, where it was run together with the installer.
+        self._started: list[answers.Ran] = []
 
     def bring_to(self, state: str, cluster: StopPolicy | None) -> dict[str, t.Any]:
         """``started``, ``stopped``, ``restarted``, ``installed`` or ``absent``; the result of the task."""
-        self._server.prefetch(state, self._program)
+        self._server.prefetch(state, self._program, self._registration.parts if state in states.PRESENT else ())
         found = self._server.read()
         ends, stops, starts = states.steps(state, is_up=found.state == services.RUNNING, runs=found.runs)
-        files = self._server.files(required=state in ("started", "restarted") and not self._host.check_mode)
+        staged = self._staged()
+        required = state in ("started", "restarted") and not self._host.check_mode
+        in_use = self._server.files(required=required and not staged)
+        files = in_use
+        if staged:
+            self._refuse_without_way_back()
+            files = self._server.files(
+                required=required, current=lambda path: str(staged.current(PureWindowsPath(path)))
+            )
         self._result.warnings += files.warnings
         if starts and files.effective:
             readiness.contact(files.effective)  # which refuses a port of 0
         if starts and not stops:
             self._refuse_taken(files)
             self._refuse_join(files, cluster)
+        missing = {}
         if state in states.PRESENT:
-            found = self._install(found, then_start=starts and not stops)
-            self._set_start_mode(found)
+            missing = self._registration.missing_rights(files)
+            # The vendor's installer leaves the default settings, so its service can start in the same script.
+            is_default = not (
+                self._is_node or missing or staged or self._params["user"] or self._params["enabled"] is False
+            )
+            self._install(found, then_start=starts and is_default and not self._host.check_mode)
         with contextlib.ExitStack() as held:
             permitted = permission.Permission()
             if stops:
-                running = self._server.running(files)
+                running = self._server.running(in_use)
                 stop = Stop(self._name, tuple(running.addresses.values()), running.cluster_size)
-                asked = permission.permit(cluster, stop, hold_s=2 * self._timeout_s, check_mode=self._host.check_mode)
-                permitted = held.enter_context(asked)
+                permitted = held.enter_context(guard.permit(self._host, cluster, stop, hold_s=2 * self._timeout_s))
+            self._registration.grant(missing)
+            if stops:
+                self._result.change(self._name, "running\n", "stopped\n" if ends else "running, restarted\n")
+                self._stop(running, permitted)
                 self._result.warnings += permitted.warnings
-                self._stop(running, "stopped" if ends else "running, restarted", permitted.confirm)
             elif ends:
                 self._warn_of_orphans(files)
             if starts:
-                if stops and not self._host.check_mode:
+                if not stops:
+                    self._result.change(self._name, f"{(found.state or services.STOPPED).lower()}\n", "running\n")
+                elif not self._host.check_mode:
                     self._refuse_taken(files)
-                self._start(files, found, is_restart=stops)
-                self._result.seen = permitted.wait_until_back(self._has_ended)
-            elif state == "started":
+                self._begin(files, in_use, permitted, staged, cluster.stall_s if cluster else self._timeout_s)
+            else:
+                self._settle(state, files)
+        return self._outcome(self._server.files(required=False) if staged else files)
+
+    def _settle(self, state: str, files: servers.Files) -> None:
+        """Bring the settings of a service to the state, where nothing is to be started."""
+        registration, runs = self._registration, self._server.found.runs
+        if state == "stopped":
+            registration.disable()
+        elif state == "absent":
+            registration.keep_task(is_wanted=False)
+            self._uninstall(self._server.found)
+        else:
+            if not runs:
+                registration.set_launch(registration.planned(self._program, is_new=self._is_new))
+            if not runs and (self._is_new or self._params["enabled"] is not None):
+                registration.keep_task(is_wanted=False)  # which would start what is only to be installed
+            registration.keep(is_to_run=runs or self._is_new)
+            if runs:
+                registration.keep_task(is_wanted=True)
+            if state == "started":
                 self._check_running(files)
-        if state == "absent":
-            self._uninstall(found)
-        return self._outcome(files)
 
     def _refuse_taken(self, files: servers.Files) -> None:
         """ServiceError if a node of an ended manager lives on: a second one would be started on its data."""
@@ -170,21 +219,25 @@ class WindowsService:
             f"service. To remove it without that: sc.exe delete {self._name}",
         )
 
-    def _install(self, found: servers.ServiceState, *, then_start: bool) -> servers.ServiceState:
+    def _install(self, found: servers.ServiceState, *, then_start: bool) -> None:
         if found.state is not None and not found.settings.is_deleted:
-            return found
+            return
         if found.settings.is_deleted:
             self._wait_until_gone("it is marked for deletion, so it cannot be installed")
         self._require_program()
-        command = services.install(self._program, self._name, self._config)
-        commands = services.create(self._program, self._name, self._config) if self._is_node else [command]
+        installer = services.install(self._program, self._name, self._config)
+        first = services.create(self._program, self._name) if self._is_node else installer
         self._result.change(self._name, "", "installed\n")
-        # Where the installer has done nothing there is nothing to start, and net.exe says so.
-        start = [services.start(self._name)] if then_start and self._params["enabled"] is None else []
-        rans = self._change(*commands, *start)
-        self._start_ran = rans[len(commands) :] if start else None
-        if not rans:
-            return servers.ServiceState(services.STOPPED, services.Settings())
+        self._is_new = True
+        start = [services.start(self._name)] if then_start else []
+        rans = self._change(first, *services.set_recovery(self._name), *start)
+        self._started = rans[-1:] if then_start else []
+        if not rans:  # what the commands would leave
+            account = services.LOCAL_SYSTEM if self._is_node else services.LOCAL_SERVICE
+            mode = services.DISABLED if self._is_node else services.DELAYED
+            settings = services.Settings(account=account, start_mode=mode, recovery=("restart",), on_error=True)
+            self._server.found = servers.ServiceState(services.STOPPED, settings)
+            return
         waited = wait_until(self._server.again, lambda look: look.state is not None, timeout_s=SEEN_TIMEOUT_S)
         if not waited.ok and self._is_node:
             raise self._error(
@@ -192,20 +245,7 @@ class WindowsService:
                 "Connect as an administrator",
             )
         if not waited.ok:
-            raise services.not_installed(self._name, command_line(*command), rans[0])
-        return waited.last
-
-    def _set_start_mode(self, found: servers.ServiceState) -> None:
-        enabled, mode = self._params["enabled"], found.settings.start_mode
-        if enabled is None or not mode or enabled == (mode in ("auto", "delayed")):
-            return
-        self._result.change(f"start mode of {self._name}", f"{mode}\n", "delayed\n" if enabled else "manual\n")
-        rans = self._change(services.set_start_mode(self._name, automatic=enabled))
-        if rans and enabled != (self._server.read().settings.start_mode in ("auto", "delayed")):
-            raise self._error(
-                f"its start mode stayed {mode}: sc.exe exited with {rans[0].code}: {rans[0].output}",
-                "Connect as an administrator",
-            )
+            raise services.not_installed(self._name, command_line(*installer), rans[0])
 
     def _uninstall(self, found: servers.ServiceState) -> None:
         if found.state is None:
@@ -247,12 +287,17 @@ class WindowsService:
             return ""
         return f"the service is {state or 'gone'}" if state in (None, services.STOPPED) else ""
 
-    def _stop(self, running: servers.Running, after: str, confirm: t.Callable[[], None]) -> None:
-        self._result.change(self._name, "running\n", f"{after}\n")
-        confirm()
-        hint = "Nothing else was done. Read the manager's log and the event log of the host"
-        is_done = self._reach(services.stop(self._name), (services.STOPPED, None), hint)
-        if not is_done or not running.addresses:
+    def _stop(self, running: servers.Running, permitted: permission.Permission) -> None:
+        """Disable the service first: no scheduled task and no recovery of Windows starts it until it is enabled."""
+        commands = [services.set_start_mode(self._name, services.DISABLED), services.stop(self._name)]
+        rans = [permitted.send(commands)] if isinstance(permitted, guard.Claimed) else self._change(*commands)
+        if not rans:
+            settings = replace(self._server.found.settings, start_mode=services.DISABLED)
+            self._server.found = replace(self._server.found, settings=settings)
+            return
+        hint = "It is disabled until it is started again. Read its log and the event log of the host"
+        self._reach(rans[-1], (services.STOPPED, None), hint)
+        if not running.addresses:
             return
 
         def left() -> list[network.Listener]:
@@ -271,30 +316,122 @@ class WindowsService:
                 "before you change their files or software"
             )
 
-    def _start(self, files: servers.Files, found: servers.ServiceState, *, is_restart: bool) -> None:
-        if not is_restart:
-            self._result.change(self._name, f"{(found.state or services.STOPPED).lower()}\n", "running\n")
-        reserved = "" if self._is_node else ", and are the URLs reserved (es_urlacl)"
-        hint = f"Read its log and the event log of the host. May its account read {self._config}{reserved}?"
-        if self._reach(services.start(self._name), (services.RUNNING,), hint):
+    def _start(self, files: servers.Files, launch: Launch) -> None:
+        self._registration.set_launch(launch)
+        self._registration.keep(is_to_run=True)
+        rans = self._started or self._change(services.start(self._name))
+        if rans:
+            reserved = "" if self._is_node else ", and are the URLs reserved (es_urlacl)"
+            hint = f"Read its log and the event log of the host. May its account read {self._config}{reserved}?"
+            self._reach(rans[0], (services.RUNNING,), hint)
             self._wait_for_answer(files)
+        self._registration.keep_task(is_wanted=True)
 
-    def _reach(self, command: t.Sequence[str], wanted: tuple[str | None, ...], hint: str) -> bool:
-        """Run net.exe, and wait until the service has one of these states; False in check mode."""
-        rans = self._change(command) if self._start_ran is None else self._start_ran
-        if not rans:
-            return False
+    def _reach(self, ran: answers.Ran, wanted: tuple[str | None, ...], hint: str) -> None:
+        """Wait until the service has one of these states. ``ran``: what net.exe gave."""
         over = (services.STOPPED, None, *wanted)
-        if not (self._start_ran and self._server.found.state in over):  # else it was looked at after that start
+        if not (self._started and self._server.found.state in over):  # else it was looked at after that start
             wait_until(self._server.again, lambda look: look.state in over, timeout_s=self._timeout_s)
         state = self._server.found.state
         if state not in wanted:
             raise self._error(
                 f"it is {state or 'not installed'} and not {wanted[0]} (timeout: {self._timeout_s:g} s); net.exe "
-                f"exited with {rans[0].code}: {rans[0].output}",
+                f"exited with {ran.code}: {ran.output}",
                 hint,
             )
-        return True
+
+    # -- another version or account, and the rollback ------------------------------------------------------------------
+
+    def _staged(self) -> upgrade.StagedFiles | None:
+        given = self._params["upgrade"]
+        if not given:
+            return None
+        paths = tuple(PureWindowsPath(script.check_path(path, where="upgrade.files")) for path in given["files"])
+        return upgrade.StagedFiles(given["from"], self._params["version"], paths, HostDisk(self._host))
+
+    @property
+    def _previous_program(self) -> str:
+        return str(self._params["upgrade"]["executable"] or self._program)
+
+    def _refuse_without_way_back(self) -> None:
+        """ServiceError unless the service can be switched to the new program, and back to the previous one."""
+        line, start = self._server.found.settings.program, self._params["upgrade"]["from"]
+        if line and not command.is_server(line, is_node=self._is_node):
+            raise self._error(f"it runs another program: {line}", "Nothing was stopped. Upgrade this service by hand")
+        self._require_program()
+        if self._params["upgrade"]["revive"] and self._host.kind_of(self._previous_program) != FILE:
+            raise ServiceError(
+                f"the program of {start} is not there, so there would be no way back",
+                where=self._previous_program,
+                hint="Nothing was stopped. Install it there again",
+            )
+
+    def _begin(
+        self,
+        files: servers.Files,
+        in_use: servers.Files,
+        permitted: permission.Permission,
+        staged: upgrade.StagedFiles | None,
+        stall_s: float,
+    ) -> None:
+        """Start the service as planned. If another version or account fails, start what has run before, and fail."""
+        before, wanted = self._registration.launch, self._registration.planned(self._program, is_new=self._is_new)
+        if self._host.check_mode:
+            self._start(files, wanted)
+            return
+        try:
+            if staged:
+                self._registration.disable()  # one that has exited by itself must not come back half changed
+                staged.forward()
+            self._start(files, wanted)
+            if staged:
+                self._prove_version(files, stall_s)
+            self._result.seen = permitted.wait_until_back(self._has_ended)
+        except (ServiceError, HostError) as failure:
+            if not staged and (self._is_new or before.account == wanted.account):
+                raise
+            self._rollback(in_use, permitted, staged, before.account).take(permitted, failure)
+
+    def _rollback(
+        self, in_use: servers.Files, permitted: permission.Permission, staged: upgrade.StagedFiles | None, account: str
+    ) -> upgrade.Rollback:
+        def stop() -> None:
+            running = servers.Running({}, None)
+            if self._server.again().runs:
+                with contextlib.suppress(ServiceError):  # it has just exited
+                    running = self._server.running(self._server.files(required=False))
+            self._stop(running, permission.Permission())
+
+        def revive() -> None:
+            if staged:
+                staged.back()
+            self._refuse_taken(in_use)
+            line = self._registration.planned(self._previous_program if staged else self._program).line
+            self._again = families.traits(self._params["version"]).truncations if self._is_node else 0
+            self._start(self._server.files(required=True), Launch(line, account))
+            permitted.wait_until_back(self._has_ended)
+
+        if staged:
+            may_revive = self._params["upgrade"]["revive"]
+            stays = functools.partial(upgrade.stays_stopped, staged.start, staged.end, revive=may_revive)
+            return upgrade.Rollback(self._name, staged.start, staged.end, stays, stop, revive)
+        advice = ". The new account must be able to read the certificates; to keep the old one, set eventstore_user"
+        new = self._registration.planned(self._program).account
+        return upgrade.Rollback(self._name, account, new, lambda _permitted: (False, advice), stop, revive)
+
+    def _prove_version(self, files: servers.Files, timeout_s: float) -> None:
+        """Each node has to answer in the new version: an archive can have another one, and a manager answers alone."""
+        wanted = self._params["version"]
+        for node in files.nodes.values():
+            answer = self._answer(node.effective, timeout_s)
+            if not is_release(answer["version"], wanted):
+                raise ServiceError(
+                    f"it answers as {answer['version']}, and not as {wanted}",
+                    where=answer["url"],
+                    hint=f"Install {wanted}, or set version (eventstore_version) to that of the installed software",
+                )
+
+    # -- answers -------------------------------------------------------------------------------------------------------
 
     def _check_running(self, files: servers.Files) -> None:
         reasons = self._restart_reasons(files)
@@ -308,11 +445,19 @@ class WindowsService:
             self._result.warnings.append(f"{error.problem}; it must be restarted: {'; '.join(reasons)}")
 
     def _wait_for_answer(self, files: servers.Files, *, timeout_s: float | None = None) -> None:
-        if files.effective is None:
-            return
-        timeout_s = self._timeout_s if timeout_s is None else timeout_s
-        contact = readiness.contact(files.effective)
+        if files.effective:
+            self._result.answer = self._answer(files.effective, self._timeout_s if timeout_s is None else timeout_s)
 
+    def _contact(self, effective: Effective) -> readiness.Contact:
+        """A server that listens on all addresses is asked at one of the host, and not at the controller's loopback."""
+        contact = readiness.contact(effective)
+        if not addresses.is_any(contact.endpoint.host):
+            return contact
+        known = [each for each in addresses.known_as(effective.by_name) if each.port == contact.endpoint.port]
+        return replace(contact, endpoint=min(known) if known else Endpoint(self._host.address, contact.endpoint.port))
+
+    def _answer(self, effective: Effective, timeout_s: float) -> dict[str, t.Any]:
+        contact = self._contact(effective)
         ended = ""
 
         def ask() -> dict[str, t.Any] | GossipError:
@@ -331,10 +476,10 @@ class WindowsService:
             slow = f" {readiness.SLOW}." if self._is_node else ""
             raise self._error(
                 f"the service control manager reports RUNNING, but within {timeout_s:g} s it did not answer the "
-                f"controller as a {self._params['kind']}: {waited.last}",
+                f"controller as a {contact.kind}: {waited.last}",
                 f"It was left running.{slow} Read its log;{reserved} may the controller reach it through the firewall?",
             )
-        self._result.answer = waited.last
+        return waited.last
 
     def _error(self, problem: str, hint: str = "") -> ServiceError:
         return ServiceError(problem, where=self._name, hint=hint)
@@ -347,8 +492,7 @@ class WindowsService:
         wanted = self._params["state"] in states.PRESENT
         warnings = list(self._result.warnings)
         if wanted and found.state is not None:
-            warnings += services.recovery_problems(self._name, found.settings)
-            warnings += self._program_warnings(found.settings)
+            warnings += self._registration.warnings(self._program)
         return {
             "changed": self._result.changed,
             "status": found.state or "not installed",
@@ -362,21 +506,12 @@ class WindowsService:
             **({"seen": self._result.seen} if self._result.seen else {}),
         }
 
-    def _program_warnings(self, settings: services.Settings) -> list[str]:
-        directory = ntpath.normpath(ntpath.dirname(self._program)).lower()
-        if not settings.program or directory in settings.program.lower():
-            return []
-        return [
-            f"{self._name} was installed from another place: {settings.program}. To run {self._program}: es_service "
-            "with state: absent, then state: started"
-        ]
-
     def _restart_reasons(self, files: servers.Files) -> list[str]:
         pid, started = self._server.found.pid, self._server.found.started
         if pid is None:
             return []
         # All are UTC in ISO 8601, so their order is that of their texts.
-        return [
+        return self._registration.differences(self._program) + [
             f"{path} was written after pid {pid} was started"
             for path, written in files.written.items()
             if written > started

@@ -23,3 +23,10 @@
   ansible.builtin.file:
     path: "{{ preflight_look.full_stop_mark }}"
     state: absent
+  when: not __upgrade_on_windows
+
+- name: Record on Windows that the full stop has ended
+  eventstore.cluster.es_config:
+    path: "{{ preflight_look.full_stop_mark }}"
+    state: absent
+  when: __upgrade_on_windows

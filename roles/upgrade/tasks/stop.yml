@@ -22,7 +22,18 @@
     content: "{{ upgrade_hop.from }} -> {{ upgrade_hop.to }}\n"
     dest: "{{ preflight_look.full_stop_mark }}"
     mode: "0644"
-  when: upgrade_hop | length > 0
+  when:
+    - upgrade_hop | length > 0
+    - not __upgrade_on_windows
+
+# There the file has no content: the command line of the service tells the version.
+- name: Record on Windows that the full stop began from a healthy cluster
+  eventstore.cluster.es_config:
+    path: "{{ preflight_look.full_stop_mark }}"
+    options: {}
+  when:
+    - upgrade_hop | length > 0
+    - __upgrade_on_windows
 
 # Uses the plan of the running version, which also finds nodes whose manager has ended.
 - name: Stop the services of the previous version on all machines except the master's

@@ -36,7 +36,7 @@ def main() -> int:
     with server:
         print(f"tests.doubles.windows: listening on {options.listen}", flush=True)
         signal.sigwait({signal.SIGTERM, signal.SIGINT})
-        services.end_all(machine)
+    services.end_all(machine)
     return 0
 
 

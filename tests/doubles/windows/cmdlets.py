@@ -17,8 +17,8 @@ from dataclasses import dataclass
 import dns.exception
 import dns.resolver
 
-from tests.doubles.windows import services, software
-from tests.doubles.windows.accounts import SID, sid_of
+from tests.doubles.windows import rights, services, sockets, software, tasks
+from tests.doubles.windows.accounts import sid_of
 from tests.doubles.windows.machine import Machine, NotUnderstood, Refused
 
 
@@ -104,14 +104,53 @@ def _date_time(machine: Machine, epoch_s: float) -> dict[str, t.Any]:
             raise NotUnderstood(f"DateTime.ToString({form!r})")
         return moment.strftime("%Y-%m-%dT%H:%M:%S")
 
-    return {"tostring": to_string}
+    first = datetime.datetime.min.replace(tzinfo=datetime.timezone.utc)
+    return {"tostring": to_string, "ticks": (moment - first) // datetime.timedelta(microseconds=1) * 10}
+
+
+def _read_all(machine: Machine, path: str) -> bytes:
+    """It lets no one write in the meantime, and a node has its checkpoints open for that."""
+    if path.endswith(".chk") and services.running(machine):
+        raise Refused("The process cannot access the file because it is being used by another process.", 32)
+    return machine.get(path)
+
+
+def _open(machine: Machine, path: str, *how: str) -> dict[str, t.Any]:
+    if how != ("Open", "Read", "ReadWrite"):
+        raise NotUnderstood(f"File.Open with {how}")
+    stream = io.BytesIO(machine.get(path))
+
+    def seek(offset: int, origin: str) -> int:
+        return stream.seek(offset, {"Begin": io.SEEK_SET}[origin])
+
+    return {"read": stream.read, "seek": seek, "length": len(stream.getvalue()), "close": stream.close}
+
+
+def _files(machine: Machine, directory: str, *how: str) -> list[dict[str, t.Any]]:
+    if how != ("*", "AllDirectories"):
+        raise NotUnderstood(f"GetFiles with {how}")
+    top = machine.path(directory)
+    return [
+        {
+            "fullname": "\\".join([directory, *path.relative_to(top).parts]),
+            "lastwritetimeutc": _date_time(machine, path.stat().st_mtime),
+        }
+        for path in top.rglob("*")
+        if path.is_file()
+    ]
+
+
+def _local_time(_machine: Machine) -> dict[str, t.Any]:
+    """The machine has the zone of this computer, as its nodes have."""
+    return {"tostring": lambda form: {"o": datetime.datetime.now().astimezone().isoformat()}[form]}
 
 
 STATIC: dict[tuple[str, str], t.Callable[..., t.Any]] = {
     ("system.io.file", "exists"): lambda machine, path: machine.path(path).is_file(),
     ("system.io.directory", "exists"): lambda machine, path: machine.path(path).is_dir(),
     ("system.io.file", "getlastwritetimeutc"): _written,
-    ("system.io.file", "readallbytes"): lambda machine, path: machine.get(path),
+    ("system.io.file", "readallbytes"): _read_all,
+    ("system.io.file", "open"): _open,
     ("system.io.file", "readalllines"): lambda machine, path: machine.get(path).decode("utf-8-sig").splitlines(),
     ("system.io.file", "writeallbytes"): lambda machine, path, content: machine.put(path, content),
     ("system.io.file", "writealltext"): lambda machine, path, text: machine.put(path, text.encode()),
@@ -128,6 +167,11 @@ STATIC: dict[tuple[str, str], t.Callable[..., t.Any]] = {
     ("system.text.encoding", "utf8"): lambda _machine: {"getbytes": lambda text: text.encode("utf-8")},
     ("system.net.dns", "gethostaddresses"): _addresses,
     ("system.datetime", "utcnow"): _now,
+    ("system.datetime", "now"): _local_time,
+    ("system.net.ipaddress", "any"): lambda _machine: "0.0.0.0",
+    ("system.net.networkinformation.ipglobalproperties", "getipglobalproperties"): lambda machine: {
+        "getactivetcpconnections": lambda: sockets.connections(machine)
+    },
 }
 
 
@@ -152,6 +196,14 @@ def new(machine: Machine, type_name: str, *given: t.Any) -> dict[str, t.Any]:
         if not (machine.drives / drive[:1].upper()).is_dir():
             raise Refused("Could not find the drive. The drive might not be ready or might not be mapped.")
         return {"availablefreespace": machine.setting("free_bytes")}
+    if type_name == "system.io.binaryreader":
+        return {"readbytes": given[0]["read"]}
+    if type_name == "system.io.directoryinfo":
+        return {"getfiles": lambda *how: _files(machine, given[0], *how)}
+    if type_name == "system.net.ipendpoint":
+        return {"address": given[0], "port": given[1]}
+    if type_name == "system.net.sockets.tcpclient":
+        return sockets.client(machine, given[0]["port"])
     raise NotUnderstood(f"New-Object {type_name}")
 
 
@@ -254,17 +306,23 @@ def _processes(machine: Machine) -> list[dict[str, t.Any]]:
     ]
 
 
+def _invoke(machine: Machine, given: dict[str, t.Any]) -> dict[str, int]:
+    """Win32_Service.Change, of the command line only; it returns 2 where access is denied."""
+    query, method, arguments = _take(given, "query", "methodname", "arguments")
+    match = re.fullmatch(r"SELECT \* FROM Win32_Service WHERE Name = '([A-Za-z0-9._-]+)'", query)
+    if not match or method != "Change" or set(arguments) != {"pathname"}:
+        raise NotUnderstood(f"Invoke-CimMethod {given}")
+    if not machine.setting("elevated"):
+        return {"returnvalue": 2}
+    machine.note("ran", {"program": "Win32_Service.Change", "arguments": [match[1], arguments["pathname"]], "code": 0})
+    return {"returnvalue": services.change(machine, match[1], image=arguments["pathname"])}
+
+
 def _acl(machine: Machine, given: dict[str, t.Any]) -> dict[str, str]:
-    """What the nearest folder of acl.json says; else the rights that a folder below C: inherits."""
     (path,) = _take(given, "literalpath")
-    found = machine.path(path)
-    if not found.exists():
+    if not machine.path(path).exists():
         raise Refused(f"Cannot find path '{path}' because it does not exist.")
-    said = {str(machine.path(each)): sddl for each, sddl in machine.read("acl").items()}
-    for each in (found, *found.parents):
-        if str(each) in said:
-            return {"sddl": said[str(each)]}
-    return {"sddl": f"O:BAG:{SID['deployer'][:-5]}-513D:(A;ID;FA;;;BA)(A;ID;FA;;;SY)(A;ID;0x1200a9;;;BU)"}
+    return {"sddl": rights.of(machine, path)}
 
 
 KNOWN: dict[str, t.Callable[..., t.Any]] = {
@@ -276,6 +334,10 @@ KNOWN: dict[str, t.Callable[..., t.Any]] = {
     "get-acl": _acl,
     "get-ciminstance": _instances,
     "get-process": _process,
+    "invoke-cimmethod": _invoke,
+    "register-scheduledtask": lambda machine, given: tasks.register(
+        machine, *_take(given, "taskname", "xml", switches=["force"])
+    ),
     "new-object": new,
 }
 

@@ -6,6 +6,7 @@ drives/C/...     its files, by Windows path
 held.json        {path: how many more times a move or a removal of it is refused, as another program has it open}
 urlacl.json      {"http://192.168.1.11:2112/": "D:(A;;GX;;;LS)"}
 services.json    {name: Service}
+tasks.json       {name: XML} of the scheduled tasks
 ran.jsonl        one line for each program that was run: {"program", "arguments", "code"}
 started.jsonl    one line for each text that PowerShell was started for (psrp: was sent): {"text"}
 refused.jsonl    one line for each text that was not understood: {"why", "text"}
@@ -44,6 +45,9 @@ DEFAULTS: dict[str, t.Any] = {
     "logged_in": True,  # someone sits at the machine: the vendor's installer works
     "marked_s": 0.0,  # how long an uninstalled service stays marked for deletion
     "start_fails": False,
+    "fails_in": "",  # a version whose node exits at once
+    "nodes_run": "",  # the version that a manager starts, whichever is next to it
+    "blocks_low_ports": False,  # a firewall lets no connection out from a port below 1024
     "replace_fails": {},  # {path: number of winerror.h} what ReplaceFile ends with
     "refuse_add": "",  # netsh refuses to add a reservation with this in its descriptor
     "longest_line": 8191,

@@ -2,7 +2,7 @@
 """PowerShell, as much as is sent here: the public grammar reads it, and a construct that is not named below raises.
 
 So the stand-in never says yes to a text that it did not understand. Strings with double quotes, Invoke-Expression,
-``cmd /c``, variables that are no parameter of a function, redirections and cmdlets without ``-ErrorAction Stop`` are
+``cmd /c``, variables outside a function, redirections but ``2>&1``, and cmdlets without ``-ErrorAction Stop`` are
 all not understood.
 """
 
@@ -145,9 +145,12 @@ class _Run:
     def assign(self, node: Node) -> None:
         target, operator, value = node.named_children
         name = _text_of(target).lower()
-        if _text_of(operator) != "=" or name not in ("$null", "$global:lastexitcode"):
+        is_local = bool(self.variables and re.fullmatch(r"\$[a-z]+", name)) and name != "$null"
+        if _text_of(operator) != "=" or not (is_local or name in ("$null", "$global:lastexitcode")):
             raise NotUnderstood(_about(node))
         result = self.value(value)
+        if is_local:
+            self.variables[name] = result
         if name == "$global:lastexitcode":
             self.last_exit_code = int(result)
 
@@ -176,8 +179,15 @@ class _Run:
         return value
 
     def do_try_statement(self, node: Node, caught: bool) -> None:
+        if len(node.named_children) != 2:
+            raise NotUnderstood(_about(node))
         tried, clauses = node.named_children
         (clause,) = clauses.named_children
+        if clauses.type == "finally_clause":
+            try:
+                return self.block(tried, caught=True)
+            finally:
+                self.block(clause, caught=caught)
         if clauses.type != "catch_clauses" or len(clause.named_children) != 1:
             raise NotUnderstood(_about(node))
         try:
@@ -188,6 +198,7 @@ class _Run:
                 self.block(clause, caught=caught)
             finally:
                 self.error = outer
+        return None
 
     def do_flow_control_statement(self, node: Node, _caught: bool) -> None:
         if node.children[0].type != "exit" or len(node.named_children) > 1:
@@ -233,18 +244,33 @@ class _Run:
             raise NotUnderstood(_about(node))
         return handler(node)
 
-    def of_pipeline_chain(self, node: Node) -> list[str]:
-        """Objects, each given to the block of ForEach-Object as ``$_``."""
-        first, second = node.named_children
-        name, elements = second.named_children if second.child_count == 2 else (second, second)
-        blocks = [each for each in elements.named_children if each.type != "command_argument_sep"]
-        if _text_of(name).lower() != "foreach-object" or len(blocks) != 1:
-            raise NotUnderstood(_about(node))
-        block, given = self.value(blocks[0]), self.value(first)
+    def of_pipeline_chain(self, node: Node) -> list[t.Any]:
+        """Objects, each given to the block of ForEach-Object as ``$_``; texts to that of Where-Object."""
+        first, *commands = node.named_children
+        given = self.value(first)
         found = given if isinstance(given, list) else [given]
-        if not isinstance(block, tree_sitter.Node) or not all(isinstance(each, dict) for each in found):
-            raise NotUnderstood(_about(node))
-        return [line for each in found for line in self.captured(_Call(block, {"$_": each}))]
+        for command in commands:
+            name, elements = command.named_children if command.child_count == 2 else (command, command)
+            blocks = [each for each in elements.named_children if each.type != "command_argument_sep"]
+            kind = {"foreach-object": dict, "where-object": str}.get(_text_of(name).lower())
+            block = self.value(blocks[0]) if kind and len(blocks) == 1 else None
+            if not kind or not isinstance(block, tree_sitter.Node) or not all(isinstance(each, kind) for each in found):
+                raise NotUnderstood(_about(node))
+            if kind is dict:
+                found = [line for each in found for line in self.captured(_Call(block, {"$_": each}))]
+            else:
+                found = [each for each in found if self.holds(block, each)]
+        return found
+
+    def holds(self, block: Node, item: str) -> bool:
+        """The block of Where-Object, which is one condition."""
+        while block.type != "pipeline" and len(block.named_children) == 1:
+            block = block.named_children[0]
+        outer, self.variables = self.variables, {**self.variables, "$_": item}
+        try:
+            return self.condition(block)
+        finally:
+            self.variables = outer
 
     def of_string_literal(self, node: Node) -> str:
         (inner,) = node.named_children
@@ -289,7 +315,15 @@ class _Run:
         return value[int(_text_of(index))]
 
     def of_type_literal(self, node: Node) -> cmdlets.Type:
-        return cmdlets.Type(re.sub(r"\s", "", _text_of(node)).strip("[]").lower())
+        return cmdlets.Type(_full(re.sub(r"\s", "", _text_of(node)).strip("[]")))
+
+    def of_hash_literal_expression(self, node: Node) -> dict[str, t.Any]:
+        (body,) = node.named_children
+        pairs = [entry.named_children for entry in body.named_children]
+        return {_text_of(key).lower(): self.value(value) for key, value in pairs}
+
+    def of_decimal_integer_literal(self, node: Node) -> int:
+        return int(_text_of(node))
 
     def of_parenthesized_expression(self, node: Node) -> t.Any:
         (inner,) = node.named_children
@@ -302,8 +336,14 @@ class _Run:
             raise NotUnderstood(_about(node))
         return first + _text(self.value(right))
 
-    def of_comparison_expression(self, node: Node) -> str:
+    def of_comparison_expression(self, node: Node) -> str | bool:
         left, operator, right = node.children
+        if _text_of(operator).lower() in ("-gt", "-match"):
+            one, other = self.value(left), self.value(right)
+            if _text_of(operator).lower() == "-gt" and isinstance(one, int) and isinstance(other, int):
+                return one > other
+            if _text_of(operator).lower() == "-match" and isinstance(one, str) and isinstance(other, str):
+                return bool(re.search(other, one, re.IGNORECASE))
         if _text_of(operator).lower() != "-join":
             raise NotUnderstood(_about(node))
         parts = self.value(left)
@@ -316,6 +356,8 @@ class _Run:
             return self.call(cmdlets.static, value.name, word)
         if _text_of(separator) == "." and value is None:
             return None  # PowerShell's answer without StrictMode
+        if _text_of(separator) == "." and isinstance(value, str) and word == "length" and _text_of(target)[0] == "$":
+            return len(value)
         if _text_of(separator) == "." and isinstance(value, list) and all(word in each for each in value):
             return [each[word] for each in value]
         if _text_of(separator) != "." or not isinstance(value, dict) or word not in value:
@@ -344,7 +386,7 @@ class _Run:
 
     def command(self, node: Node) -> t.Any:
         """What a command gives; a call of a function or a block is not made yet."""
-        operator, words = "", []
+        operator, words, merges = "", [], False
         name: t.Any = ""
         for child in node.named_children:
             if child.type == "command_invokation_operator":
@@ -356,6 +398,7 @@ class _Run:
                 name = self.variables.get(_text_of(inner).lower()) or self.value(inner)
             elif child.type == "command_elements":
                 words = self.words(child)
+                merges = _text_of(child).endswith(" 2>&1")
             else:
                 raise NotUnderstood(_about(node))
         if operator not in ("", "&"):
@@ -373,12 +416,12 @@ class _Run:
             return self.cmdlet(name.lower(), words)
         if any(isinstance(word, _Parameter) for word in words):
             words = [word.text if isinstance(word, _Parameter) else word for word in words]
-        return self.program(name, [str(word) for word in words])
+        return self.program(name, [str(word) for word in words], merges=merges)
 
     def words(self, node: Node) -> list[t.Any]:
         found: list[t.Any] = []
         for child in node.named_children:
-            if child.type == "command_argument_sep":
+            if child.type == "command_argument_sep" or (child == node.named_children[-1] and _text_of(child) == "2>&1"):
                 continue
             if child.type == "command_parameter":
                 found.append(_Parameter(_text_of(child)))
@@ -394,7 +437,7 @@ class _Run:
         if name == "new-object":
             if len(words) != 2 or not isinstance(words[1], list):
                 raise NotUnderstood(f"New-Object {words}")
-            return self.call(cmdlets.new, str(words[0]).lower(), *words[1])
+            return self.call(cmdlets.new, _full(str(words[0])), *words[1])
         given: dict[str, t.Any] = {}
         position = 0
         while position < len(words):
@@ -409,11 +452,14 @@ class _Run:
             raise NotUnderstood(f"{name} without -ErrorAction Stop, whose errors would be overlooked")
         return self.call(cmdlets.KNOWN[name], given)
 
-    def program(self, name: str, arguments: list[str]) -> list[str]:
+    def program(self, name: str, arguments: list[str], *, merges: bool) -> list[str]:
         done = programs.run(self.machine, name, arguments)
         self.last_exit_code = done.code
-        self.ran.errors.extend(done.stderr.splitlines())
         self.ran.succeeded = done.code == 0
+        if merges:  # each line is an error record in 5.1, and an empty one is shown by its type
+            errors = [line or "System.Management.Automation.RemoteException" for line in done.stderr.splitlines()]
+            return [*done.stdout.splitlines(), *errors]
+        self.ran.errors.extend(done.stderr.splitlines())
         return done.stdout.splitlines()
 
 
@@ -433,6 +479,11 @@ class _Parameter:
 def _listed(node: Node) -> list[Node]:
     """The arguments between parentheses."""
     return [each for child in node.named_children for each in child.named_children]
+
+
+def _full(type_name: str) -> str:
+    """The name of a type with its first part, which PowerShell lets one leave out."""
+    return "system." + type_name.lower().removeprefix("system.")
 
 
 def _text_of(node: Node) -> str:

@@ -16,7 +16,7 @@ from dataclasses import dataclass
 
 import psutil
 
-from tests.doubles.windows import accounts, services, texts
+from tests.doubles.windows import accounts, rights, services, texts
 from tests.doubles.windows.machine import Machine, NotUnderstood, Refused
 
 INSTALLER = "eventstore.windowsmanager.exe"
@@ -193,35 +193,22 @@ def _sc(machine: Machine, _program: str, arguments: list[str]) -> Done:
 
 
 def _create(machine: Machine, name: str, words: list[str]) -> int:
-    """Only as es_service does it: a program without quotes, so without spaces, and the option --config."""
-    if len(words) != 4 or words[:3] != ["start=", "delayed-auto", "binpath="]:
+    if len(words) != 4 or words[:3] != ["start=", "disabled", "binpath="]:
         raise NotUnderstood(f"sc.exe create {name} {' '.join(words)}")
-    image = re.fullmatch(r"([A-Za-z]:\\[^\s\"]+\.exe) --config=([A-Za-z]:\\[^\s\"]+)", words[3])
-    if not image:
-        raise NotUnderstood(f"sc.exe create with binpath= {words[3]}")
-    return services.install(machine, name, words[3], "", image[2], account="LocalSystem")
+    code = services.install(machine, name, words[3], "", "", account="LocalSystem")
+    return code or services.change(machine, name, start=services.OFF, delayed=False)
 
 
 def _failure(machine: Machine, name: str, words: list[str]) -> int:
     if words != ["reset=", "0", "actions=", "restart/5000/restart/5000/restart/5000"]:
         raise NotUnderstood(f"sc.exe failure {name} {' '.join(words)}")
-    return _set(machine, name, failure_actions=[(1, 5000)] * 3)
+    return services.change(machine, name, failure_actions=[(1, 5000)] * 3)
 
 
 def _failure_flag(machine: Machine, name: str, words: list[str]) -> int:
     if words != ["1"]:
         raise NotUnderstood(f"sc.exe failureflag {name} {' '.join(words)}")
-    return _set(machine, name, failure_on_non_crash=True)
-
-
-def _set(machine: Machine, name: str, **values: t.Any) -> int:
-    found = services.find(machine, name)
-    if not found:
-        return services.NOT_INSTALLED
-    stored = machine.read("services")
-    stored[found[0]].update(values)
-    machine.write("services", stored)
-    return services.OK
+    return services.change(machine, name, failure_on_non_crash=True)
 
 
 def _remove(machine: Machine, name: str, words: list[str]) -> int:
@@ -247,13 +234,13 @@ MODES = {
 
 
 def _config(machine: Machine, name: str, words: list[str]) -> Done:
-    if len(words) != 2 or words[0] != "start=" or words[1] not in MODES:
+    is_account = words in (["obj=", "LocalSystem"], ["obj=", "NT AUTHORITY\\LocalService"])
+    if not is_account and (len(words) != 2 or words[0] != "start=" or words[1] not in MODES):
         raise NotUnderstood(f"sc.exe config {name} {' '.join(words)}")
     if not machine.setting("elevated"):
         return Done(services.ACCESS_DENIED, f"[SC] OpenService FAILED {services.ACCESS_DENIED}:\r\n\r\n")
-    stored = machine.read("services")
-    stored[name]["start"], stored[name]["delayed"] = MODES[words[1]]
-    machine.write("services", stored)
+    values = {"account": words[1]} if is_account else dict(zip(("start", "delayed"), MODES[words[1]]))
+    services.change(machine, name, **values)
     return Done(0, "[SC] ChangeServiceConfig SUCCESS\r\n")
 
 
@@ -376,7 +363,7 @@ def _registered(machine: Machine) -> list[tuple[int, list[str]]]:
     managers = [
         (each.pid, stored[name]["config"], True)
         for name, each in services.running(machine)
-        if stored[name]["image"].startswith('"')  # a node that is a service itself does not use http.sys
+        if services.is_manager(stored[name])  # a node that is a service itself does not use http.sys
     ]
     nodes = [(each.pid, config, False) for _name, each, config in services.nodes(machine)]
     for pid, config, is_manager in [*managers, *nodes]:
@@ -447,7 +434,29 @@ def _whoami(machine: Machine, _program: str, arguments: list[str]) -> Done:
     return Done(0, "".join(",".join(f'"{cell}"' for cell in row) + "\r\n" for row in rows))
 
 
+def _icacls(machine: Machine, _program: str, arguments: list[str]) -> Done:
+    return Done(rights.icacls(machine, arguments) if machine.setting("elevated") else services.ACCESS_DENIED)
+
+
+def _schtasks(machine: Machine, _program: str, arguments: list[str]) -> Done:
+    if len(arguments) != 4 or [*arguments[:2], arguments[3]] not in (
+        ["/Query", "/TN", "/XML"],
+        ["/Delete", "/TN", "/F"],
+    ):
+        raise NotUnderstood(f"schtasks {' '.join(arguments)}")
+    stored = machine.read("tasks")
+    if arguments[2] not in stored:
+        return Done(1, "", "ERROR: The system cannot find the file specified.\r\n")
+    if arguments[0] == "/Query":
+        return Done(0, stored[arguments[2]].replace("><", ">\r\n<"))
+    del stored[arguments[2]]
+    machine.write("tasks", stored)
+    return Done()
+
+
 PROGRAMS: dict[str, t.Callable[[Machine, str, list[str]], Done]] = {
+    "icacls.exe": _icacls,
+    "schtasks.exe": _schtasks,
     "netsh.exe": _netsh,
     "sc.exe": _sc,
     "net.exe": _net,

@@ -16,11 +16,12 @@ import re
 import struct
 import tempfile
 import threading
+import time
 import typing as t
 
 import spnego
 
-from tests.doubles.windows import shells
+from tests.doubles.windows import shells, tasks
 from tests.doubles.windows.machine import Machine, NotUnderstood, Refused
 from tests.doubles.windows.wsman import WsMan
 
@@ -49,12 +50,24 @@ class WindowsServer(http.server.ThreadingHTTPServer):
         self._accounts.flush()
         os.environ["NTLM_USER_FILE"] = self._accounts.name
         self._thread = threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True)
+        self._ended = threading.Event()
+        self._scheduler = threading.Thread(target=self._run_tasks, daemon=True)
+
+    def _run_tasks(self) -> None:
+        done = int(time.time())
+        while not self._ended.wait(0.5):
+            while done < int(time.time()):
+                done += 1
+                tasks.run_due(self.machine, done % 60)
 
     def __enter__(self) -> WindowsServer:
         self._thread.start()
+        self._scheduler.start()
         return self
 
     def __exit__(self, *_error: object) -> None:
+        self._ended.set()
+        self._scheduler.join()
         self.shutdown()
         self._thread.join()
         self.server_close()

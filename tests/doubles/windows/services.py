@@ -19,7 +19,7 @@ import psutil
 import yaml
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
-from tests.doubles.windows import accounts, software
+from tests.doubles.windows import accounts, rights, software
 from tests.doubles.windows.machine import Machine, Refused
 
 STOPPED, START_PENDING, RUNNING = 1, 2, 4
@@ -31,6 +31,7 @@ SILENT = 1053  # the program does not answer the service control manager within 
 AUTOMATIC, MANUAL, OFF = 2, 3, 4
 STOP_TIMEOUT_S = 20.0
 DRIVE = re.compile(r"[A-Za-z]:[\\/].*", re.DOTALL)
+CONFIG = re.compile(r'(?: --config=| -ManagerConfig )(?:"([^"]*)"|(\S+))')
 
 Service = dict[str, t.Any]
 
@@ -71,6 +72,27 @@ def install(
     }
     machine.write("services", services)
     return OK
+
+
+def change(machine: Machine, name: str, **values: t.Any) -> int:
+    """Set what the registry has; a service that runs is not touched."""
+    found = find(machine, name)
+    if not found:
+        return NOT_INSTALLED
+    config = CONFIG.search(values.get("image", ""))
+    stored = machine.read("services")
+    stored[found[0]].update(values, **({"config": config[1] or config[2]} if config else {}))
+    machine.write("services", stored)
+    return OK
+
+
+def is_manager(service: Service) -> bool:
+    return " -InstanceName " in service["image"]
+
+
+def program_of(service: Service) -> str:
+    """Without quotes, Windows takes the first word."""
+    return _split(service["image"])[0]
 
 
 def uninstall(machine: Machine, name: str) -> int:
@@ -132,7 +154,7 @@ def start(machine: Machine, name: str) -> int:
         return ALREADY_RUNNING
     services = machine.read("services")
     service = services[name]
-    launch = _launch if service["image"].startswith('"') else _launch_node
+    launch = _launch if is_manager(service) else _launch_node
     why = "it fails, as machine.json says" if machine.setting("start_fails") else launch(machine, name, service)
     code = (SILENT if why == NO_SERVICE else TERMINATED) if why else OK
     service["exit_code"] = code
@@ -170,11 +192,12 @@ def _launch(machine: Machine, name: str, service: Service) -> str:
     if unreserved:
         return f"Access is denied: {unreserved[0]} is not reserved for the service's account"
     programs = software.programs(machine.folder / "run")
+    version = machine.setting("nodes_run") or software.version_next_to(machine.path(program_of(service)))
     with (folder / "output").open("ab") as log:
         child = subprocess.Popen(
             [
                 *(sys.executable, str(programs.manager), "--config", str(folder / "manager.yaml")),
-                *("--node-executable", str(programs.node)),
+                *("--node-executable", str(software.node(machine.folder / "run", version))),
                 *("--watchdog-state", str(folder / "state")),
             ],
             stdin=subprocess.DEVNULL,
@@ -194,10 +217,15 @@ NO_SERVICE = "the program is no service"
 
 def _launch_node(machine: Machine, name: str, service: Service) -> str:
     """Start a node that is a service itself, as only some versions can be: the file of the program has its version."""
-    program, _blank, config = service["image"].partition(" --config=")
-    version = machine.get(program).decode()
+    config, version = service["config"], machine.get(program_of(service)).decode()
     if version not in NODE_SERVICES:
         return NO_SERVICE
+    if version == machine.setting("fails_in"):
+        return "it exits at once, as machine.json says"
+    directory = _read(machine, config)["Db"]
+    is_denied = machine.path(directory).exists() and not rights.local_service_writes(machine, directory)
+    if service["account"] != "LocalSystem" and is_denied:
+        return f"Access to the path '{directory}' is denied."
     folder = machine.folder / "run" / name
     folder.mkdir(parents=True, exist_ok=True)
     target = folder / "node.yaml"
@@ -218,7 +246,7 @@ def _launch_node(machine: Machine, name: str, service: Service) -> str:
 
 
 # KurrentDB issue 5255: from 24.10.6 and 25.1.0 on.
-NODE_SERVICES = ("24.10.6", "25.1.0", "26.1.0")
+NODE_SERVICES = ("24.10.6", "24.10.14", "25.1.0", "26.1.0")
 
 # Popen objects are kept, so that ended children are waited for.
 CHILDREN: list[subprocess.Popen[bytes]] = []

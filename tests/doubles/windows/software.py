@@ -48,11 +48,17 @@ def node(folder: Path, version: str) -> Path:
     return made
 
 
+def version_next_to(manager: Path) -> str:
+    """Of the node in the folder of a manager."""
+    program = manager.with_name(NAMES[0])
+    return program.read_text("ascii") if program.is_file() else VERSION
+
+
 def windows_archive(folder: Path, version: str = VERSION) -> Path:
-    """From 20.6 on there is no manager, and the file of the node says its version."""
+    """The file of the node says its version. From 20.6 on there is no manager."""
     path = folder / f"EventStore-Lab-Windows-v{version}.zip"
     traits = families.traits(version)
-    files = dict.fromkeys(NAMES, STAND_IN) if traits.managers else {traits.windows_executable: version.encode()}
+    files = {traits.windows_executable: version.encode(), **({NAMES[1]: STAND_IN} if traits.managers else {})}
     with zipfile.ZipFile(path, "w") as made:
         for name, content in files.items():
             made.writestr(zipfile.ZipInfo(name, archive.TIMESTAMP), content)
@@ -64,4 +70,4 @@ def windows_archive(folder: Path, version: str = VERSION) -> Path:
 if __name__ == "__main__":
     print(windows_archive(Path(sys.argv[1])))
 
-__all__ = ["Programs", "node", "programs", "windows_archive"]
+__all__ = ["Programs", "node", "programs", "version_next_to", "windows_archive"]

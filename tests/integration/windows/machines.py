@@ -83,7 +83,7 @@ class Windows:
 
     def changes(self) -> list[list[str]]:
         """Those that can change something."""
-        looks = ("show", "query", "queryex", "-ano", "print", "/groups")
+        looks = ("show", "query", "/Query", "queryex", "-ano", "print", "/groups")
         return [each for each in self.ran() if not set(looks) & set(each[1:3])]
 
     def starts(self) -> int:
@@ -118,8 +118,10 @@ class Windows:
 class Ansible:
     """Plays over some machines, in a folder of its own."""
 
-    def __init__(self, folder: pathlib.Path) -> None:
+    def __init__(self, folder: pathlib.Path, before: t.Sequence[str] = ()) -> None:
+        """``before``: a command that runs Ansible's programs."""
         self.folder = folder
+        self._before = before
         folder.mkdir(exist_ok=True)
 
     def command(self, program: str, *arguments: str, timeout: float = 400) -> subprocess.CompletedProcess[str]:
@@ -131,7 +133,7 @@ class Ansible:
             "ANSIBLE_FORKS": "8",
         }
         return subprocess.run(
-            [str(BIN / program), *arguments],
+            [*self._before, str(BIN / program), *arguments],
             cwd=self.folder,
             env=environment,
             capture_output=True,

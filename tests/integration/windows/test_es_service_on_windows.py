@@ -92,13 +92,18 @@ def test_the_documented_commands_are_what_is_run(life: t.Any, way: str) -> None:
     install = [PROGRAM, "install", "-InstanceName", "es-one", "-ManagerConfig", CONFIG]
     start, stop = ["net.exe", "start", "es-one"], ["net.exe", "stop", "es-one"]
     mode = ["sc.exe", "config", "es-one", "start="]
+    off, on = [*mode, "disabled"], [*mode, "delayed-auto"]
+    recovery = [
+        ["sc.exe", "failure", "es-one", "reset=", "0", "actions=", "restart/5000/restart/5000/restart/5000"],
+        ["sc.exe", "failureflag", "es-one", "1"],
+    ]
     assert machines[way].changes() == [
-        *(install, start, [*mode, "demand"], [*mode, "delayed-auto"], stop, start, stop, start, stop),
+        *(install, *recovery, start, [*mode, "demand"], on, off, stop, on, start, off, stop, on, start, off, stop),
         [PROGRAM, "uninstall", "-InstanceName", "es-one"],
     ]
     assert machines[way].services == {}
     shown = [each.replace('"', "") for each in results[way]["check"]["commands"]]
-    assert shown == [" ".join(install), " ".join(start)]
+    assert shown == [" ".join(words) for words in (install, *recovery, start)]
 
 
 NODE = "c:\\es\\24.10.6\\EventStore.ClusterNode.exe"
@@ -116,7 +121,6 @@ def test_a_node_is_a_service_itself_from_the_version_that_can_be_one(tmp_path) -
     options = {"NodeIp": ip, "ReplicationIp": ip, "Insecure": True, "Db": "c:\\es\\data", "Log": "c:\\es\\log"}
     steps = {
         "older": node_service("started", "24.10.4"),
-        "blank": node_service("started", config="c:\\a b\\database.yaml"),
         "start": node_service("started"),
         "again": node_service("started"),
         "restart": node_service("restarted"),
@@ -129,17 +133,9 @@ def test_a_node_is_a_service_itself_from_the_version_that_can_be_one(tmp_path) -
         done = dict(zip(steps, Ansible(tmp_path / "ansible").tasks({"one": one}, [*steps.values()])["one"]))
         assert one.refused() == []
         assert one.services == {}
-        create, failure, flag, *others = one.changes()
-        assert create == [
-            *["sc.exe", "create", "es-node", "start=", "delayed-auto", "binpath="],
-            f"{NODE} --config={NODE_CONFIG}",
-        ]
-        assert failure[1:3] + flag[1:3] == ["failure", "es-node", "failureflag", "es-node"]
-        assert [each[:2] for each in others] == [["net.exe", word] for word in ("start", "stop", "start", "stop")] + [
-            ["sc.exe", "delete"]
-        ]
+        assert ["Win32_Service.Change", "es-node", f"{NODE} --config={NODE_CONFIG}"] in one.changes()
+        assert [each[1] for each in one.changes() if each[0] == "net.exe"] == ["start", "stop", "start", "stop"]
     assert "24.10.4 cannot be a service of Windows: it does not answer" in done["older"]["msg"]
-    assert "a path has a space" in done["blank"]["msg"]
     assert [name for name, result in done.items() if result.get("changed")] == ["start", "restart", "remove"]
     assert done["start"]["answer"]["version"].startswith("24.10.6")
     assert done["start"]["recovery"] == ["restart after 5000 ms"] * 3

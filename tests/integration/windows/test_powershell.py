@@ -16,6 +16,7 @@ import pathlib
 import random
 import re
 import shutil
+import socket
 import subprocess
 import sys
 import typing as t
@@ -23,7 +24,8 @@ import zipfile
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.windows import answers, script
+from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
+from ansible_collections.eventstore.cluster.plugins.module_utils.windows import answers, claim, script
 from tests.doubles.windows import powershell as stand_in
 from tests.doubles.windows.machine import Machine
 
@@ -118,6 +120,8 @@ def steps(at: t.Callable[[str], str], checksum: str) -> list[str]:
         *(script.read_file(text), script.kind_of(text), script.kind_of(at("none")), script.read_file(at("none"))),
         *(script.make_directories(place, at("a & b")), script.make_directories(place), script.read_file(place)),
         script.split(at("bundle"), [new, spare]),
+        *(script.copy(new, at("copy")), script.copy(spare, at("copy")), script.read_part(text, 3, 2)),
+        *(script.files_below(at("none")), script.read_part(at("none"), 0, 1)),
         *(script.kind_of(at("bundle")), script.read_file(new), script.read_file(spare)),
         # The first time the place is free, then it is not; sent again after it was done, there is nothing to do.
         *(script.replace([(new, text + "2", old)], keep=True), script.replace([(new, text + "2", old)], keep=True)),
@@ -217,3 +221,50 @@ def test_a_missing_program_is_an_error_that_comes_with_the_other_answers(host: H
     assert answers.ran(missing) is None
     assert (answers.answer(missing) or ("",))[0] == "ERROR"
     assert other == "ES1:DIRECTORY"
+
+
+def test_the_reason_on_stderr_the_files_of_a_directory_and_the_zone_are_read(host: Host) -> None:
+    (host.bin / "net.exe").write_text("#!/bin/sh\necho 'System error 1069' >&2\nexit 2\n")
+    (host.bin / "net.exe").chmod(0o755)
+    (host.folder / "day").mkdir()
+    (host.folder / "day/a b.log").touch()
+    failed, listed, now = host.ask(script.run("net.exe"), script.files_below(host.at("")), script.local_time())
+    assert answers.ran(failed) == (2, "System error 1069")
+    (row,) = answers.texts(listed.removeprefix("ES1:FILES:"))
+    assert row[19:] == f" {host.at('day/a b.log')}"
+    assert re.fullmatch("[+-][0-9]{2}:[0-9]{2}", now[-6:])
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root may connect from a port below 1024")
+def test_a_claim_runs_the_stop_unless_it_has_a_rival_is_late_or_a_node_is_down(host: Host) -> None:
+    with (
+        socket.create_server(("127.0.0.1", 0)) as own,
+        socket.create_server(("127.0.0.1", 0)) as other,
+        socket.create_server(("127.0.0.1", 0)) as claimed,
+        socket.socket() as rival,
+        socket.socket() as down,
+    ):
+        down.bind(("127.0.0.1", 0))
+        rival.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        rival.bind(("127.0.0.1", 1023))
+        rival.connect(claimed.getsockname())
+        here, there, taken, gone = (Endpoint(*each.getsockname()) for each in (own, other, claimed, down))
+        now = datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%S")
+        soon, past = claim.ticks(now, 600), claim.ticks(now, -1)
+        stop = [script.run("echo", "stopped")]
+        ports = random.sample(range(700, 1000), 5)
+        printed = host.ask(
+            claim.claiming([here], {ports[0]: there, ports[1]: there}, soon, stop),
+            claim.claiming([taken], {ports[2]: there}, soon, stop),
+            claim.claiming([here], {ports[3]: there}, past, stop),
+            claim.claiming([here], {ports[4]: gone}, soon, stop),
+        )
+        assert other.accept()[1][1] in ports[:2]
+    attempts = [claim.read(text) for text in printed]
+    assert [attempt and attempt.kind for attempt in attempts] == [
+        claim.CLAIMED,
+        claim.RIVALS,
+        claim.LATE,
+        claim.BLOCKED,
+    ]
+    assert ["stopped" in text for text in printed] == [True, False, False, False]

@@ -133,6 +133,8 @@ def wine(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch):
     made = Wine(tmp_path)
 
     def run(_machine: Machine, program: str, arguments: list[str]) -> programs.Done:
+        if [program, arguments[0]] in (["sc.exe", "config"], ["sc.exe", "failure"], ["sc.exe", "failureflag"]):
+            return programs.Done()  # wine has none of these
         done = made.run(program, *arguments)
         # Where there is no such service, wine says nothing, and ends with 1 or 0; Windows ends with 1060.
         if [program, arguments[0]] == ["sc.exe", "query"] and not done.stdout:
@@ -144,6 +146,7 @@ def wine(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch):
     monkeypatch.setattr(programs, "_installer", run)
     monkeypatch.setitem(cmdlets.KNOWN, "get-ciminstance", made.instances)
     monkeypatch.setitem(cmdlets.KNOWN, "get-process", made.process)
+    monkeypatch.setattr(services, "recovers", lambda _settings: True)
     # Nobody answers over HTTP here, and that is not what is asked of wine.
     monkeypatch.setattr(readiness, "ask", lambda *_asked: {})
     try:
@@ -157,6 +160,7 @@ def test_a_service_from_its_installation_to_its_removal(wine: Wine) -> None:
         params = {
             **{"name": "es-one", "kind": "manager", "provider": "auto", "version": "3.4.0", "executable": PROGRAM},
             **{"config": CONFIG, "state": state, "enabled": None, "timeout": 30.0, "cluster": None},
+            **{"user": None, "writable": [], "upgrade": None},
         }
         wine.ran.clear()
         return WindowsService(Host(t.cast("t.Any", wine), "wine", False), params).bring_to(state, cluster_of(params))
@@ -166,7 +170,6 @@ def test_a_service_from_its_installation_to_its_removal(wine: Wine) -> None:
     assert (started["changed"], started["status"], started["start_mode"]) == (True, "RUNNING", "auto")
     assert [PROGRAM, "install", "-InstanceName", "es-one", "-ManagerConfig", CONFIG] in wine.ran
     assert ["net.exe", "start", "es-one"] in wine.ran
-    assert "Windows does not restart it after a failure" in started["warnings"][0]
     (first,) = wine.processes()
 
     assert bring("started")["changed"] is False

@@ -221,8 +221,9 @@ def test_a_stop_that_the_cluster_can_do_without_is_done_and_a_restart_waits_unti
         task["eventstore.cluster.es_service"]["cluster"]["wait"] = 15
     restarted, stopped = plays.tasks({"node1": node1}, tasks)["node1"]
     assert (restarted.get("msg"), stopped.get("msg")) == (None, None)
-    net = ["net.exe", "stop", SERVICE], ["net.exe", "start", SERVICE]
-    assert node1.changes()[done:] == [*net, net[0]]
+    stop = [["sc.exe", "config", SERVICE, "start=", "disabled"], ["net.exe", "stop", SERVICE]]
+    start = [["sc.exe", "config", SERVICE, "start=", "delayed-auto"], ["net.exe", "start", SERVICE]]
+    assert node1.changes()[done:] == [*stop, *start, *stop]
     assert (restarted["status"], stopped["status"]) == ("RUNNING", "STOPPED")
     assert curl(f"http://{NET}.11:2113/info")[0] == 0
     assert json.loads(curl(f"http://{NET}.12:30778/gossip?format=json")[1])["members"]
@@ -256,19 +257,6 @@ def test_a_node_that_outlived_its_manager_is_seen_behind_http_sys_and_no_second_
     node.wait(60)
     assert plays.tasks({"node1": node1}, [es_service("started")])["node1"][0]["changed"]
     wait_for(lambda: has_full_cluster(NET))
-
-
-def test_a_roll_to_another_version_is_planned_and_refused_before_anything_is_brought(site: Site) -> None:
-    before = {host: (machine.services, machine.changes()) for host, machine in site.machines.items()}
-    done = site.play("rolling_upgrade.yml", "-e", "eventstore_version=3.9.4", "-e", "upgrade_accept=3.9.4")
-    assert done.returncode == 2
-    shown = " ".join(done.stdout.split())
-    assert "from 3.4.0 to 3.9.4 in 1 hop" in shown, done.stdout
-    assert "Not upgraded: node1, node2, node3 run Windows" in shown
-    assert {host: (machine.services, machine.changes()) for host, machine in site.machines.items()} == before
-    assert [machine.machine.directories("c:\\EventStore") for machine in site.machines.values()] == [
-        ["c:\\EventStore\\3.4.0"]
-    ] * 3
 
 
 def test_remove_leaves_only_data(site: Site) -> None:

@@ -17,7 +17,7 @@ pytest.importorskip("tree_sitter_powershell")
 pytest.importorskip("psrpcore")
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import HostError
-from ansible_collections.eventstore.cluster.plugins.module_utils.windows import answers, script
+from ansible_collections.eventstore.cluster.plugins.module_utils.windows import answers, restarts, script
 from tests.doubles.windows import powershell, programs, shells
 from tests.doubles.windows.machine import Machine, NotUnderstood
 
@@ -37,6 +37,7 @@ VALUES: dict[str, t.Any] = {
     **{"account": "CONTOSO\\it's $x", "name": "it's $x", "drive": "c", "service": "es"},
     **{"checksum": "0" * 64, "files": [(PATH, f"{OTHER}1", f"{OTHER}2")], "keep": False},
     **{"marker": (f"{PATH}.txt", "it's"), "left": (PATH,), "paths": (OTHER,)},
+    **{"source": PATH, "start": 1, "count": 2, "line": f'"{PATH}" x', "xml": restarts.definition("es")},
 }
 MADE = {
     name: function
@@ -161,7 +162,7 @@ def test_no_text_is_made_elsewhere() -> None:
         "& 'netsh.exe' 'http' 'show' 'servicestate'",
         "param($x)",
         "throw 'x'",
-        "try { 'a' } finally { 'b' }",
+        "try { 'a' } catch { 'b' } finally { 'c' }",
         "try { 'a' } catch [System.IO.IOException] { 'b' }",
         "'open",
         "if ('a') { 'b' }",

@@ -1025,13 +1025,6 @@ WRONG = [
         id="managers of today",
     ),
     pytest.param(
-        machines({**TODAY, **WINDOWS}),
-        ["wrong-value"] * 3,
-        ["24.10.4", "service of Windows"],
-        "on Linux",
-        id="Windows before nodes are services",
-    ),
-    pytest.param(
         machines({**TODAY, **WINDOWS, "eventstore_version": "24.10.6"}),
         ["certificates-on-windows"],
         ["node1, node2, node3"],

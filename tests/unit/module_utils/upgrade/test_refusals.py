@@ -57,7 +57,6 @@ REFUSED = [
     (begin(looks={"node1": RUNS}), ["node2, node3 would be left out", "without --limit"]),
     (begin([], asked=Asked(to="5.0.11")), ["upgrade_to is 5.0.11", "Set eventstore_version, which is 4.1.4, to"]),
     (begin([], problems=[PROBLEM]), ["- behind: node2/database"]),
-    (begin(made=WINDOWS), ["node1, node2, node3 run Windows", "README"]),
     (begin([ROLL, ROLL]), ["4.1.4 is 2 hops away", "Set eventstore_version to 4.1.4 first"]),
     (
         begin(made=TODAY, looks=dict.fromkeys(HOSTS, OPEN)),

@@ -141,7 +141,7 @@ def arguments_of(text):
     """The words of a ``run`` script as PowerShell reads single-quoted literals: written anew, to not trust itself."""
     line = text.splitlines()[0]
     assert line.startswith("& ")
-    words, rest = [], line[1:]
+    words, rest = [], line[1:].removesuffix(" 2>&1")
     while rest:
         match = re.match(r" '((?:[^'\u2018\u2019\u201a\u201b]|(['\u2018\u2019\u201a\u201b])\2)*)'", rest)
         assert match, rest
@@ -204,7 +204,7 @@ def test_a_command_that_is_too_long_for_windows_is_refused():
 
 def test_the_page_s_command_in_its_exact_form():
     assert script.run("netsh.exe", "http", "show", "urlacl") == (
-        "& 'netsh.exe' 'http' 'show' 'urlacl'\n''\n'ES1:RC:' + $global:LASTEXITCODE"
+        "& 'netsh.exe' 'http' 'show' 'urlacl' 2>&1\n''\n'ES1:RC:' + $global:LASTEXITCODE"
     )
 
 

@@ -71,6 +71,7 @@ def test_settings_are_read_from_names_that_are_never_translated():
     settings = services.read_settings(Ran(0, REGISTRY))
     assert settings == services.Settings(
         program='"C:\\EventStore\\3.4.0\\EventStore.WindowsManager.exe" -x y',
+        account="NT AUTHORITY\\LocalService",
         start_mode="delayed",
         recovery=("restart after 5000 ms", "restart after 5000 ms", "none after 0 ms"),
     )
@@ -93,13 +94,10 @@ def test_recovery_that_is_not_set_or_damaged_is_none(damaged):
     assert services.read_settings(Ran(0, f"    FailureActions    REG_BINARY    {damaged}")).recovery == ()
 
 
-def test_what_windows_would_not_restart_is_told_with_what_to_type():
-    (never,) = services.recovery_problems("es", services.Settings())
-    assert "sc.exe failure es reset= 86400 actions= restart/5000" in never
-    (crash_only,) = services.recovery_problems("es", services.Settings(recovery=("restart after 5000 ms",)))
-    assert "sc.exe failureflag es 1" in crash_only
-    assert "exit code 0" in crash_only
-    assert services.recovery_problems("es", services.Settings(recovery=("restart after 1 ms",), on_error=True)) == []
+def test_windows_restarts_a_service_only_with_the_action_and_the_flag():
+    assert not services.recovers(services.Settings(on_error=True))
+    assert not services.recovers(services.Settings(recovery=("restart after 5000 ms",)))
+    assert services.recovers(services.Settings(recovery=("restart after 1 ms",), on_error=True))
 
 
 def test_the_page_s_commands():

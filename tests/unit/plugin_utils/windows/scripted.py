@@ -115,6 +115,7 @@ class Scripted:
         self._came: set[str] = set()
         self.starts = 0
         self._connection = types.SimpleNamespace(transport=transport)
+        self._play_context = types.SimpleNamespace(remote_addr="192.168.1.11")
         self.host = Host(t.cast("t.Any", self), "win1", check_mode)
         if not ahead:
             self.host.prefetch = lambda *_parts: None  # type: ignore[method-assign]

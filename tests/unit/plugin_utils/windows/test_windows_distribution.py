@@ -65,7 +65,7 @@ UNPACKED = f"{TEMPORARY}\\EventStore-v3.4.0"
 def coming(archive: pathlib.Path) -> list[Step]:
     """Until it came; what an older run has left goes before."""
     free = said(script.free_bytes("c"), "FREE:1000000")
-    return [*NEW, free, *CLEAR, *done(script.make_directories(ROOT)), copied(archive, ZIP)]
+    return [*NEW, free, kind(ROOT, "DIRECTORY"), *CLEAR, copied(archive, ZIP)]
 
 
 def unpack(archive: pathlib.Path) -> str:

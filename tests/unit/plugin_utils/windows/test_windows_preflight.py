@@ -15,7 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan impor
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import network, script, urlacl
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import host as host_module
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import preflight
-from tests.unit.plugin_utils.windows.scripted import Scripted, Step, content, kind, process, ran, said, state
+from tests.unit.plugin_utils.windows.scripted import Scripted, Step, content, kind, process, ran, registry, said, state
 
 NOW = 1795427490.0  # 2026-11-23T09:51:30
 IP = "192.168.1.11"
@@ -58,6 +58,7 @@ def dns(answer: str) -> Step:
     return said(script.addresses_of("c.local"), answer)
 
 
+TEMPORARY, MARK = "d:\\DATALOSS_WARNING_README.txt", f"{CONFIG['database.yaml']}.3.4.0.full-stop"
 TRUSTED = ("c:\\EventStore", "c:\\EventStore-Config")
 
 
@@ -81,7 +82,11 @@ FINE: dict[str, list[Step]] = {
     "urls": [ran(*urlacl.SHOW, out="")],
     "permissions": [missing(path) for path in TRUSTED],
     "data": [],
+    "temporary": [kind(TEMPORARY, "ABSENT")],
+    "mark": [kind(MARK, "ABSENT")],
 }
+RUNS = [state("RUNNING", service="es-cluster1"), registry("es-cluster1", ImagePath=f'"{MANAGER}" -x')]
+RUNS += [process(812, "es-cluster1")]
 INSTALLED = {"program": [kind(PROGRAM, "FILE")], "manager": [kind(MANAGER, "FILE")], "space": [free("d")]}
 
 
@@ -105,7 +110,7 @@ def look(given: dict[str, t.Any], **answers: list[Step]) -> dict[str, t.Any]:
     directories = {
         path: kind(path, "ABSENT") for path in [given["software"]["root"], given["config_dir"], *given["directories"]]
     }
-    written = [kind(ntpath.join(node["options"]["Db"], "writer.chk"), "ABSENT") for node in given["nodes"]]
+    written = [content(f"d:\\es-data\\{name}", None) for name in ("epoch.chk", "writer.chk")]
     steps = {**FINE, "directories": list(directories.values()), "data": written, **answers}
     with Scripted(*(step for name in FINE for step in steps[name])) as there:
         return preflight.inspect(there, given)
@@ -115,7 +120,17 @@ def test_a_machine_that_can_run_its_part_has_no_problem() -> None:
     assert look(planned()) == {
         **{"changed": False, "problems": [], "notes": [], "full_disks": [], "running": []},
         "software_installed": False,
-        "nodes": [{"name": "database", "running": False, "cluster_size": None, "has_data": False}],
+        "nodes": [
+            {
+                "name": "database",
+                "running": False,
+                "cluster_size": None,
+                "insecure": None,
+                "has_data": False,
+                "checkpoints": {"epoch.chk": None, "writer.chk": None},
+            }
+        ],
+        **{"last_versions": {}, "full_stop_mark": MARK, "full_stop_begun": False},
     }
     assert look(planned(), **INSTALLED)["software_installed"]
 
@@ -126,14 +141,13 @@ def test_the_cluster_size_of_a_node_is_that_of_its_file() -> None:
 
 
 def test_what_runs_holds_its_own_ports() -> None:
-    done = look(planned(), service=[state("RUNNING", service="es-cluster1"), process(812, "es-cluster1")], listeners=[])
+    done = look(planned(), service=RUNS, listeners=[])
     assert done["running"] == [{"service": "es-cluster1", "config": CONFIG["manager.yaml"], "pid": 812}]
     assert done["problems"] == []
 
 
 def test_a_full_drive_of_a_running_node_is_advice() -> None:
-    runs = [state("RUNNING", service="es-cluster1"), process(812, "es-cluster1")]
-    done = look(planned(), service=runs, listeners=[], space=[free("d", 2**20), free("c")])
+    done = look(planned(), service=RUNS, listeners=[], space=[free("d", 2**20), free("c")])
     assert (done["problems"], [each["code"] for each in done["full_disks"]]) == ([], ["disk-full"])
     assert "the disk of drive d has 1 MiB left" in done["notes"][0]
 
@@ -158,6 +172,8 @@ TEST_PROBLEMS: list[tuple[str, dict[str, t.Any], dict[str, list[Step]], str]] = 
     ("port-taken", {}, {"listeners": listeners(http=queue("HTTP://+:2113/X/", pid=816))}, "by process 816"),
     ("disk-full", {}, {"space": [free("d", 2**20), free("c")]}, "drive d has 1 MiB left"),
     ("disk-full", {}, {"space": [free("d"), free("c", 2**20)]}, "drive c has 1 MiB left"),
+    ("temporary-disk", {}, {"temporary": [kind(TEMPORARY, "FILE")]}, "loses all data"),
+    ("other-version", {}, {"service": [state("STOPPED", service="es-cluster1"), registry("es-cluster1", ImagePath=MANAGER.replace("3.4.0", "3.3.0"))]}, "last ran 3.3.0"),  # noqa: E501
     ("no-drive", {}, {"space": [said(script.free_bytes("d"), "ERROR:0|not ready"), free("c")]}, "not ready"),
     ("dns-missing", {}, {"dns": [dns("ADDRESSES:192.168.1.12 192.168.1.11")]}, "192.168.1.13"),
     ("dns-extra", {}, {"dns": [dns(f"ADDRESSES:{ALL_IPS} 10.0.0.1")]}, "10.0.0.1"),
@@ -232,11 +248,20 @@ def test_what_windows_has_not_is_told(variables: dict[str, t.Any], code: str) ->
     assert [each["code"] for each in look(planned(**variables))["problems"]] == [code]
 
 
-@pytest.mark.parametrize(("version", "account"), [("4.1.4", "LOCAL SERVICE"), ("26.1.0", "LocalSystem")])
-def test_the_account_of_a_service_is_that_of_its_kind(version: str, account: str) -> None:
-    given = planned(eventstore_version=version, eventstore_user="x")
-    (problem,) = preflight._services(given)
-    assert problem.hint.endswith(f"as {account}")
+@pytest.mark.parametrize(
+    ("version", "codes"), [("23.10.8", ["no-service"]), ("25.0.1", ["no-service"]), ("26.1.0", [])]
+)
+def test_a_version_that_cannot_be_a_service_has_a_plan_and_is_not_deployed(version: str, codes: list[str]) -> None:
+    """Playbooks that use only HTTP need the plan."""
+    given = planned(eventstore_version=version, eventstore_user="LocalSystem")
+    assert [problem.code for problem in preflight._services(given)] == codes
+
+
+def test_a_database_on_the_temporary_disk_is_advice_once_it_exists() -> None:
+    data = [content("d:\\es-data\\epoch.chk", None), content("d:\\es-data\\writer.chk", b"\1" * 8)]
+    done = look(planned(), data=data, temporary=[kind(TEMPORARY, "FILE")])
+    assert (done["problems"], done["nodes"][0]["checkpoints"]["writer.chk"]) == ([], "AQEBAQEBAQE=")
+    assert "temporary disk" in done["notes"][0]
 
 
 @pytest.mark.parametrize(

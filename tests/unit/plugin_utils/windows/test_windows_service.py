@@ -18,7 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import readiness
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.task import cluster_of
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import joining
-from ansible_collections.eventstore.cluster.plugins.module_utils.windows import network, script, services
+from ansible_collections.eventstore.cluster.plugins.module_utils.windows import network, restarts, script, services
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import service
 from tests.unit.plugin_utils.windows.scripted import (
     Scripted,
@@ -40,14 +40,18 @@ GOOD = {
     **{"Start": "0x2", "DelayedAutostart": "0x1", "ImagePath": f'"{PROGRAM}" -x', "FailureActions": RESTARTS},
     "FailureActionsOnNonCrashFailures": "0x1",
 }
-STOP, START = ran(*services.stop("es")), ran(*services.start("es"))
+OFF = {**GOOD, "Start": "0x4"}
+DISABLE, ENABLE = (ran(*services.set_start_mode("es", mode)) for mode in (services.DISABLED, services.DELAYED))
+STOP, START = [DISABLE, ran(*services.stop("es"))], ran(*services.start("es"))
+RECOVERY = [ran(*words) for words in services.set_recovery("es")]
+RECOVERS = [" ".join(words) for words in services.set_recovery("es")]
 INSTALL = services.install(PROGRAM, "es", CONFIG)
 UNINSTALL = ran(*services.uninstall(PROGRAM, "es"))
 IS_THERE = kind(PROGRAM, "FILE")
 PARAMS: dict[str, t.Any] = {
     **{"name": "es", "kind": "manager", "state": "started", "provider": "auto", "enabled": None, "version": "3.4.0"},
     **{"executable": PROGRAM, "config": CONFIG, "timeout": 10.0, "arguments": [], "environment": {}, "user": None},
-    **{"group": None, "upgrade": None, "cluster": None, "start_empty": False, "replaces": None},
+    **{"group": None, "upgrade": None, "cluster": None, "start_empty": False, "replaces": None, "writable": []},
 }
 
 
@@ -104,18 +108,17 @@ def answers(monkeypatch: pytest.MonkeyPatch) -> list[str]:
 
 
 def test_the_service_that_is_there_afterwards_counts_and_not_how_the_installer_ended() -> None:
-    steps = [IS_THERE, ran(*INSTALL, out="fatal", code=3), *look(None), *look("STOPPED")]
+    steps = [IS_THERE, ran(*INSTALL, out="fatal", code=3), *RECOVERY, *look(None), *look("STOPPED")]
     with Scripted(state(None), NO_NODES, *steps) as there:
         done = bring(there, "installed")
-        assert there.commands == [" ".join(INSTALL)]
+        assert there.commands == [" ".join(INSTALL), *RECOVERS]
     assert (done["changed"], done["status"], done["start_mode"]) == (True, "STOPPED", "delayed")
     assert done["warnings"] == []
 
 
 @pytest.mark.parametrize("printed", ["", "Cannot start service from the command line or a debugger."])
 def test_an_installer_that_ends_with_0_and_installs_nothing_is_explained(clock: list[float], printed: str) -> None:
-    # There is nothing to start then, and net.exe says so.
-    steps = [NO_NODES, IS_THERE, ran(*INSTALL, out=printed), ran(*services.start("es"), code=2)]
+    steps = [NO_NODES, IS_THERE, ran(*INSTALL, out=printed), *RECOVERY, ran(*services.start("es"), code=2)]
     steps.append(state(None, again=True))
     with Scripted(state(None), *steps) as there, pytest.raises(HostError, match="has no service es") as failed:
         bring(there, "started")
@@ -139,7 +142,7 @@ def test_nothing_is_run_that_is_not_there(found: str) -> None:
 def test_a_service_that_is_marked_for_deletion_is_waited_for_before_it_is_installed(clock: list[float]) -> None:
     marked = {**GOOD, "DeleteFlag": "0x1"}
     begin = [*look("STOPPED", marked), NO_NODES]
-    installs = [IS_THERE, ran(*INSTALL), *look("STOPPED")]
+    installs = [IS_THERE, ran(*INSTALL), *RECOVERY, *look("STOPPED")]
     with Scripted(*begin, *look("STOPPED", marked), state(None), *installs) as there:
         assert bring(there, "installed")["changed"]
     with (
@@ -150,13 +153,18 @@ def test_a_service_that_is_marked_for_deletion_is_waited_for_before_it_is_instal
     assert clock[0] >= 10
 
 
-def test_a_service_that_is_there_is_not_installed_again_and_one_from_elsewhere_is_told() -> None:
-    old = {**GOOD, "ImagePath": '"C:\\EventStore\\3.3.0\\EventStore.WindowsManager.exe" -x'}
-    with Scripted(*look("STOPPED", old), NO_NODES) as there:
+def test_a_service_of_another_program_is_left_as_it_is() -> None:
+    with Scripted(*look("STOPPED", {**GOOD, "ImagePath": "c:\\nssm.exe"}), NO_NODES) as there:
         done = bring(there, "installed")
     assert not done["changed"]
-    assert "was installed from another place: " in done["warnings"][0]
-    assert "3.3.0" in done["warnings"][0]
+    assert "runs another program: c:\\nssm.exe" in done["warnings"][0]
+
+
+def test_a_command_line_that_windows_does_not_change_is_an_error() -> None:
+    old = {**GOOD, "ImagePath": '"C:\\EventStore\\3.3.0\\EventStore.WindowsManager.exe" -x'}
+    denied = said(script.set_command_line("es", GOOD["ImagePath"]), "CHANGED:2")
+    with Scripted(*look("STOPPED", old), NO_NODES, denied) as there, pytest.raises(ServiceError, match="returned 2"):
+        bring(there, "started")
 
 
 # -- how it starts, and what follows its end ---------------------------------------------------------------------------
@@ -173,31 +181,30 @@ MODES = [
 def test_a_wrong_start_mode_is_set_and_looked_at(start: str, more: dict[str, str], mode: str, enabled: bool) -> None:
     found = registry(**{**GOOD, "Start": start, **more})
     is_right = enabled == (mode != "manual")
-    sets = ran(*services.set_start_mode("es", automatic=enabled), code=5)  # what it ends with does not count
+    sets = services.set_start_mode("es", services.DELAYED if enabled else services.MANUAL)
     wanted = {**GOOD, "Start": "0x2" if enabled else "0x3"}
-    steps = [] if is_right else [sets, state("STOPPED"), registry(**wanted)]
+    steps = [] if is_right else [ran(*sets), state("STOPPED"), registry(**wanted)]
     with Scripted(state("STOPPED"), found, NO_NODES, *steps) as there:
         assert bring(there, "installed", enabled=enabled)["changed"] is not is_right
     if not is_right:
         with (
-            Scripted(state("STOPPED"), found, NO_NODES, sets, state("STOPPED"), found) as there,
-            pytest.raises(ServiceError, match=f"its start mode stayed {mode}: sc.exe exited with 5"),
+            Scripted(state("STOPPED"), found, NO_NODES, ran(*sets, code=5)) as there,
+            pytest.raises(HostError, match=r"sc\.exe exited with 5"),
         ):
             bring(there, "installed", enabled=enabled)
 
 
-@pytest.mark.parametrize(
-    ("values", "told"),
-    [
-        ({**GOOD, "FailureActions": ""}, "Windows does not restart it after a failure"),
-        ({**GOOD, "FailureActionsOnNonCrashFailures": "0x0"}, "Windows never restarts it after exit code 0"),
-    ],
-)
-def test_a_service_that_windows_would_not_restart_is_told_at_each_run(values: dict[str, str], told: str) -> None:
-    with Scripted(*look("STOPPED", values), NO_NODES) as there:
-        done = bring(there, "installed")
-    assert not done["changed"]
-    assert [told in warning for warning in done["warnings"]] == [True]
+def test_only_a_start_enables_a_service_that_a_stop_has_disabled() -> None:
+    with Scripted(*look("STOPPED", OFF), NO_NODES) as there:
+        assert not bring(there, "installed")["changed"]
+    with Scripted(*look("STOPPED", OFF), NO_NODES, ENABLE, *look("STOPPED"), START, *look("RUNNING")) as there:
+        assert bring(there, "started")["start_mode"] == "delayed"
+
+
+@pytest.mark.parametrize("values", [{"FailureActions": ""}, {"FailureActionsOnNonCrashFailures": "0x0"}])
+def test_a_service_that_windows_would_not_restart_gets_its_recovery(values: dict[str, str]) -> None:
+    with Scripted(*look("STOPPED", {**GOOD, **values}), NO_NODES, *RECOVERY, *look("STOPPED")) as there:
+        assert bring(there, "installed")["changed"]
 
 
 # -- starting ----------------------------------------------------------------------------------------------------------
@@ -208,6 +215,13 @@ def test_a_start_is_over_when_the_manager_answers_and_not_before(answers: list[s
     with Scripted(*FOUND, ran(*services.start("es"), code=2), *waits) as there:
         done = bring(there, "started")
     assert (done["changed"], done["status"]) == (True, "RUNNING")
+    assert answers == ["192.168.1.11:30778"]
+
+
+def test_a_server_that_listens_on_all_addresses_is_not_asked_at_the_controller(answers: list[str]) -> None:
+    everywhere = content(CONFIG, "IntIp: 0.0.0.0\nExtIp: 0.0.0.0\nEnableWatchdog: false\n")
+    with Scripted(*RUNS[:3], everywhere) as there:
+        bring(there, "started")
     assert answers == ["192.168.1.11:30778"]
 
 
@@ -250,6 +264,7 @@ def test_a_manager_that_runs_and_does_not_answer_fails_and_is_left_running(monke
 
 
 NODE_SERVICE = {"kind": "database", "version": "24.10.6", "executable": "c:\\es\\KurrentDB.exe", "config": DATABASE}
+NODE_SERVICE["user"] = "LocalSystem"  # whose rights are not looked at
 NODE_FILE = content(DATABASE, "NodeIp: 192.168.1.11\nReplicationIp: 192.168.1.11\nInsecure: true\n")
 
 
@@ -267,7 +282,8 @@ def test_a_node_that_ends_to_cut_its_log_is_started_again_and_one_that_goes_on_e
 
     monkeypatch.setattr(readiness, "ask", ask)
     again_ = [step for number in range(ends) for step in (*look("STOPPED"), *([START] if number < 2 else []))]
-    with Scripted(*look("STOPPED"), NODE_FILE, *listening(), START, *look("RUNNING", pid=5), *again_) as there:
+    task = [ran(*restarts.query("es"), out=restarts.definition("es"))] if comes_back else []
+    with Scripted(*look("STOPPED"), NODE_FILE, *listening(), START, *look("RUNNING", pid=5), *again_, *task) as there:
         if comes_back:
             assert bring(there, "started", **NODE_SERVICE)["answer"] == {"version": "24.10.6"}
             return
@@ -321,7 +337,7 @@ def test_a_node_that_outlived_its_manager_is_seen_before_a_second_one_is_started
             ):
                 bring(there, wanted)
             assert there.commands == []
-        with Scripted(*FOUND[:2], *NODES, NODE, *held) as there:
+        with Scripted(*look("STOPPED", OFF), *NODES, NODE, *held) as there:
             (told,) = bring(there, "stopped")["warnings"]
         assert "(process 99)" in told
     unknown = listening("0.0.0.0:2113", pid=4)
@@ -354,17 +370,22 @@ def test_a_node_without_data_does_not_outvote_others(
 
 
 def test_a_stop_waits_for_the_end_of_the_service() -> None:
-    waits = [*look("STOP_PENDING") * 2, *look("STOPPED")]
-    with Scripted(*RUNS, *ALONE, ran(*services.stop("es"), code=2), *waits) as there:
+    waits = [*look("STOP_PENDING") * 2, *look("STOPPED", OFF)]
+    with Scripted(*RUNS, *ALONE, DISABLE, ran(*services.stop("es"), code=2), *waits) as there:
         assert bring(there, "stopped")["status"] == "STOPPED"
-    with Scripted(*FOUND) as there:
+    with Scripted(*look("STOPPED", OFF), NO_NODES) as there:
         assert not bring(there, "stopped")["changed"]
+
+
+def test_a_service_that_has_exited_by_itself_is_disabled_by_a_stop() -> None:
+    with Scripted(*FOUND, DISABLE, *look("STOPPED", OFF)) as there:
+        assert bring(there, "stopped")["start_mode"] == "disabled"
 
 
 @pytest.mark.parametrize("wanted", ["stopped", "restarted", "absent"])
 @pytest.mark.parametrize("stays", ["STOP_PENDING", "RUNNING"])
 def test_a_stop_that_does_not_end_fails_and_nothing_follows_it(clock: list[float], wanted: str, stays: str) -> None:
-    steps = [*ALONE, ran(*services.stop("es"), out="2186", code=2), *again(look(stays))]
+    steps = [*ALONE, DISABLE, ran(*services.stop("es"), out="2186", code=2), *again(look(stays))]
     with (
         Scripted(*RUNS, *steps) as there,
         pytest.raises(ServiceError, match=f"it is {stays} and not STOPPED .timeout: 10 s.; .* 2: 2186"),
@@ -440,6 +461,13 @@ def test_what_is_stopped_as_a_manager_has_to_be_one(
     assert there.commands == []
 
 
+def test_a_file_that_is_newer_than_the_node_does_not_tell_its_cluster_size() -> None:
+    newer = content(DATABASE, "IntIp: 192.168.1.11\nExtIp: 192.168.1.11\nClusterSize: 1\n", "2026-11-23T09:00:00")
+    steps = [*RUNS[:3], *NODES, newer, *WITH_NODE]
+    with Scripted(*steps) as there, pytest.raises(ServiceError, match="an unknown number of nodes"):
+        bring(there, "stopped")
+
+
 def test_a_node_below_the_manager_counts_before_it_listens_and_whatever_its_name_is() -> None:
     for row, listens in (
         (RUNS_NODE, listening()),
@@ -450,19 +478,19 @@ def test_a_node_below_the_manager_counts_before_it_listens_and_whatever_its_name
         with Scripted(*RUNS, *steps) as there, pytest.raises(ServiceError, match="not stopped"):
             bring(there, "stopped")
     other = f"{NODE_PID} 5 c:\\x\\EventStore.ClusterNode.exe"  # of another service
-    with Scripted(*RUNS, processes(RUNS_MANAGER, other), *LISTENS, STOP, *look("STOPPED")) as there:
+    with Scripted(*RUNS, processes(RUNS_MANAGER, other), *LISTENS, *STOP, *look("STOPPED", OFF)) as there:
         assert bring(there, "stopped")["changed"]
 
 
 @pytest.mark.parametrize(("cluster", "node"), [(None, SINGLE), (OVERRIDE, NODE)])
 def test_a_cluster_of_one_or_one_whose_name_was_typed_is_stopped(cluster: dict[str, t.Any] | None, node: Step) -> None:
-    ends = [STOP, *look("STOPPED"), *listening()]
+    ends = [*STOP, *look("STOPPED", OFF), *listening()]
     with Scripted(*RUNS[:3], *NODES, node, *WITH_NODE, *ends) as there:
         assert bring(there, "stopped", cluster=cluster)["warnings"] == []
 
 
 def test_nodes_that_outlive_their_manager_are_told(clock: list[float]) -> None:
-    ends = [STOP, *look("STOPPED"), *again(listening("192.168.1.11:1112", pid=NODE_PID))]
+    ends = [*STOP, *look("STOPPED", OFF), *again(listening("192.168.1.11:1112", pid=NODE_PID))]
     with Scripted(*RUNS[:3], *NODES, SINGLE, *WITH_NODE, *ends) as there:
         (told,) = bring(there, "stopped")["warnings"]
     assert f"still listen on 192.168.1.11:1112 (process {NODE_PID})" in told
@@ -490,16 +518,18 @@ def test_what_is_removed_is_gone_and_not_only_told_to_be() -> None:
 
 # -- check mode, and what is refused -----------------------------------------------------------------------------------
 
+STOPS = ["sc.exe config es start= disabled", "net.exe stop es"]
+
 
 @pytest.mark.parametrize(
     ("wanted", "steps", "commands"),
     [
-        ("started", [state(None), NO_NODES], [" ".join(INSTALL), "net.exe start es"]),
-        ("restarted", [*RUNS, *ALONE], ["net.exe stop es", "net.exe start es"]),
+        ("started", [state(None), NO_NODES], [" ".join(INSTALL), *RECOVERS, "net.exe start es"]),
+        ("restarted", [*RUNS, *ALONE], [*STOPS, "sc.exe config es start= delayed-auto", "net.exe start es"]),
         (
             "absent",
             [*RUNS, *ALONE],
-            ["net.exe stop es", f"{PROGRAM} uninstall -InstanceName es"],
+            [*STOPS, f"{PROGRAM} uninstall -InstanceName es"],
         ),
     ],
 )
@@ -519,7 +549,7 @@ def test_check_mode_tells_the_commands_and_runs_none(wanted: str, steps: list[St
         ({"user": "x"}, "user"),
         ({"group": "x"}, "group"),
         ({"upgrade": {"from": "3.3.0"}}, "upgrade"),
-        ({"start_empty": True}, "start_empty"),
+        ({"state": "reloaded"}, "no signal"),
         ({"replaces": "eventstore"}, "replaces"),
     ],
 )

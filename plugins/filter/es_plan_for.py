@@ -1,0 +1,56 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The filter es_plan_for."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.windows import support
+
+DOCUMENTATION = r"""
+name: es_plan_for
+version_added: 2.1.0
+short_description: Check that a playbook can run on the platforms of its machines
+description:
+  - Adds a problem to the plan if the play has Windows machines, and the playbook does not run on Windows.
+positional: _input, playbook, hosts
+options:
+  _input:
+    description: The result of P(eventstore.cluster.es_plan#filter).
+    type: dict
+    required: true
+  playbook:
+    description: The name of a playbook of this collection, such as V(restore).
+    type: str
+    required: true
+  hosts:
+    description: The hosts of the play, C(ansible_play_hosts_all).
+    type: list
+    elements: str
+    required: true
+"""
+
+EXAMPLES = r"""
+plan: "{{ preflight_plan | eventstore.cluster.es_plan_for('restore', ansible_play_hosts_all) }}"
+"""
+
+RETURN = r"""
+_value:
+  description: The plan, with the refusal as its only problem if there is one.
+  type: dict
+"""
+
+
+def es_plan_for(plan: Plan, playbook: str, hosts: t.Sequence[str]) -> Plan:
+    """The plan, for a playbook and the hosts of its play."""
+    machines = [host for host, machine in plan["hosts"].items() if host in hosts and machine["platform"] == "windows"]
+    refusal = support.refusal(playbook, machines)
+    return {**plan, "problems": [refusal.facts()]} if refusal else plan
+
+
+class FilterModule:
+    """The collection's filter es_plan_for."""
+
+    def filters(self) -> dict[str, t.Callable[..., t.Any]]:
+        return {"es_plan_for": es_plan_for}

@@ -1,0 +1,75 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""The claim of a stop as a Windows host makes it: one script connects, looks for rivals, and stops the service.
+
+The rule is that of ``stopping.claim``, with the same source ports, so that the two see each other. No process stays on
+the host between two scripts, so the stop is sent by the script that holds the connections. A node that was stopped
+since the controller's sweep takes no connection; a deadline on the host's clock keeps that sweep fresh.
+"""
+
+from __future__ import annotations
+
+import datetime
+import re
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
+from ansible_collections.eventstore.cluster.plugins.module_utils.windows import answers, network, script
+
+# The sweep may take 2 s, and the start of PowerShell some more.
+FRESH_S = 10
+CLAIMED, RIVALS, LATE, BLOCKED = "CLAIMED", "RIVALS", "LATE", "ERROR"
+
+_ROOT_PORT = "([6-9][0-9][0-9]|10[01][0-9]|102[0-3])"  # claim.ROOT_PORTS
+_TABLE = "[Net.NetworkInformation.IPGlobalProperties]::GetIPGlobalProperties().GetActiveTcpConnections()"
+_ROW = "'' + $_.State + ' ' + $_.LocalEndPoint + ' ' + $_.RemoteEndPoint"
+
+
+class Attempt(t.NamedTuple):
+    """``kind``: CLAIMED, with what the stop has printed; RIVALS, with their addresses; LATE; BLOCKED, with why."""
+
+    kind: str
+    text: str = ""
+
+
+def ticks(host_time: str, later_s: float) -> int:
+    """A time of ``script.time``, so much later, as DateTime.Ticks: in 100 ns since the year 1."""
+    since = datetime.datetime.fromisoformat(host_time) - datetime.datetime.min
+    return int(since.total_seconds() + later_s) * 10**7
+
+
+def claiming(own: t.Iterable[Endpoint], links: t.Mapping[int, Endpoint], deadline: int, stop: t.Sequence[str]) -> str:
+    """The part that runs the parts ``stop`` if its claim holds. ``links``: source port -> another node."""
+    places = "|".join(sorted({_pattern(endpoint) for endpoint in own})) or "none"
+    # Only the side that has closed first is in TimeWait, and then both have.
+    pattern = script.literal(f"^(?!TimeWait)[A-Za-z0-9]+ ({places}) [^ ]+:{_ROOT_PORT}$")
+    text = (
+        f"$rivals = (({_TABLE} | ForEach-Object {{ {_ROW} }} | Where-Object {{ $_ -match {pattern} }}) -join ','); "
+        f"if ($rivals.Length -gt 0) {{ 'ES1:{RIVALS}:' + $rivals }} "
+        f"elseif ([DateTime]::UtcNow.Ticks -gt {deadline}) {{ 'ES1:{LATE}' }} "
+        f"else {{ 'ES1:{CLAIMED}'; {'; '.join(stop)} }}"
+    )
+    for port, other in links.items():
+        text = f"EsLink {port} {script.literal(other.host)} {other.port} {{ {text} }}"
+    return text
+
+
+def _pattern(endpoint: Endpoint) -> str:
+    return f"[^ ]+:{endpoint.port}" if endpoint.host in (network.ANY, "::") else re.escape(str(endpoint))
+
+
+def read(printed: str) -> Attempt | None:
+    """What ``claiming`` gave; None if it is no answer of that part."""
+    first, _newline, rest = printed.partition("\n")
+    if first.rstrip() == f"{answers.MARK}{CLAIMED}":
+        return Attempt(CLAIMED, rest)
+    said = answers.answer(printed)
+    if said is None or said.kind not in (RIVALS, LATE, BLOCKED):
+        return None
+    if said.kind != RIVALS:
+        return Attempt(said.kind, said.value)
+    addresses = {row.rpartition(" ")[2].rpartition(":")[0] for row in said.value.split(",")}
+    return Attempt(RIVALS, ", ".join(sorted(addresses)))
+
+
+__all__ = ["BLOCKED", "CLAIMED", "FRESH_S", "LATE", "RIVALS", "Attempt", "claiming", "read", "ticks"]

@@ -1,0 +1,63 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""The command line of a service: which program and file it names, and the same line with the planned ones.
+
+All other words stay as they are: what the vendor's installer writes there is not documented.
+"""
+
+from __future__ import annotations
+
+import ntpath
+import re
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.versions import release
+from ansible_collections.eventstore.cluster.plugins.module_utils.windows import network
+
+_PROGRAM = re.compile(r'^\s*(?:"([^"]*)"|(.*?\.exe)(?=\s|$))', re.IGNORECASE)
+_CONFIG = re.compile(r'(?<=\s)(--?config[=\s]+|-ManagerConfig[:\s]+)(?:"([^"]*)"|(\S+))', re.IGNORECASE)
+
+
+def of_node(program: str, config: str) -> str:
+    """As the vendor's installation page of 26.1 has it."""
+    return f"{_quoted(program)} --config={_quoted(config)}"
+
+
+def program_of(line: str) -> str:
+    found = _PROGRAM.match(line)
+    return (found[1] or found[2] or "") if found else ""
+
+
+def version_of(line: str) -> str:
+    """The version whose directory the program is in; empty if it is in none."""
+    return next(filter(release, reversed(re.split(r"[\\/]", program_of(line))[:-1])), "")
+
+
+def is_server(line: str, *, is_node: bool) -> bool:
+    """Whether it runs the vendor's program itself, and no wrapper."""
+    names = network.NODE_PROGRAMS if is_node else (network.MANAGER_PROGRAM,)
+    return ntpath.basename(program_of(line)).lower() in [name.lower() for name in names]
+
+
+def planned(line: str, program: str, config: str) -> str:
+    """The line with this program and this file; the same text if it has them."""
+    given, named = _PROGRAM.match(line), _CONFIG.search(line)
+    # Without quotes, Windows would try c:\Program.exe for c:\Program Files\….
+    is_safe = given and (given[1] or not re.search(r"\s", program))
+    if is_safe and _is_same(program_of(line), program) and (not named or _is_same(named[2] or named[3] or "", config)):
+        return line
+    rest = line[given.end() if given else 0 :]
+    rest = _CONFIG.sub(lambda option: option[1] + _quoted(config, always=bool(option[2])), rest, count=1)
+    return _quoted(program, always=bool(given and given[1])) + rest
+
+
+def _quoted(path: str, *, always: bool = False) -> str:
+    return f'"{path}"' if always or re.search(r"\s", path) else path
+
+
+def _is_same(one: str, other: str) -> bool:
+    """reg.exe prints in the console's code page, which loses the letters that it does not have."""
+    first, second = (re.sub(r"[^ ->@-~]+", "?", ntpath.normcase(ntpath.normpath(path))) for path in (one, other))
+    return first == second
+
+
+__all__ = ["is_server", "of_node", "planned", "program_of", "version_of"]

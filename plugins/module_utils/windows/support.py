@@ -1,0 +1,32 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""The playbooks that cannot do their work on Windows, and what an operator does in their place."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+
+_SNAPSHOTS = "Restore snapshots of the disks while the nodes are stopped"
+# Those that are not here work, or their first module refuses a Windows host.
+INSTEAD = {
+    "backup": "Take snapshots of the disks",
+    "move_data": "Stop one machine at a time, move its directories, and run playbook site with --limit",
+    "clone": _SNAPSHOTS,
+    "restore": _SNAPSHOTS,
+    "patch": "Update one machine at a time, between playbooks stop and start with --limit",
+    "renew_certificates": "Replace the files on the machines, then run playbook rolling_restart",
+    "clean_logs": "Remove the old directories of the logs by hand",
+}
+
+
+def refusal(playbook: str, machines: t.Sequence[str]) -> Problem | None:
+    """Why a playbook does not begin with these Windows machines in its play."""
+    if not machines or playbook not in INSTEAD:
+        return None
+    text = f"playbook {playbook} does not run on Windows, so nothing was changed"
+    return Problem("not-for-windows", text, INSTEAD[playbook], ", ".join(machines))
+
+
+__all__ = ["INSTEAD", "refusal"]

@@ -1,0 +1,130 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Permission to stop nodes of a Windows host: decided on the controller as on Linux, claimed and sent by the host."""
+
+from __future__ import annotations
+
+import contextlib
+import random
+import time
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import HostError, Problem, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import conditions, permission
+from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.claim import ROOT_PORTS
+from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.lease import LeaseHeld
+from ansible_collections.eventstore.cluster.plugins.module_utils.windows import answers, claim, script
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host, command_line
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.policy import StopPolicy
+
+Commands = t.Sequence[t.Sequence[str]]
+
+# Two that see each other both give way, and the pause decides which one comes first next time.
+LONGEST_PAUSE_S = 2.0
+
+
+@contextlib.contextmanager
+def permit(
+    host: Host, policy: StopPolicy | None, stop: conditions.Stop, *, hold_s: float
+) -> t.Iterator[permission.Permission]:
+    """As ``permission.permit``. Where the other nodes are asked, it gives a ``Claimed``."""
+    if policy and stop.nodes and not policy.override and not host.check_mode:
+        asked = Claimed(host, policy, stop, hold_s=hold_s)
+        with asked.apart():
+            asked.decide()
+            yield asked
+    else:
+        with permission.permit(policy, stop, hold_s=hold_s, check_mode=host.check_mode) as permitted:
+            yield permitted
+
+
+class Claimed(permission.Asked):
+    """The controller's table of connections shows no rival, so the host claims, also where there are managers."""
+
+    def __init__(self, host: Host, policy: StopPolicy, stop: conditions.Stop, *, hold_s: float) -> None:
+        super().__init__(policy, stop, hold_s=hold_s, waits=True)
+        self._host = host
+
+    def _acquire(self) -> bool:
+        """Take the lease where managers grant one: a machine with Linux and a manager makes no claim.
+
+        The vendor's manager grants none, and its internal port need not be in reach of the controller.
+        """
+        machines = (self._host.plan or {}).get("hosts", {}).values()
+        is_needed = any(machine["platform"] != "windows" and machine["manager"] for machine in machines)
+        try:
+            is_granted = super()._acquire()
+        except LeaseHeld as refusal:
+            if is_needed or "no-lease" not in refusal.codes:
+                raise
+            is_granted = False
+        if not is_granted:
+            self._lease = None
+        return is_granted or not is_needed
+
+    def send(self, commands: Commands) -> answers.Ran:
+        """Have the host run the commands of the stop under its claim; what the last one gave."""
+        give_up_at, failures = time.monotonic() + self._wait_s, 0
+        while True:
+            attempt = self._attempt(commands)
+            if attempt.kind == claim.CLAIMED:
+                self._host.commands += [command_line(*command) for command in commands]
+                return answers.ran(attempt.text) or answers.Ran(-1, attempt.text)
+            failures += attempt.kind != claim.RIVALS
+            if failures >= permission.ATTEMPTS or (attempt.kind == claim.RIVALS and time.monotonic() > give_up_at):
+                raise self._not_claimed(attempt)
+            time.sleep(random.uniform(0, LONGEST_PAUSE_S))  # noqa: S311 -- no secret
+            self._acquire()
+            self.decide()
+
+    def _attempt(self, commands: Commands) -> claim.Attempt:
+        # The host's time is read before the sweep, so that the two clocks need not agree.
+        deadline = claim.ticks(self._host.ask(script.time(), expected="TIME", where="clock"), claim.FRESH_S)
+        if self._lease and not self._lease.renew(self._seconds):
+            return claim.Attempt(claim.LATE)
+        cluster = self._sweep(self._size)
+        if self._policy.refusals([self._cluster, cluster], self._stop):
+            return claim.Attempt(claim.LATE)
+        away = conditions.nodes_stopped_by(cluster, self._stop)
+        others = [node.target.address for node in cluster.nodes if node.target and node.answers and node not in away]
+        links = dict(zip(random.sample(ROOT_PORTS, len(others)), others))
+        own = [address for addresses in self._stop.nodes for address in addresses]
+        own += [node.target.address for node in away if node.target]
+        part = claim.claiming(own, links, deadline, [script.run(*command) for command in commands])
+        sent_at = time.monotonic()
+        printed = self._host.run_alone(part)
+        attempt = claim.read(printed)
+        if attempt is None:
+            hint = "It is not known whether the service was stopped: check the host"
+            raise HostError(f"expected the answer of a claim, got {printed!r}", where=self._host.name, hint=hint)
+        if attempt.kind == claim.CLAIMED:
+            self._watch.stop(sent_at)
+        return attempt
+
+    def _not_claimed(self, attempt: claim.Attempt) -> ServiceError:
+        if attempt.kind == claim.RIVALS:
+            text = f"not stopped: another stop is in progress, by es_service on {attempt.text}"
+            return LeaseHeld.of(Problem("lease-held", text, "Wait for it to end", self._where))
+        if attempt.kind == claim.BLOCKED:
+            problem = Problem(
+                "claim-blocked",
+                f"not stopped: {self._host.name} cannot connect to another node ({attempt.text}), so that another "
+                "controller could stop a node at the same time",
+                f"Allow TCP between the nodes from source ports {ROOT_PORTS[0]} to {ROOT_PORTS[-1]}. If no one else "
+                f"can stop a node now, skip all checks with the cluster's name: override: {self._policy.name}",
+                self._where,
+            )
+            return ServiceError.of(problem)
+        problem = Problem(
+            "paused",
+            f"not stopped: {permission.ATTEMPTS} times the cluster changed, the lease was lost, or the sweep was more "
+            f"than {claim.FRESH_S} s old, before {self._host.name} could send the stop",
+            "Check the load of the host and of the controller, and run it again",
+            self._where,
+        )
+        return ServiceError.of(problem)
+
+
+__all__ = ["Claimed", "permit"]

@@ -1,0 +1,175 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""What Windows knows of a service, kept as planned: command line, account, start mode, recovery, task and rights.
+
+Command line and account change only while the service is stopped. So the registry always says what runs or ran last,
+and a difference from the plan is a reason to restart.
+"""
+
+from __future__ import annotations
+
+import ntpath
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.paths import path_problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import states
+from ansible_collections.eventstore.cluster.plugins.module_utils.windows import acl, command, restarts, script, services
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import servers
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+
+
+class Launch(t.NamedTuple):
+    """What a service starts, and as whom."""
+
+    line: str
+    account: str
+
+
+class Registration:
+    """The settings of one service. Each method compares first, and notes what it changes in ``result``."""
+
+    def __init__(
+        self, host: Host, server: servers.Server, params: t.Mapping[str, t.Any], result: states.Outcome
+    ) -> None:
+        self._host, self._server, self._params, self._result = host, server, params, result
+        self._name: str = params["name"]
+        self._account = services.ACCOUNTS[params["user"] or "LocalService"]
+        self._mode = services.MANUAL if params["enabled"] is False else services.DELAYED
+
+    @property
+    def parts(self) -> list[str]:
+        """What will be asked, as far as the arguments tell."""
+        task = [script.run(*restarts.query(self._name))] if self._server.is_node else []
+        return [*task, *map(script.permissions, self._directories(servers.Files()))]
+
+    # -- command line and account --------------------------------------------------------------------------------------
+
+    @property
+    def launch(self) -> Launch:
+        """As the registry has it; the account is empty if it is one with a password."""
+        settings = self._server.found.settings
+        return Launch(settings.program, services.account_in(settings))
+
+    def planned(self, program: str, *, is_new: bool = False) -> Launch:
+        """With this program. A wrapper stays, and so does an account whose password could not be set again."""
+        line, account = self.launch
+        if is_new or line.strip('"') == program:  # as sc.exe has created it
+            line = command.of_node(program, self._params["config"]) if self._server.is_node else line
+        elif command.is_server(line, is_node=self._server.is_node):
+            line = command.planned(line, program, self._params["config"])
+        return Launch(line, self._account if account else "")
+
+    def differences(self, program: str) -> list[str]:
+        """Why the service that runs has to be restarted."""
+        now, wanted = self.launch, self.planned(program)
+        return [f"it was started with {old}, and the plan has {new}" for old, new in zip(now, wanted) if old != new]
+
+    def warnings(self, program: str) -> list[str]:
+        """What differs from the plan and is left as it is."""
+        settings, found = self._server.found.settings, []
+        is_own = command.is_server(settings.program, is_node=self._server.is_node)
+        if settings.program and not is_own and program.lower() not in settings.program.lower():
+            found.append(
+                f"{self._name} runs another program: {settings.program}. To run {program}: es_service with state: "
+                "absent, then state: started"
+            )
+        if settings.account and not self.launch.account:
+            found.append(f"{self._name} runs as {settings.account}. The account and its rights are left as they are")
+        return found
+
+    def set_launch(self, wanted: Launch) -> None:
+        """Only for a service that is stopped."""
+        now = self.launch
+        if wanted.line != now.line:
+            self._result.change(f"command line of {self._name}", now.line and f"{now.line}\n", f"{wanted.line}\n")
+            shown = f"Win32_Service.Change {self._name} PathName={wanted.line}"
+            said = self._host.change(script.set_command_line(self._name, wanted.line), shown=shown)
+            if said and said.value != "0":
+                raise self._error(f"its command line stayed {now.line}: Win32_Service.Change returned {said.value}")
+        if wanted.account != now.account:
+            self._result.change(f"account of {self._name}", f"{now.account}\n", f"{wanted.account}\n")
+            self._run([services.set_account(self._name, wanted.account)])
+        elif wanted.line != now.line and not self._host.check_mode:
+            self._server.again()
+
+    # -- start mode, recovery and task ---------------------------------------------------------------------------------
+
+    def disable(self) -> None:
+        """Keep Windows and every scheduled task from starting a service that is to stay stopped."""
+        if self._server.found.settings.start_mode not in ("", services.DISABLED):
+            self._set_mode(services.DISABLED)
+
+    def keep(self, *, is_to_run: bool) -> None:
+        """Set start mode and recovery. A disabled service stays so, unless it ``is_to_run`` or enabled is set."""
+        settings = self._server.found.settings
+        mode = settings.start_mode
+        is_right = mode in services.AUTOMATIC if self._mode == services.DELAYED else mode == self._mode
+        stays = mode == services.DISABLED and not is_to_run and self._params["enabled"] is None
+        if mode and not services.recovers(settings):
+            self._result.change(f"recovery of {self._name}", "none\n", "restart\n")
+            self._run(services.set_recovery(self._name))
+        if mode and not is_right and not stays:
+            self._set_mode(self._mode)
+
+    def keep_task(self, *, is_wanted: bool) -> None:
+        """Create or remove the task that starts a node again. One that does not start with the machine has none."""
+        if not self._server.is_node:
+            return
+        name, found = restarts.name_of(self._name), self._host.run(*restarts.query(self._name))
+        if not is_wanted or self._mode == services.MANUAL:
+            if not found.code:
+                self._result.change(f"task {name}", "registered\n", "")
+                self._run([restarts.delete(self._name)])
+        elif not restarts.is_as_planned(self._name, found):
+            self._result.change(f"task {name}", "" if found.code else "differs\n", "registered\n")
+            part = script.register_task(name, restarts.definition(self._name))
+            self._host.change(part, shown=f"Register-ScheduledTask -TaskName {name}")
+
+    def _set_mode(self, mode: str) -> None:
+        before = self._server.found.settings.start_mode
+        self._result.change(f"start mode of {self._name}", f"{before}\n", f"{mode}\n")
+        self._run([services.set_start_mode(self._name, mode)])
+
+    # -- rights --------------------------------------------------------------------------------------------------------
+
+    def missing_rights(self, files: servers.Files) -> dict[str, bool]:
+        """The directories of the service on which LOCAL SERVICE lacks rights, and whether it writes to each."""
+        if self._account != services.LOCAL_SERVICE or (self._server.found.settings.account and not self.launch.account):
+            return {}
+        missing = {}
+        for path, is_written in self._directories(files).items():
+            said = self._host.say(script.permissions(path), where=path)
+            has_rights = acl.may_local_service_write if is_written else acl.is_for_local_service
+            if said.kind == "SDDL" and not has_rights(said.value):  # else it is not there yet
+                missing[path] = is_written
+        return missing
+
+    def grant(self, missing: t.Mapping[str, bool]) -> None:
+        """Add these rights. None is taken away."""
+        for path, is_written in missing.items():
+            self._result.change(f"rights of LOCAL SERVICE on {path}", "", "modify\n" if is_written else "read\n")
+        self._run([acl.grant(path, writable=is_written) for path, is_written in missing.items()])
+
+    def _directories(self, files: servers.Files) -> dict[str, bool]:
+        """Directory -> whether the service writes to it."""
+        written, read = list(self._params["writable"]), []
+        if self._server.is_node:
+            read = [ntpath.dirname(self._params[name] or "") for name in ("executable", "config")]
+            options = files.effective
+            written += [str(options.value(name) or "") for name in ("Db", "Index", "Log") if options]
+        found = {**dict.fromkeys(read, False), **dict.fromkeys(written, True)}
+        return {path: is_written for path, is_written in found.items() if not path_problem(path, windows=True)}
+
+    def _run(self, commands: t.Sequence[t.Sequence[str]]) -> None:
+        rans = self._host.change_all(commands, then=self._server.parts) if commands else []
+        for words, ran in zip(commands, rans):
+            self._host.require(words, ran)
+        if rans:
+            self._server.again()
+
+    def _error(self, problem: str) -> ServiceError:
+        return ServiceError(problem, where=self._name, hint="Connect as an administrator")
+
+
+__all__ = ["Launch", "Registration"]
