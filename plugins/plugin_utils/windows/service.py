@@ -18,7 +18,7 @@ from pathlib import PureWindowsPath
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import families
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
-from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
+from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint, is_any
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, HostError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import readiness, states, upgrade
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import joining, permission
@@ -451,7 +451,7 @@ class WindowsService:
     def _contact(self, effective: Effective) -> readiness.Contact:
         """A server that listens on all addresses is asked at one of the host, and not at the controller's loopback."""
         contact = readiness.contact(effective)
-        if not addresses.is_any(contact.endpoint.host):
+        if not is_any(contact.endpoint.host):
             return contact
         known = [each for each in addresses.known_as(effective.by_name) if each.port == contact.endpoint.port]
         return replace(contact, endpoint=min(known) if known else Endpoint(self._host.address, contact.endpoint.port))
