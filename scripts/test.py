@@ -36,7 +36,7 @@ CHECKS = {
     " -n 4 --dist loadfile --no-loadscope-reorder",
     "plays": f"{PYTEST} tests/plays {OTHER_PLAYS} --durations 10 -n 3 --dist loadfile --no-loadscope-reorder",
     "sanity": "python scripts/sanity.py",
-    # Where machines cannot be made it says why, and the integration tests skip those with machines too.
+    # Where machines cannot be made it says why and is skipped, or fails with LAB_HOSTS_REQUIRED, as tests with them do.
     "machines": "scripts/molecule --no-install default take-over",
     "types": "mypy",
     "docs": "python scripts/clean_tree.py antsibull-docs lint-collection-docs --plugin-docs .",

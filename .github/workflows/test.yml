@@ -18,8 +18,7 @@ jobs:
         with:
           persist-credentials: false
       # Only root can make the machines, and networks in which the tests do not meet each other.
-      - run: sudo tests/doubles/hosts/install
-      - run: sudo make test test-plays
+      - run: sudo .ci/run
   matrix:
     runs-on: ubuntu-latest
     timeout-minutes: 90

@@ -1,0 +1,62 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""CI is not green without its machines, where it could have installed them."""
+
+from __future__ import annotations
+
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+
+ROOT = Path(__file__).resolve().parents[2]
+HOSTS = "tests/doubles/hosts"
+
+
+def write_program(path: Path, text: str) -> None:
+    path.write_text(f"#!/bin/sh\n{text}\n")
+    path.chmod(0o755)
+
+
+@pytest.fixture
+def clone(tmp_path: Path) -> Path:
+    """Return a clone with the real .ci/run and box, on a computer where root has apt-get and lacks ip and nft."""
+    for folder in (".ci", HOSTS, "bin"):
+        (tmp_path / folder).mkdir(parents=True)
+    for name in (".ci/run", f"{HOSTS}/box"):
+        shutil.copy(ROOT / name, tmp_path / name)
+    for name in ("dirname", "readlink"):
+        (tmp_path / "bin" / name).symlink_to(str(shutil.which(name)))
+    write_program(tmp_path / "bin/id", "echo 0")
+    write_program(tmp_path / "bin/apt-get", "exit 0")
+    write_program(tmp_path / "bin/make", 'echo "make $* required=$LAB_HOSTS_REQUIRED"')
+    write_program(tmp_path / HOSTS / "install", "echo installed")
+    return tmp_path
+
+
+def run(clone: Path, *command: str) -> subprocess.CompletedProcess[str]:
+    environment = {"PATH": str(clone / "bin")}
+    return subprocess.run(command, cwd=clone, env=environment, capture_output=True, text=True, check=False)
+
+
+def test_root_on_debian_installs_and_then_requires_the_machines(clone: Path) -> None:
+    write_program(clone / HOSTS / "box", "exit 0")
+    done = run(clone, ".ci/run")
+    assert (done.returncode, done.stdout) == (0, "installed\nmake test test-plays required=1\n")
+
+
+def test_root_on_debian_fails_at_once_without_machines(clone: Path) -> None:
+    done = run(clone, ".ci/run")
+    assert (done.returncode, done.stdout) == (1, "installed\n")
+    assert "no machines here: ip is missing" in done.stderr
+
+
+def test_a_failed_installation_fails(clone: Path) -> None:
+    write_program(clone / HOSTS / "install", "exit 100")
+    assert run(clone, ".ci/run").returncode == 100
+
+
+def test_another_user_installs_nothing_and_may_skip(clone: Path) -> None:
+    write_program(clone / "bin/id", "echo 1000")
+    assert run(clone, ".ci/run").stdout == "make test test-plays required=\n"
+    assert run(clone, f"{HOSTS}/box", "true").returncode == 77
