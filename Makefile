@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # ARGS goes to ansible-playbook, T names single checks:  make lab ARGS=--check    make test T="unit mypy"
 .POSIX:
-.PHONY: help lab stop clean fuzz test test-plays test-slow test-matrix rolling molecule bench requirements
+.PHONY: help lab stop clean fuzz test test-plays test-slow test-matrix rolling molecule soak bench requirements
 
 help: # This text
 	@sed -n 's/^\([a-z-]*\): # \(.*\)/\1|\2/p' Makefile | \
@@ -39,6 +39,11 @@ rolling: # Every way to lose a quorum with a play, against the guard; takes many
 molecule: # Scenarios on machines with systemd, made on this computer; T names some
 	@scripts/venv dev
 	@PATH="$$PWD/.venv/bin:$$PATH" scripts/molecule $(T)
+
+soak: # Playbooks, timers and faults in the order that SEED gives, on such machines; ARGS=--help tells more
+	@scripts/venv dev
+	@tests/doubles/hosts/install
+	@.venv/bin/python -m tests.soak --seed "$${SEED:-1}" $(ARGS)
 
 bench: # Measure what tests/bench measures
 	@scripts/venv dev

@@ -200,7 +200,7 @@ class Machine:
                 run("ip", "link", "set", port, "down")
         if self.cgroup.exists():
             (self.cgroup / "cgroup.kill").write_text("1")
-            wait(f"{self.name} ends", lambda: not self.runs(), 10)
+            wait(f"{self.name} ends", lambda: not self.runs(), 60)
         self._forget()
 
     def _forget(self) -> None:
@@ -364,7 +364,7 @@ def perform(options: argparse.Namespace) -> None:
         stop_dns()
     if options.command == "start":
         for machine in options.machines:
-            wait(f"{machine.name} boots", machine.has_booted, 30)
+            wait(f"{machine.name} boots", machine.has_booted, 120)
 
 
 def main() -> int:

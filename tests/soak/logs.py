@@ -1,0 +1,55 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""These functions read and write the files of the stand-in's database, without code of the collection."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import re
+import shutil
+import tempfile
+import uuid
+from pathlib import Path
+
+from lab.node.chunks import HEADER_BYTES
+from lab.node.log import FileLog
+from lab.node.raft import Entry, Kind
+from tests.soak.invariants import Backup
+
+
+def read_log(directory: Path) -> bytes:
+    return b"".join(chunk.read_bytes()[HEADER_BYTES:] for chunk in sorted(directory.glob("chunk-*.0*")))
+
+
+def find_events(log: bytes) -> frozenset[str]:
+    return frozenset(event.decode() for event in re.findall(rb'"eventId":"([-0-9a-f]{36})","eventType":"soak"', log))
+
+
+def open_backup(machine: str, directory: Path) -> Backup:
+    """Open a copy of a backup as a node does, which checks each record."""
+    with tempfile.TemporaryDirectory() as scratch:
+        copy = Path(shutil.copytree(directory / "db", f"{scratch}/db"))
+        try:
+            with contextlib.closing(FileLog(copy)) as log:
+                database = json.loads(log.read(1, 0)[0].payload)["epochId"]
+                return Backup(machine, directory.name, database, log.end, find_events(read_log(copy)))
+        except Exception as error:  # whatever ends a node
+            return Backup(machine, directory.name, damage=str(error).replace(scratch, "") or repr(error))
+
+
+def open_backups(machine: str, directory: Path) -> list[Backup]:
+    """Open what looks like a finished backup to an operator."""
+    backups = []
+    for manifest in sorted(directory.glob("[!.]*/backup.json")):
+        with contextlib.suppress(FileNotFoundError, shutil.Error):  # a timer removes it at this moment
+            backups.append(open_backup(machine, manifest.parent))
+    return backups
+
+
+def write_other_database(directory: Path) -> None:
+    epoch = {"voters": [], "epochId": str(uuid.uuid4()), "prevEpochPosition": -1}
+    events = {"stream": "bills", "events": [{"eventId": str(uuid.uuid4()), "eventType": "billed", "data": {}}]}
+    with contextlib.closing(FileLog(directory)) as log:
+        log.append(
+            [Entry(1, Kind.EPOCH, json.dumps(epoch).encode()), Entry(1, Kind.EVENTS, json.dumps(events).encode())]
+        )

@@ -1,0 +1,88 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""This program runs one sequence on new machines, inside of a box, and writes result.json.
+
+python -m tests.soak.sequence FOLDER    # which has request.json
+"""
+
+from __future__ import annotations
+
+import json
+import sys
+import typing as t
+from pathlib import Path
+
+from tests.doubles.hosts.machines import LabError
+from tests.soak import checks, directories, faults, nights, restores, services
+from tests.soak.cluster import Cluster
+from tests.soak.invariants import Broken, Undecided
+from tests.soak.steps import MACHINES, Step, parse
+
+PERFORMERS: dict[str, t.Callable[[Cluster, Step], None]] = {
+    "site": services.change_option,
+    "rolling_restart": services.restart,
+    "stop": services.stop_and_start,
+    "patch": services.patch,
+    "move_data": directories.move_data,
+    "backup": nights.back_up_by_hand,
+    "restore": restores.restore,
+    "clone": restores.clone,
+    "remove": restores.remove,
+    "replace": services.replace,
+    "scale": services.scale,
+    "upgrade": services.upgrade,
+    "scavenge": services.scavenge,
+    "move_master": services.move_master,
+    "credentials": services.change_credentials,
+    "look": services.look,
+    "night": nights.pass_night,
+    "wrong-disk": faults.swap_disk,
+    "power-cut": faults.cut_power,
+    "reboot": faults.reboot,
+    "full-disk": faults.fill_disk,
+    "cut": faults.cut_network,
+}
+
+
+def perform(cluster: Cluster, steps: list[Step], done: list[Step], switches: t.Collection[str]) -> None:
+    """Add each step to ``done`` as it begins. With each-task, a step is followed by itself with failing tasks."""
+    while steps and ("keep-going" in switches or not cluster.findings):
+        step = steps.pop(0)
+        done.append(step)
+        cluster.say(f"step {len(done)}: {step}")
+        cluster.disturbed = None
+        PERFORMERS[step.name](cluster, step)
+        if "each-task" in switches and not step.troubles and cluster.disturbed:
+            changing = [task.name for task in cluster.disturbed.list_tasks() if task.changed]
+            steps[:0] = list_failures(step, changing)
+        checks.check_all(cluster, site_check="no-site-check" not in switches)
+
+
+def list_failures(step: Step, tasks: t.Iterable[str]) -> list[Step]:
+    failures = []
+    for task in dict.fromkeys(tasks):
+        for machine in ("leader", MACHINES[0], MACHINES[-1]):
+            failures.append(step._replace(on=machine, at=task, troubles=("fail",)))  # noqa: PERF401
+    return failures
+
+
+def main(folder: Path) -> None:
+    request = json.loads((folder / "request.json").read_text())
+    cluster = Cluster(request["setup"], Path(request["collection"]), folder)
+    done: list[Step] = []
+    undecided = ""
+    try:
+        cluster.deploy()
+        perform(cluster, parse(request["steps"]), done, request["switches"])
+    except Broken as broken:
+        cluster.note([broken.finding])
+    except (Undecided, LabError) as error:
+        undecided = str(error)
+    for host in cluster.hosts.values():
+        if host.runs():
+            (folder / f"{host.name}.journal").write_text(host.enter("journalctl", "-q", "-o", "short-iso").stdout)
+    result = {"steps": list(map(str, done)), "findings": cluster.findings, "undecided": undecided}
+    (folder / "result.json").write_text(json.dumps(result, indent=1))
+
+
+if __name__ == "__main__":
+    main(Path(sys.argv[1]))
