@@ -21,6 +21,7 @@ NOT_ANSIBLE = (
     "tests/doubles/",
     "tests/integration/",
     "tests/plays/",
+    "tests/soak/",
     "tests/unit/",
 )
 # Where ansible-core 2.16 to 2.22 look for pip's bootstrap script before they download it.

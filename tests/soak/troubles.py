@@ -22,7 +22,7 @@ def cause(cluster: Cluster, run: Run, playbook: str, machine: str, troubles: t.S
     host = cluster.hosts.get(machine, Host(machine))
     is_held = playbook in HOLDING and machine not in cluster.clients.excused and not host.find_node()
     is_held |= playbook in ("restore", "clone") and not host.find_node()
-    ends = []
+    ends: list[End] = []
     for trouble in troubles:
         if trouble == "kill":
             run.kill()
