@@ -4,7 +4,9 @@ requires_ansible: ">=2.16.0"
 action_groups:
   es:
     - es_backup
+    - es_backup_info
     - es_backup_proof
+    - es_backup_receive
     - es_canary
     - es_certificates
     - es_clone
@@ -12,6 +14,7 @@ action_groups:
     - es_config
     - es_data
     - es_default_acl
+    - es_definitions
     - es_distribution
     - es_drift
     - es_gossip_facts

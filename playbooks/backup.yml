@@ -7,6 +7,8 @@
 #   -e break_lease=<owner>   releases the lease of a killed run; the error message shows the owner
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
+  vars:
+    check_playbook: backup
 
 - name: Back up a node
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"

@@ -14,7 +14,8 @@
   tasks:
     - name: Plan the cluster
       ansible.builtin.set_fact:
-        preflight_plan: "{{ {'problems': check_problems} if check_problems else groups[check_group] | eventstore.cluster.es_plan(hostvars) }}"
+        preflight_plan: "{{ {'problems': check_problems} if check_problems else groups[check_group] | eventstore.cluster.es_plan(hostvars)
+          | eventstore.cluster.es_plan_for(check_playbook | default(''), ansible_play_hosts_all) }}"
       changed_when: preflight_plan.problems | length > 0 # only a change notifies, so the recap of a refused plan has one
       notify: Refuse a plan with problems # a handler that does not run prints nothing
       when: check_plan or check_problems | length > 0

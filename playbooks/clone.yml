@@ -12,6 +12,8 @@
 # The backup comes from the machines, from eventstore_backup_fetch or through eventstore_backup_receive, as in playbook restore.
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
+  vars:
+    check_playbook: clone
 
 - name: Make a backup in which only the passwords of this cluster work
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"

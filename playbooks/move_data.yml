@@ -7,6 +7,8 @@
 # A machine is stopped only if all other nodes are in sync; es_service checks that.
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
+  vars:
+    check_playbook: move_data
 
 - name: Copy the data while the nodes run
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"

@@ -8,6 +8,8 @@
 # A machine stays stopped until its turn ends, whoever else runs a playbook. It is stopped only if all other nodes are in sync; es_service checks that.
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
+  vars:
+    check_playbook: patch
 
 - name: Check the whole cluster before anything is stopped
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
@@ -32,7 +34,7 @@
         update: "{{ eventstore_turn.patch | default([]) | length == 0 }}"
       check_mode: true
       register: patch_found
-      changed_when: ansible_check_mode and patch_needed
+      changed_when: ansible_check_mode and patch_found.updates is defined and patch_needed
       vars: &needed
         services_hold: patch
         patch_needed: "{{ patch_found.updates | length > 0 or patch_found.reboot | length > 0 or eventstore_turn.patch | default([]) | length > 0 }}"
@@ -43,7 +45,7 @@
         tasks_from: end
       vars:
         quorum_until: healthy
-        quorum_done: checked
+        quorum_done: patched
         quorum_show: "{{ ansible_check_mode }}"
 
 - name: Update each machine that needs it, but the master's
@@ -82,6 +84,13 @@
     - name: End the play if nothing was changed
       ansible.builtin.meta: end_play
       when: ansible_check_mode
+
+    - name: Check that the machine runs what it has installed
+      eventstore.cluster.es_patch:
+        update: false
+        verify: true
+      check_mode: true
+      changed_when: false
 
     - name: Wait until the cluster is steady
       ansible.builtin.import_role:

@@ -25,10 +25,11 @@
       loop: "{{ recover_nodes | map(attribute='name') | product(['epoch.chk', 'writer.chk']) }}" # names: a loop's items are shown with -v
       register: recover_checkpoints
       failed_when: recover_checkpoints is failed and 'not found' not in recover_checkpoints.msg
+      when: preflight_plan.hosts[inventory_hostname].platform == 'linux' # on Windows, preflight has read them
 
     - name: Decide which machines are started first
       ansible.builtin.set_fact:
-        recover_order: "{{ ansible_facts.es_gossip | eventstore.cluster.es_recovery(preflight_plan, recover_read) }}"
+        recover_order: "{{ ansible_facts.es_gossip | eventstore.cluster.es_recovery(preflight_plan, recover_read, hostvars) }}"
       vars:
         recover_read: "{{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, ['recover_checkpoints', 'results']))) }}"
       run_once: true

@@ -10,6 +10,8 @@
 # With --limit it restores one node, if the others have quorum.
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
+  vars:
+    check_playbook: restore
 
 - name: Restore the data
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"

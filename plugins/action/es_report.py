@@ -16,7 +16,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.files import at
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import ADVICE
 from ansible_collections.eventstore.cluster.plugins.module_utils.summary import note_lines, summary
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns import REGISTERED, spans, turns
-from ansible_collections.eventstore.cluster.plugins.module_utils.work import settings
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import (
     USER,
     ControllerAction,
@@ -78,6 +77,7 @@ class ActionModule(ControllerAction):
             lines = [*map(overview.Line, notes), *overview.sentence(gossip, done)]
         else:
             lines = [*(self._table(params, plan) if gossip else []), *map(overview.Line, params["outcome"])]
+        lines += [overview.Line(f"{fact['name']}: {fact['value']}", fact["tone"]) for fact in params.get("backups", ())]
         for line in lines:
             show(line.text, color=_colour(line.tone))
         if params["path"]:
@@ -108,7 +108,9 @@ class ActionModule(ControllerAction):
         result = self.step("es_health", {**looked, "support": wait["status"]})
         gossip = result["ansible_facts"]["es_gossip"]
         if wait["status"]:
-            gossip["problems"] += [*self._more_problems(gossip, wait), *wait["problems"]]
+            jobs = self.step("es_jobs", {"registered": "status_backups"})
+            params["backups"] = jobs.get("backups", [])
+            gossip["problems"] += [*self._more_problems(gossip, wait), *jobs["problems"], *wait["problems"]]
         hosts, left = known["ansible_play_hosts_all"], wait["finished"]
         told = summary(
             gossip,
@@ -133,15 +135,13 @@ class ActionModule(ControllerAction):
         return result
 
     def _more_problems(self, gossip: Result, wait: Result) -> t.Iterator[Result]:
-        """Options of running nodes that differ from the plan, and jobs of the timers that have failed."""
+        """Options of running nodes that differ from the plan."""
         # A node that does not answer is a problem already, and so is a wrong password.
         is_refused = any(problem["code"] == "options-unknown" for problem in gossip["problems"])
         if wait["password"] and not is_refused and any(member["answers"] for member in gossip["members"]):
             given = {name: wait[name] for name in ("user", "password") if wait[name]}
             silent = [member["name"] for member in gossip["members"] if not member["answers"]]
             yield from self.step("es_drift", given, make=functools.partial(es_drift.Answering, silent))["problems"]
-        if any(self.variables.get(name) for name in settings.SCHEDULES.values()):
-            yield from self.step("es_jobs", {})["problems"]
 
     def _table(self, params: Result, plan: t.Any) -> list[overview.Line]:
         if self._task.check_mode and params["outcome"] and overview.is_new(params["gossip"], _running(self.variables)):
@@ -183,6 +183,7 @@ def _of_the_play(params: Result, variables: Result) -> Result:
     return {
         "asked": datetime.now(timezone.utc),
         "notes": notes,
+        "backups": params.get("backups", []),
         "outcome": [line for line in params["outcome"] if line not in shown],
         "turns": [*timeline, ("", after)] if timeline and after else timeline,
     }

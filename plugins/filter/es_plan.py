@@ -21,6 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.variables 
     SECRETS,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.version import note
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import addresses
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.vaulted import decrypted, is_vaulted
 
 # Before, a template with something undefined stays as it is; from then on braces that are left are text.
@@ -91,7 +92,9 @@ def es_plan(
     try:
         other = {f"{PREFIX}{name}": str(value) for name, value in (("version", version), ("tls", tls)) if value}
         machines = {str(host): {**_variables(host, hostvars), **other} for host in hosts}
+        unclear = addresses.complete(machines, hostvars)
         made = plan(machines, with_leaving=with_leaving)
+        made["problems"] = addresses.explained(made["problems"], unclear)
     except TopologyError as error:
         raise AnsibleFilterError(f"es_plan: {error}") from None
     doubtful = "" if made["problems"] else note(made["version"], said=made["version_said"])

@@ -41,7 +41,9 @@ INDEX_FILE = re.compile(
     r"|streamExistenceFilter\.(?:dat|chk)|scavenging\.db(?:-wal|-shm|-journal)?"
 )
 INDEX_DIRECTORY = re.compile("stream-existence|scavenging")
-OUR_FILE = re.compile(rf"{NOTES}(?:backup|scavenge|sent|proof|run-[a-z]+)|{FORMER}|{MARK}|backup\.json")
+OUR_FILE = re.compile(
+    rf"{NOTES}(?:backup(?:-disk)?|scavenge|sent|proof(?:-failed)?|run-[a-z]+)|{FORMER}|{MARK}|backup\.json"
+)
 # A node copies an index that it calls corrupt to index-backup-TIME.
 _DIRECTORY = re.compile(rf"index|index-backup-[\d_.-]+|{INDEX_DIRECTORY.pattern}|(?:{re.escape(COPY)}|{ASIDE}){_TIME}")
 

@@ -429,10 +429,12 @@ def _inspect_data(node: NodePlan, *, is_running: bool, is_given_up: bool) -> dic
         place = planned.place(node)
         if place.in_memory:
             return {"has_data": is_running}
-        found = None if is_given_up else data.find(place.db)
+        # While data move, the planned directory has only a part of them.
+        directory = (data.noted(node["config"]) if data.losses(place) else None) or place.db
+        found = None if is_given_up else data.find(directory)
         known = {"database": found.identity, "log_end": found.log_end} if found else {}
         if found and found.log_end:
-            known["history"] = history.read_history(node["config"], place.db)
+            known["history"] = history.read_history(node["config"], directory)
         return {"has_data": data.has_data(place), **known}
     return {"has_data": None}
 

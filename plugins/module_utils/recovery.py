@@ -18,6 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import EPOCH, WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts
+from ansible_collections.eventstore.cluster.plugins.module_utils.overview import is_hidden
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan, roles, voters
 from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import quorum
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.joining import refuse_empty
@@ -77,7 +78,7 @@ def recover(gossip: ClusterFacts, plan: Plan, checkpoints: Checkpoints) -> dict[
     missing = [node for node in planned if node not in {each.name for each in ranked}]
     states = {member["name"]: member["state"] for member in gossip["members"] if member["answers"]}
     lines = [
-        f"{name} has no quorum: {needed} of {size} nodes must be in sync",
+        f"{name} {'may have' if is_hidden(gossip) else 'has'} no quorum: {needed} of {size} nodes must be in sync",
         *(_line(each, states, ranked[0]) for each in ranked),
         *(f"{node}: MISSING, its machine is unreachable" for node in missing),
     ]

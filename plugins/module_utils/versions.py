@@ -52,6 +52,12 @@ def release(text: str) -> Version | None:
     return None
 
 
+def is_newer(one: str, other: str) -> bool:
+    """Tell whether a release came after another; no, if either text names none."""
+    first, second = release(one), release(other)
+    return first is not None and second is not None and first > second
+
+
 def is_release(said: str, version: str) -> bool:
     """Whether what a server says is this release; it says 4.1.1.0 also where it is 4.1.1-hotfix1."""
     found, wanted = release(said), release(version)
@@ -79,4 +85,4 @@ def series(name: str) -> Span:
     return Span(Version(major, minor, 0), Version(major, minor + 1, 0))
 
 
-__all__ = ["OTHER_VERSION", "Span", "Version", "is_release", "release", "series", "span"]
+__all__ = ["OTHER_VERSION", "Span", "Version", "is_newer", "is_release", "release", "series", "span"]

@@ -50,7 +50,7 @@ options:
       or a password, because it is shown. Use a C(.netrc) file of the user on the host instead.
     type: str
   package:
-    description: A package and its version, such as V(kurrentdb=26.1.0). C(apt-get) or C(dnf) fetches it from the
+    description: A package and its version, such as V(kurrentdb=26.1.2). C(apt-get) or C(dnf) fetches it from the
       repositories of the host and checks signatures, after an update of its lists if it does not know the version. The
       package is unpacked like an archive, not installed, so the previous version stays on the disk, and the names of
       the vendor's packages do not matter.
@@ -137,9 +137,9 @@ EXAMPLES = r"""
 
 - name: Unpack the software from the repositories of the host
   eventstore.cluster.es_distribution:
-    package: kurrentdb=26.1.0
+    package: kurrentdb=26.1.2
     executable: kurrentd
-    home: /opt/eventstore/26.1.0
+    home: /opt/eventstore/26.1.2
 """
 
 RETURN = r"""

@@ -31,7 +31,7 @@ options:
       - C(internal) is the address that identifies a server in gossip, up to 5.x the internal HTTP address and later the
         advertised one. Set it if no answer may contain it, for example for a node that may be down.
       - C(server_name) is the name or IP address that the certificate of the node must carry, if that is not the host of
-        C(address). Only with O(tls).
+        C(address). It may carry C(cluster_dns) instead, if that is given too. Only with O(tls).
       - C(cluster_size) is the C(ClusterSize) with which the node runs, if that is not O(cluster_size), for example
         while the size of a cluster changes.
     type: list

@@ -150,8 +150,9 @@ nodes:
     - On Linux also C(history), which differs between data from before and after a restore, and C(hold), with
       C(operation), C(owner) and C(since), if a playbook keeps the node stopped. C(restore) names a restore that has
       not ended.
-    - On Linux also C(insecure), the option Insecure of its configuration file, or null without a file. It tells whether
+    - C(insecure) is the option Insecure of its configuration file, or null without a file. It tells whether
       nodes from 20.6 on use TLS.
+    - On Windows also C(checkpoints), the files V(epoch.chk) and V(writer.chk) in base64, or null.
     - On Linux also C(reason), why the node does not run or keeps exiting, if its manager or the node has printed that.
   returned: always
   type: list
@@ -169,17 +170,17 @@ last_versions:
   description: The version that each planned service runs or last ran, from its unit or pid file. For a service with
     data but without such a file, the installed version, if it is not the planned one. Services whose version is unknown
     are left out.
-  returned: on Linux
+  returned: always
   type: dict
   sample: {es-cluster1: 3.4.0}
 full_stop_mark:
   description: The marker file of a full stop upgrade to the planned version.
-  returned: on Linux
+  returned: always
   type: str
   sample: /etc/eventstore/database.yaml.4.0.3.full-stop
 full_stop_begun:
   description: Whether the marker file exists, because a full stop upgrade has started and has not finished.
-  returned: on Linux
+  returned: always
   type: bool
 """
 

@@ -24,11 +24,16 @@ options:
     description: The C(IntIp) of the servers, from 20.6 on their C(ReplicationIp) or C(NodeIp). Required without
       O(nodes).
     type: str
+  search:
+    description: If no server has O(ip), and all servers of the machine have one other address, return those.
+    type: bool
+    default: false
+    version_added: 2.1.0
   nodes:
     description: The nodes that the plan has on this machine, without their options and environment, which can contain
       secrets and are not sent to it. The module then returns RV(problems) and RV(nodes) instead of RV(servers), and
-      reads the rest of the plan from the variable C(preflight_plan). A machine that cannot be reached then has no
-      problems.
+      reads the rest of the plan from the variable C(preflight_plan). A machine that cannot be reached, or does not
+      answer within 12 s, then has the problem C(not-looked-at).
     type: list
     elements: dict
     version_added: 2.1.0
@@ -48,6 +53,13 @@ problems:
   returned: with O(nodes)
   type: list
   elements: dict
+elsewhere:
+  description: If RV(servers) is empty, the addresses of the servers that run on the machine; an empty string for a
+    server without an address in its options.
+  returned: without O(nodes)
+  type: list
+  elements: str
+  version_added: 2.1.0
 stopped:
   description: Other services that are enabled and do not run their node, with the directory of its data.
   returned: without O(nodes)
@@ -90,12 +102,17 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish, require_yaml
 from ansible_collections.eventstore.cluster.plugins.module_utils.preflight import inspect_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.planned import seconds
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import servers, stopped
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import stopped
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.search import find
 
 
 def main() -> None:
     module = AnsibleModule(
-        argument_spec={"ip": {"type": "str"}, "nodes": {"type": "list", "elements": "dict"}},
+        argument_spec={
+            "ip": {"type": "str"},
+            "search": {"type": "bool", "default": False},
+            "nodes": {"type": "list", "elements": "dict"},
+        },
         required_one_of=[("ip", "nodes")],
         supports_check_mode=True,
     )
@@ -104,7 +121,7 @@ def main() -> None:
     finish(
         module,
         lambda: (
-            {"changed": False, "servers": servers(ip), "stopped": stopped()}
+            {"changed": False, **find(ip, search=module.params["search"]), "stopped": stopped()}
             if nodes is None
             else {
                 "changed": False,

@@ -64,8 +64,8 @@ options:
     choices: [auto, systemd, windows, process]
     default: auto
   enabled:
-    description: Whether the service starts with the machine. Only for systemd, where the default for an installed
-      service is V(true).
+    description: Whether the service starts with the machine. Only for systemd and Windows, where the default for an
+      installed service is V(true).
     type: bool
   executable:
     description:
@@ -320,11 +320,12 @@ notes:
   - Needs PyYAML on a managed Linux host, and on the controller for Windows hosts.
   - On Windows, up to 5.x only managers are supported. O(executable) is the vendor's C(EventStore.WindowsManager.exe),
     which installs and removes the service. A node of 24.10.6, 25.1.0 or later is a service itself, which C(sc)
-    creates for the account C(LocalSystem), with restarts after a failure. Nodes of 20.6 to 24.10.5 and of 25.0.0 and
+    creates, and which a scheduled task starts again after any exit. Nodes of 20.6 to 24.10.5 and of 25.0.0 and
     25.0.1 are refused, because they do not answer the service control manager.
-  - On Windows, C(net) starts and stops the service. The state comes from the service control manager, and the
-    controller queries the server. O(arguments), O(environment), O(user) and O(group) are refused, and O(run_dir) is not
-    used.
+  - On Windows, C(net) starts and stops the service, and a stop also disables it. Program, configuration file and
+    account change only while it is stopped. O(user) is V(LocalService), the default, or V(LocalSystem), and
+    O(enabled) is true by default. O(arguments), O(environment), O(group) and O(state=reloaded) are refused, and
+    O(run_dir) is not used.
   - On Windows, the module finds the nodes of a service by the files of the manager and by the ports in use.
   - Not tested on Windows itself, but with Ansible's Windows connections against a simulated host.
   - A manager stops its nodes when it stops. The nodes of a crashed manager keep running, and the next manager adopts

@@ -30,7 +30,7 @@ class DefinitionsAction(ControllerAction):
         living = nodes.living(params["endpoints"], context)
         admin = Admin.of(living, context, params["user"], params["password"] or "")
         done = bring(living[0], admin, wanted, check=self._task.check_mode)
-        return {**done, "warnings": [PLAIN] if admin.user and not context else []}
+        return {**done, "warnings": done["warnings"] + ([PLAIN] if admin.user and not context else [])}
 
 
 __all__ = ["NODES", "DefinitionsAction"]

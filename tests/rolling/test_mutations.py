@@ -25,6 +25,7 @@ GUARD, LEASE, PERMISSION = (
 )
 POLICY, COMEBACK = f"{UTILS}/stopping/policy.py", f"{UTILS}/stopping/comeback.py"
 FAMILY = f"{UTILS}/service/family.py"
+DATABASE, BOOT = f"{UTILS}/database.py", f"{UTILS}/service/boot.py"
 DATA, JOURNAL, UPGRADE = f"{UTILS}/service/data.py", f"{UTILS}/files/journal.py", f"{UTILS}/service/upgrade.py"
 RECOVERY = f"{UTILS}/recovery.py"
 TESTS = {
@@ -35,6 +36,8 @@ TESTS = {
     COMEBACK: "tests/unit/module_utils/stopping/test_permission.py",
     FAMILY: "tests/unit/module_utils/service/test_family.py",
     RECOVERY: "tests/unit/module_utils/test_recovery.py",
+    DATABASE: "tests/unit/module_utils/service/test_data.py",
+    BOOT: "tests/unit/module_utils/service/test_data.py",
     DATA: "tests/unit/module_utils/service/test_data.py",
     JOURNAL: "tests/unit/modules/test_es_config_killed.py",
     UPGRADE: "tests/unit/module_utils/service/test_upgrade.py",
@@ -129,18 +132,18 @@ MUTATIONS = [
     (DATA, " and not _is_kept(node, here, each)", ""),
     (DATA, "        return [_left_behind(node, here, each) for each in behind]", "        return []"),
     (DATA, "if was and not (here or there)", "if False"),
-    (DATA, "self.header == other.header and ", ""),
-    (DATA, "self.writer >= other.writer and ", ""),
-    (DATA, " and self.epoch >= other.epoch", ""),
+    (DATABASE, "self.header == other.header and ", ""),
+    (DATABASE, "self.writer >= other.writer and ", ""),
+    (DATABASE, " and self.epoch >= other.epoch", ""),
     (DATA, "None if node.in_memory else find(node.db)", "find(node.db)"),
-    (DATA, "if not chunks and WRITER not in names:", "if WRITER not in names:"),
-    (DATA, "WRITER, names, otherwise=1)", "WRITER, names, otherwise=0)"),
+    (DATABASE, "if not is_database(names):", "if WRITER not in names:"),
+    (DATABASE, "WRITER, otherwise=1)", "WRITER, otherwise=0)"),
     (DATA, "filter(None, [was, *used])", "filter(None, [was])"),
     (DATA, "filter(None, [was, *used])", "filter(None, used)"),
     (DATA, '"EVENTSTORE_DB" if db.source == layers.ENVIRONMENT else "Db"', '"Db"'),
-    (DATA, '[ -e "$file" ] && exit 0', "exit 0"),
-    (DATA, ' "$dir"/chunk-*; do', "; do"),
-    (DATA, '[ -e "$1" ] || exit 0; ', ""),
+    (BOOT, '[ -e "$file" ] && found=yes', "found=yes"),
+    (BOOT, ' "$dir"/chunk-*; do', "; do"),
+    (BOOT, '[ -e "$1{data.NOTE_SUFFIX}" ] || exit 0; ', ""),
     (DATA, " and not losses(node):", ":"),
     (DATA, "if noted(node.config) and not", "if not"),
     # A set of files that a killed run left mixed is known.

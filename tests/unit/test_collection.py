@@ -72,7 +72,7 @@ def test_module_uses_the_shared_attributes(module: str) -> None:
     text = (ROOT / f"plugins/modules/{module}.py").read_text(encoding="utf-8")
     documentation = yaml.safe_load(text.partition('DOCUMENTATION = r"""')[2].partition('"""')[0])
     assert "eventstore.cluster.attributes" in documentation["extends_documentation_fragment"]
-    assert documentation["version_added"] in load(ROOT / "changelogs/changelog.yaml")["releases"]
+    assert "version_added" in documentation  # which release: test_plugin_was_added_in_a_release
 
 
 def test_no_file_names_a_machine_or_a_package_registry() -> None:

@@ -24,6 +24,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup.store im
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import CHUNK, EPOCH, INDEX_MAP, WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate
 
 BLOCK_BYTES = 256 * 1024  # stays in the processor's cache between its reading, its checksum and its writing
 MIB = 1024 * 1024
@@ -132,7 +133,7 @@ class _Copier:
         if key in self._new.files and is_final:
             return
         target = self._new.path / key
-        target.unlink(missing_ok=True)
+        gate.remove_file(target)
         file = self._link(source, key) if is_final else None
         if file is None:
             file = copy_file(source, target, used, self._keep)

@@ -13,7 +13,6 @@ import fcntl
 import json
 import os
 import re
-import shutil
 import typing as t
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -21,7 +20,7 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.aside import DB, INDEX
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic, gate
 from ansible_collections.eventstore.cluster.plugins.module_utils.files.directories import Others, opened
 from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import parse_json
 
@@ -306,7 +305,7 @@ class Store:
         """Remove the unfinished backups that no run is writing."""
         for path in self.path.glob(f"{UNFINISHED}*"):
             with contextlib.suppress(BlockingIOError, FileNotFoundError), _locked(path, fcntl.LOCK_EX | fcntl.LOCK_NB):
-                shutil.rmtree(path)
+                gate.remove_scratch(path)
 
     def finish(self, backup: Backup) -> None:
         """Give the backup the next place in the order, and its name."""
@@ -335,7 +334,9 @@ class Store:
         """Remove a backup unless it is being sent or verified; return whether it was removed."""
         try:
             with _locked(backup.path, fcntl.LOCK_EX | fcntl.LOCK_NB):
-                shutil.rmtree(backup.path.rename(self.path / f"{UNFINISHED}{backup.name}"))
+                hidden = gate.move(backup.path, self.path / f"{UNFINISHED}{backup.name}")
+                if gate.remove_backup(hidden):  # what an operator has put into it stays
+                    gate.move(hidden, self.path / f"{backup.name}.other-files")
         except BlockingIOError:
             return False
         self.forget(backup.name)

@@ -78,7 +78,7 @@ def read_endpoints(entries: t.Sequence[t.Any], *, names: bool = False) -> list[v
 def _read_endpoint(entry: t.Any, where: str, names: bool) -> view.Target:
     if isinstance(entry, str):
         return view.Target(_address(entry, where, names))
-    known = ("name", "host", "kind", "address", "internal", "server_name", "cluster_size")
+    known = ("name", "host", "kind", "address", "internal", "server_name", "cluster_dns", "cluster_size")
     if not isinstance(entry, t.Mapping) or "address" not in entry or not set(entry) <= set(known):
         raise GossipError(
             f"expected {'HOST' if names else 'IP'}:PORT, or address with any of {', '.join(known)}, got {entry!r}",
@@ -94,7 +94,7 @@ def _read_endpoint(entry: t.Any, where: str, names: bool) -> view.Target:
         host=str(entry.get("host") or ""),
         kind=str(kind),
         internal=_address(internal, f"{where}, internal", names) if internal else None,
-        server_name=_server_name(entry.get("server_name"), f"{where}, server_name"),
+        server_name=_server_name(tls.server_names(entry), f"{where}, server_name"),
         cluster_size=int(entry.get("cluster_size") or 0),
     )
 
@@ -109,7 +109,7 @@ def _address(text: t.Any, where: str, names: bool) -> Endpoint:
 
 def _server_name(text: t.Any, where: str) -> str:
     name = str(text or "")
-    if name and not (is_ip(name) or is_name(name)):
+    if name and not all(is_ip(part) or is_name(part) for part in name.split(",")):
         raise GossipError(f"expected a name or an address, got {name!r}", where=where)
     return name
 

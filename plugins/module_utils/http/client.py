@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import http.client
 import io
@@ -124,13 +125,23 @@ class Connection:
         local_ip: str | None = None,
     ) -> None:
         self.certificate = b""
+        *names, last = server_name.split(",")  # any of them will do; OpenSSL verifies one in each handshake
+        for name in names:
+            with contextlib.suppress(ssl.SSLCertVerificationError):
+                self._connect(server, deadline, tls, name, local_ip)
+                return
+        self._connect(server, deadline, tls, last, local_ip)
+
+    def _connect(
+        self, server: Endpoint, deadline: Deadline, tls: ssl.SSLContext | None, name: str, local_ip: str | None
+    ) -> None:
         timeout_s = deadline.left()
         deadline.stage = "no connection"
         self._socket = socket.create_connection(server, timeout_s, (local_ip, 0) if local_ip else None)
         if tls:
             deadline.stage = "connected, but no whole TLS handshake"
             self._socket.settimeout(deadline.left())
-            self._socket = secured = tls.wrap_socket(self._socket, server_hostname=server_name.rstrip("."))
+            self._socket = secured = tls.wrap_socket(self._socket, server_hostname=name.rstrip("."))
             self.certificate = secured.getpeercert(True) or b""
 
     def __enter__(self) -> Connection:

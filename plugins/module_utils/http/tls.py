@@ -69,6 +69,11 @@ def authorities_of(context: ssl.SSLContext | None) -> str | None:
     return "" if context.verify_mode == ssl.CERT_NONE else t.cast("_Trust", context).authorities
 
 
+def server_names(endpoint: t.Mapping[str, t.Any]) -> str:
+    """The names of an entry of ``endpoints`` of which its certificate has to carry one, separated by commas."""
+    return ",".join(str(endpoint[key]) for key in ("server_name", "cluster_dns") if endpoint.get(key))
+
+
 def thumbprint(der: bytes) -> str:
     """Of a certificate, as the servers log it: the SHA-1 of the whole in capitals."""
     return hashlib.sha1(der, usedforsecurity=False).hexdigest().upper()
@@ -137,6 +142,7 @@ __all__ = [
     "authorities_of",
     "kind_of",
     "looking",
+    "server_names",
     "thumbprint",
     "trusting",
     "trusting_text",

@@ -68,6 +68,9 @@ def adopt(running: Found, name: str = "", own: t.Mapping[str, str] | None = None
                 f"{host}: {server['config']}: the value of {', '.join(server['secrets'])}. Write it into {key}{whose}, "
                 "encrypted by ansible-vault encrypt_string"
             )
+    unknown += [
+        f"{host}: {text}" for host in machines for server in running[host] for text in packaged.left_behind(server)
+    ]
     is_others = any(packaged.is_others(server) for servers in machines.values() for server in servers)
     unknown.append(
         "eventstore_archive and its checksum: not needed to take the cluster over, but for the next upgrade"

@@ -97,13 +97,15 @@ class Dns(t.TypedDict):
 
 class _Sometimes(t.TypedDict, total=False):
     server_name: str
+    cluster_dns: str
     cluster_size: int
 
 
 class PlannedEndpoint(_Sometimes):
     """A server to ask for the state of the cluster; ``internal`` is its name in gossip.
 
-    ``server_name``, only with TLS: the name or address that its certificate must carry. ``cluster_size``: that with
+    ``server_name``, only with TLS: the name or address that its certificate must carry. ``cluster_dns``: a name that
+    it may carry instead, as nodes that discover each other by DNS take it. ``cluster_size``: that with
     which the node runs, only while that of the cluster changes.
     """
 

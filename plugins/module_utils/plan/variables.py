@@ -16,7 +16,7 @@ import typing as t
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import families, keys
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.checks import DNS_NAME
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret import has_credentials
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint, is_ip, is_name
@@ -103,9 +103,10 @@ def _exporter_port(value: int, windows: bool) -> str:
 
 def _nameservers(value: list[str], _windows: bool) -> str:
     try:
-        hosts = [Endpoint.parse(f"{text}:53" if is_ip(text) else text).host for text in value]
+        servers = {Endpoint.parse(f"{text}:53" if is_ip(text) else text) for text in value}
     except ValueError as error:
         return f"has an entry that is neither IP nor IP:PORT: {error}"
+    hosts = sorted(server.host for server in servers)
     twice = next((host for host in hosts if hosts.count(host) > 1), "")
     return f"has {twice} twice, and only one port of an address is asked" if twice else ""
 
@@ -119,6 +120,10 @@ def _turn(value: dict[str, t.Any], _windows: bool) -> str:
     types = {"before": list, "patch": list, "after": list, "canary": bool, "support": str}
     wrong = [str(name) for name, given in value.items() if not isinstance(given, types.get(name, ()))]
     known = "before, patch and after (lists), canary (true), support (a string)"
+    for name in wrong:
+        meant = "" if name in types else keys.nearest(name, types)
+        if meant:
+            return f"has the unknown key {name}: write {meant}"
     return f"has {', '.join(wrong)}, but these are known: {known}" if wrong else ""
 
 
@@ -268,9 +273,6 @@ def _derive(given: t.Container[str], values: dict[str, t.Any], *, windows: bool)
         values["eventstore_cluster_mode"] = "nodes"
         text = f"eventstore_cluster_mode is managers, but {version} has none: they ended with 5.x"
         yield Problem("wrong-value", text, "Remove eventstore_cluster_mode")
-    if windows and not traits.managers and not traits.windows_service:
-        text = f"eventstore_version is {version}, and a node of it cannot be a service of Windows"
-        yield Problem("wrong-value", text, "Plan 24.10.6, 25.1.0 or a later one, or run the nodes on Linux")
     if values["eventstore_archive"] not in (None, PACKAGE) and "eventstore_archive_checksum" not in given:
         text = "eventstore_archive is set, but eventstore_archive_checksum is not"
         hint = "Set eventstore_archive_checksum: sha256:HEX, with the output of sha256sum for an archive that you trust"

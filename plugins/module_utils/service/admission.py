@@ -12,7 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import a
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, history, holds
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import conditions, joining
-from ansible_collections.eventstore.cluster.plugins.module_utils.versions import Version, release
+from ansible_collections.eventstore.cluster.plugins.module_utils.versions import is_newer
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import Running
@@ -140,9 +140,7 @@ class Admission:
 
     def _check_version(self, place: data.Place) -> Problem | None:
         mark, version = history.read_mark(place.db), self._running.options.version
-        if not mark or not release(mark.version) or not history.is_exchanged(place.config, place.db):
-            return None
-        if Version.parse(mark.version) <= Version.parse(version):
+        if not mark or not is_newer(mark.version, version) or not history.is_exchanged(place.config, place.db):
             return None
         return Problem(
             "data-newer",

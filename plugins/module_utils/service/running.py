@@ -51,8 +51,11 @@ ANSWER_S = 20.0  # a node that starts, or a machine that is busy
 _PATH = re.compile("Db|Index|Log|.+(File|Path|Config)")
 
 
-def servers(ip: str) -> list[RunningServer]:
-    """The servers with ``ip`` as theirs, managers last. Nothing secret is in them."""
+def servers(ip: str, elsewhere: list[str] | None = None) -> list[RunningServer]:
+    """The servers with ``ip`` as theirs, managers last. Nothing secret is in them.
+
+    ``elsewhere`` gets the address of each other server; an empty one for a service that has none in its options.
+    """
     found: dict[str, RunningServer] = {}
     for pid in sorted(procfs.all_pids()):
         others = planned.service_of(pid)
@@ -73,6 +76,9 @@ def servers(ip: str) -> list[RunningServer]:
             if ip in _hosts(options):
                 with contextlib.suppress(FileNotFoundError):  # the process has just ended
                     found[path] = _server(pid, path, options, others, effective)
+            elif elsewhere is not None:
+                address = options.get(next(iter(addresses.ports(options).values())).ip) or options.get("NodeIp")
+                elsewhere += [str(address or "")] if address or others else []
     return sorted(found.values(), key=lambda server: (server["kind"] == "manager", server["config"]))
 
 

@@ -5,10 +5,8 @@
 from __future__ import annotations
 
 import os
-import re
 import signal
 import socket
-import sys
 import typing as t
 from pathlib import Path
 
@@ -23,6 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.files.atomic im
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.programs import find_python
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import exchange, systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.control import Control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.daemon import ProcessProvider
@@ -106,7 +105,7 @@ def _definition(params: t.Mapping[str, t.Any]) -> Definition:
     environment = {str(name): str(value) for name, value in params["environment"].items()}
     argv: list[str] = []
     if executable and config:
-        python = [_python()] if executable.endswith(".pyz") else []
+        python = [find_python()] if executable.endswith(".pyz") else []
         argv = [*python, executable, "--config", config, *params["arguments"]]
         if params["kind"] == "database" and families.traits(params["version"]).managers:
             environment = {"LD_LIBRARY_PATH": os.path.dirname(executable), **environment}
@@ -122,12 +121,6 @@ def _definition(params: t.Mapping[str, t.Any]) -> Definition:
         timeout_s=params["timeout"],
         traits=families.traits(params["version"]),
     )
-
-
-def _python() -> str:
-    """The Python of this module, as ``python3`` where that is the same: an upgrade of the system removes python3.11."""
-    general = re.sub(r"(?<=/python3)\.\d+$", "", sys.executable)
-    return general if os.path.exists(general) and os.path.samefile(general, sys.executable) else sys.executable
 
 
 def _provider(params: t.Mapping[str, t.Any], definition: Definition) -> Provider:

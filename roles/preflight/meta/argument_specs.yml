@@ -28,8 +28,8 @@ argument_specs:
           last.
         default: ""
       eventstore_version:
-        description: Version of Event Store, 3.x to 5.x or 20.6 to 24.10, or of KurrentDB, 25.0 to 26.1, with all three numbers. Required for a new cluster. The
-          default is for clusters that were deployed without it.
+        description: Version of Event Store, 3.x to 5.x or 20.6 to 24.10, or of KurrentDB, 25.0 to 26.2, with all three numbers. Always set it. The
+          default is for inventories of 3.4.0 that were written without it.
         default: 3.4.0
       eventstore_cluster_name:
         description: Name of the cluster, for messages and service names. You type it to confirm dangerous actions, so choose a unique one.
@@ -57,8 +57,15 @@ argument_specs:
         type: list
         elements: str
         default: []
+      eventstore_query_from:
+        description: Who sends the playbooks' requests to the nodes. With C(auto) the controller does if it reaches them, and otherwise a machine of the
+          cluster, over Ansible's connection. C(controller) and C(machines) force one way.
+        choices: [auto, controller, machines]
+        default: auto
+        version_added: 2.1.0
       eventstore_int_ip:
-        description: Address for traffic inside the cluster; by default ansible_host or the host's name, if that is an IP address.
+        description: Address for traffic inside the cluster. By default ansible_host or the host's name; if that is not an IP address, the address that
+          this name has on the machine, or else the machine's only one.
       eventstore_ext_ip:
         description: Address for clients; by default the internal address.
       eventstore_advertise_host:
@@ -181,8 +188,8 @@ argument_specs:
         type: int
         default: 2
       eventstore_user:
-        description: Account of the services, created if it is missing; by default V(eventstore), or with O(eventstore_service_provider=process) and on Windows
-          the account of the connection.
+        description: Account of the services, created if it is missing; by default V(eventstore), or with O(eventstore_service_provider=process)
+          the account of the connection. On Windows V(LocalService), the default, or V(LocalSystem).
       eventstore_group:
         description: Group of the services, created if it is missing; by default the group of the account.
       eventstore_environment:
@@ -220,17 +227,18 @@ argument_specs:
         description: Directory for backups on the machine, on another disk than the data.
         default: /var/backups/eventstore
       eventstore_backup_keep:
-        description: Number of backups to keep on a machine.
+        description: Number of backups to keep on a machine. The last one of another database, or with a longer log, stays too.
         type: int
         default: 7
       eventstore_backup_fetch:
         description: Directory on the controller to which backups are copied too.
       eventstore_backup_schedule:
-        description: When to back up the cluster without a controller, as in C(OnCalendar) of systemd.time(7), for example V(02:30). One machine makes the
-          backup. If this is empty, the playbook C(site) removes the timers.
+        description: When to back up the cluster without a controller, as in C(OnCalendar) of systemd.time(7), for example V(02:30 UTC). Of the machines
+          with the same schedule, one makes the backup. If this is empty, the playbook C(site) removes the timers.
       eventstore_backup_send:
         description: Shell command that copies each backup of O(eventstore_backup_schedule) to another place. It runs as root on the machine of the backup, and
-          again after a failure. E(BACKUP) is the directory of the backup, E(NAME) its name, and E(LAST) the name of the last backup that was copied.
+          again after a failure. E(BACKUP) is the directory of the backup, E(NAME) its name, and E(LAST) the name of the last backup that was copied. It
+          runs with C(-e) and C(-o pipefail).
       eventstore_backup_receive:
         description: Shell command that brings a backup back from there. The playbook C(restore) runs it on one machine if no machine has the backup. E(BACKUP)
           is an empty directory for the files of the backup, and E(NAME) its name.

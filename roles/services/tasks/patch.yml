@@ -1,6 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # In place of the restart in a turn. services_work: the tasks for which the services are stopped; they register services_patched.
+- name: Check that the sources of packages answer, and that no other update runs
+  eventstore.cluster.es_patch:
+  check_mode: true
+  changed_when: false
+  when: services_work is undefined and eventstore_turn.patch | default([]) | length == 0
+
 - name: Work on the machine without its services
   block:
     - name: Stop the services of this machine, if all other nodes are in sync

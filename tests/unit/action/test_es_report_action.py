@@ -118,7 +118,7 @@ def ended(shown, monkeypatch):
     def ended(gossip: Result, hostvars: Result | None = None, not_met: str = "", **wait: t.Any) -> t.Any:
         ran: list[str] = []
 
-        def step(_action: object, name: str, _arguments: Result) -> Result:
+        def step(_action: object, name: str, _arguments: Result, **_how) -> Result:
             ran.append(name.rpartition(".")[2])
             problems = {"problems": [{"code": "job", "text": "the backup failed", "hint": "Look", "where": "host1"}]}
             return {"changed": False, "not_met": not_met, "ansible_facts": {"es_gossip": gossip}, **problems}

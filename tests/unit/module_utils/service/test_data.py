@@ -13,7 +13,7 @@ import sys
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, planned
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import boot, data, planned
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
 
@@ -232,7 +232,7 @@ def test_a_start_at_boot_checks_the_note(tmp_path, noted, left, starts):
         (old / name).touch()
     if noted:
         data.note(str(config), str(old))
-    done = subprocess.run(data.start_check(str(config)), capture_output=True, text=True, check=False)
+    done = subprocess.run(boot.make_check(str(config)), capture_output=True, text=True, check=False)
     assert done.returncode == (0 if starts else 1), done.stderr
     assert done.stdout == ""
     assert (f"There is no database in {old}" in done.stderr) is not starts

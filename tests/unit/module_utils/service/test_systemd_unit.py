@@ -19,7 +19,7 @@ from hypothesis import strategies as st
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.families import traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.data import start_check
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.boot import make_check
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import Definition
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.systemd import (
     environment_file,
@@ -125,13 +125,8 @@ ProtectSystem=full
 @SANDBOX@
 """
 
-# As systemd.service(5) reads it back, it is data.start_check() of the configuration.
-CHECK = (
-    r'ExecStartPre=/bin/sh -c "[ -e \"$$1\" ] || exit 0; IFS= read -r dir <\"$$1\"; for file in \"$$dir/writer.chk\"'
-    r" \"$$dir\"/chunk-*; do [ -e \"$$file\" ] && exit 0; done; echo \"There is no database in $$dir, where this node"
-    r" had its data (as $$1 says). Mount its disk; where the data were moved, start it with playbook"
-    r' eventstore.cluster.start\" >&2; exit 1" sh /etc/eventstore/database.yaml.data'
-)
+# What the command does is in test_boot.py, and that systemd reads it back is tested below.
+CHECK = f"ExecStartPre={exec_start(make_check('/etc/eventstore/database.yaml'))}"
 
 SANDBOX = """\
 NoNewPrivileges=yes
@@ -257,11 +252,11 @@ MODERN = Definition(
 
 
 @pytest.mark.parametrize("is_drop_in", [False, True])
-def test_a_node_of_today_can_reload_and_shares_its_lock_and_its_starts_have_a_limit(is_drop_in):
+def test_a_node_of_today_can_reload_and_shares_its_lock_and_is_started_again_without_a_limit(is_drop_in):
     lines = unit(MODERN, None, is_drop_in=is_drop_in).splitlines()
     for line in (
-        "StartLimitIntervalSec=600",
-        "StartLimitBurst=10",
+        "StartLimitIntervalSec=0",
+        "RestartSec=5",
         "Restart=always",
         "SuccessExitStatus=1 143",
         "ExecReload=/bin/kill -HUP $MAINPID",
@@ -302,7 +297,7 @@ def test_systemd_finds_no_fault_in_the_unit_of_a_node_of_today(tmp_path):
 @with_systemd
 def test_systemd_reads_the_check_of_the_data_as_it_is_and_before_the_start(tmp_path):
     argv = ("/bin/echo", "--config", "/etc/a node's/100%.yaml")
-    check = start_check(argv[2])
+    check = make_check(argv[2])
     assert commands(tmp_path, Definition(name="es-x", kind="database", argv=argv)) == [check, list(argv)]
 
 
