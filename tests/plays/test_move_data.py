@@ -25,6 +25,7 @@ def test_data_move_to_the_planned_directories_also_after_a_kill(cluster: Site) -
     with cluster.start(MOVE, *moved) as killed:
         wait_for(lambda: list(cluster.lab.glob("node*/moved/writer.chk")))  # of the first machine, which is stopped
         killed.kill()
+    assert "held by playbook move_data" in cluster.refused("playbooks/start.yml")
     late = str(uuid.uuid4())
     wait_for(lambda: any(append(address, late) == 201 for address in cluster.nodes))
     cluster.done(MOVE, *moved)

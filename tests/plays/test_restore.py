@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import json
 import re
+import shutil
 import uuid
 
 import psutil
@@ -60,7 +61,17 @@ def test_a_cluster_goes_back_to_a_backup_also_after_a_kill(cluster: Site) -> Non
         assert new not in stored(address)
         (aside,) = (cluster.lab / host / "data").glob("before-restore-*")
         assert new.encode() in (aside / "chunk-000000.000000").read_bytes()
-    assert append(cluster.nodes[0], new) == 201
+    since = added(cluster)
+    assert "-e restore_again=" in cluster.refused(RESTORE, *named)
+    cluster.done("playbooks/stop.yml", "-e", "stop_cluster=cluster1")
+    mark = cluster.lab / "node1/data/log-history"
+    restored = mark.read_bytes()
+    shutil.copy(max(mark.parent.glob("before-restore-*/log-history")), mark)  # as with all data from before
+    assert "two-databases" in cluster.refused("playbooks/start.yml")
+    assert "data-exchanged" in cluster.refused("playbooks/start.yml", "--limit", "node1")
+    mark.write_bytes(restored)
+    cluster.done("playbooks/start.yml")
+    wait_for(lambda: all(since in stored(address) for address in cluster.nodes))
 
 
 def test_a_cluster_with_an_archive_is_not_restored(tmp_path) -> None:

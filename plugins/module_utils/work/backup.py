@@ -65,7 +65,7 @@ def run(params: t.Mapping[str, t.Any], *, check: bool, alive: t.Callable[[], Non
         store.note(db, LAST_BACKUP, f"{new.name}\n", began)
         mounts.remember(str(backups.path), db)
         outcome = retention.apply(backups, params["keep"], new.name)
-    warnings = list(_warn(backups, new, outcome))
+    warnings = [*stops.warnings, *_warn(backups, new, outcome)]
     return {
         "changed": True,
         "directory": directory,

@@ -44,7 +44,8 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
         )
     if outcome != scavenge.STOPPED:
         store.note(params["data"], LAST_SCAVENGE, "", time.time())
-    return {"changed": True, "outcome": outcome, "notes": work.notes, "before": before, "after": work.size()}
+    notes = [*work.notes, *stops.warnings]
+    return {"changed": True, "outcome": outcome, "notes": notes, "before": before, "after": work.size()}
 
 
 def hours_since(last: Path) -> float:

@@ -7,7 +7,7 @@
     preflight_problems: "{{ groups | eventstore.cluster.es_group_problems(__preflight_group, ansible_play_hosts_all, only=true)
       or (groups[__preflight_group] | eventstore.cluster.es_plan(hostvars)).problems }}"
   when:
-    - preflight_plan is undefined
+    - preflight_plan is undefined or __preflight_is_others | bool
     - preflight_problems | length > 0
   run_once: true
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 eventstore_cluster_name: orders
-eventstore_version: 26.1.0
+eventstore_version: 26.1.2
 eventstore_discovery: seeds
 eventstore_archive: "{{ inventory_dir }}/files/kurrentdb_{{ eventstore_version }}_amd64.deb"
 eventstore_archive_checksum: sha256:0000000000000000000000000000000000000000000000000000000000000000 # replace it with that of sha256sum FILE

@@ -95,3 +95,39 @@ def test_a_plan_that_changes_more_is_refused(tmp_path: Path) -> None:
     moving.require_same([planned], "3.4.0")
     with pytest.raises(ServiceError, match="the plan also changes IntIp, StatsPeriodSec"):
         moving.require_same([{**planned, "options": {"Db": "/new", "StatsPeriodSec": 240}}], "3.4.0")
+
+
+def test_the_same_directory_under_another_name_is_not_touched(tmp_path: Path, old: Database) -> None:
+    before = files(old.path)
+    (tmp_path / "alias").symlink_to(old.path)
+    mover = moving.Mover(place(old.path), place(tmp_path / "alias"))
+    mover.copy()
+    assert mover.rooms  # its configuration still has to change
+    assert (files(old.path), mover.advise([])) == (before, [])
+
+
+def test_another_database_that_was_moved_there_is_refused(tmp_path: Path, old: Database) -> None:
+    Database(tmp_path / "orders").write(100)
+    moving.Mover(place(tmp_path / "orders"), place(tmp_path / "new")).copy()
+    before = files(tmp_path / "new")
+    with pytest.raises(ServiceError, match="there is another database"):
+        moving.Mover(place(old.path), place(tmp_path / "new")).copy()
+    assert files(tmp_path / "new") == before
+
+
+def test_the_index_of_another_node_is_refused(tmp_path: Path, old: Database) -> None:
+    Database(tmp_path / "other").add_table(TABLE.replace("e", "f"))
+    with pytest.raises(ServiceError, match="there is another index"):
+        moving.Mover(place(old.path), place(old.path, tmp_path / "other/index")).copy()
+
+
+def test_a_directory_below_the_old_one_keeps_strangers_files_and_is_not_advised_away(old: Database) -> None:
+    new, strangers = old.path / "db", {"disk.chk", "chunk-sizes.csv", f"{TABLE}.pdf"}
+    before = files(old.path)
+    new.mkdir()
+    for name in strangers:
+        (new / name).touch()
+    mover = moving.Mover(place(old.path), place(new))
+    mover.copy()
+    assert files(new) == {**before, **dict.fromkeys(strangers, b"")}
+    assert str(old.path) not in mover.advise([str(new)])

@@ -1,0 +1,103 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Holds and histories, as the unit's command and the manager read them, and as playbooks compare them."""
+
+from __future__ import annotations
+
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import database, identity
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import progress
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import boot, data, history, holds
+from tests.doubles.database import Database
+from tests.kills import each_kill
+
+
+@pytest.fixture
+def config(tmp_path: Path) -> str:
+    """The configuration of a node that has run with its data in the directory data."""
+    Database(tmp_path / "data").write(900)
+    path = str(tmp_path / "a node's.yaml")
+    data.note(path, str(tmp_path / "data"))
+    history.record(path, str(tmp_path / "data"), history.make_mark(identity.ORIGINAL, "24.10.4"))
+    return path
+
+
+def starts(config: str) -> bool:
+    by_unit = subprocess.run(boot.make_check(config), capture_output=True, check=False).returncode == 0
+    assert by_unit == (not boot.find_obstacle(config))
+    return by_unit
+
+
+def test_a_held_node_does_not_start_until_it_is_released(config: str) -> None:
+    assert starts(config)
+    holds.acquire(config, "patch", "ann@laptop:17:es1")
+    assert not starts(config)
+    assert "held by playbook patch of ann@laptop:17:es1" in boot.find_obstacle(config)
+    holds.release(config)
+    assert starts(config)
+
+
+@pytest.mark.parametrize("line", [None, "", f"{'0' * 32} original 24.10.4\n"])
+def test_a_node_with_exchanged_data_does_not_start(tmp_path: Path, config: str, line: str | None) -> None:
+    mark = tmp_path / "data/log-history"
+    mark.unlink() if line is None else mark.write_text(line)
+    assert not starts(config)
+
+
+def test_a_crash_while_the_mark_changes_keeps_no_node_down(tmp_path: Path, config: str) -> None:
+    mark = history.make_mark(identity.ORIGINAL, "25.1.4")
+    for kills in each_kill(lambda: history.record(config, str(tmp_path / "data"), mark)):
+        assert starts(config), kills
+    assert history.read_noted(config) == [mark]
+
+
+def test_only_the_same_operation_continues_a_hold_and_only_of_a_dead_run() -> None:
+    nodes = {"es1/database": {"hold": holds.Hold("patch", "ann@laptop:17:es1", "noon")._asdict()}}
+    assert "-e release_hold=es1" in holds.find_problems(nodes)[0].hint
+    assert holds.find_problems(nodes, operation="restore")
+    assert not holds.find_problems(nodes, operation="patch")
+    assert "still runs" in holds.find_problems(nodes, operation="patch", is_running=lambda _owner: True)[0].text
+    assert not holds.find_problems(nodes, released=["es1"])
+
+
+@pytest.mark.parametrize(
+    ("one", "other", "different"),
+    [("a/original", "a/b@1", True), ("/original", "/b@1", True), ("a/unknown", "a/b@1", False), ("a", "b/b@1", True)],
+)
+def test_logs_that_have_forked_are_two_databases(one: str, other: str, different: bool) -> None:
+    assert identity.are_different(one, other) is different
+
+
+def test_a_node_that_has_to_cut_all_has_no_database_of_its_own(tmp_path: Path) -> None:
+    made = Database(tmp_path, 2**20)
+    made.write(5000)
+    made.begin_epoch("one")
+    assert database.find(str(tmp_path)).identity == "one"
+    (tmp_path / "truncate.chk").write_bytes(bytes(8))
+    assert database.find(str(tmp_path)).identity == ""
+
+
+def test_a_directory_that_the_node_has_not_used_is_not_its_own(tmp_path: Path, config: str) -> None:
+    data.require_own(config, str(tmp_path / "data"), str(tmp_path / "data/index"), refused="No")
+    with pytest.raises(ServiceError, match="but the node has them in"):
+        data.require_own(config, str(tmp_path), str(tmp_path / "index"), refused="No")
+    with pytest.raises(ServiceError, match="no node of this cluster is known to have used it"):
+        data.require_own(str(tmp_path / "new.yaml"), str(tmp_path / "data"), "", refused="No")
+
+
+def decide(*nodes: dict[str, str], again: bool = False, is_clone: bool = False) -> object:
+    return progress.decide(dict(zip("abc", nodes)), "b", "2", again=again, is_clone=is_clone)
+
+
+def test_a_restore_is_continued_and_repeated_only_by_another_word() -> None:
+    old, put, done = {"history": "original"}, {"history": "b@1", "restore": "b@1"}, {"history": "b@1"}
+    assert decide(old, old) == {"history": "b@2", "is_put": False}
+    assert decide(put, old) == {"history": "b@1", "is_put": False}
+    assert decide(put, old, is_clone=True) == {"history": "b@2", "is_put": False}
+    assert decide(put, done, again=True) == {"history": "b@1", "is_put": True}
+    assert isinstance(decide(done, done), Problem)
+    assert decide(done, done, again=True) == {"history": "b@2", "is_put": False}
