@@ -98,3 +98,11 @@
         state: finished
       loop: "{{ preflight_plan.hosts[inventory_hostname].nodes | map(attribute='name') }}"
       when: restore_others | length == 0
+
+    - name: Check that the restore which was asked for once more has been done
+      ansible.builtin.fail:
+        msg: >-
+          restore_again was given, but this run has only finished the interrupted restore {{ restore_step.history }}. The cluster is healthy, and has all events
+          written since. Run the playbook again only if you want to take these away.
+      when: restore_step.is_put and restore_again | default('') != ''
+      run_once: true

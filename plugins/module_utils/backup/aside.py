@@ -26,6 +26,9 @@ def put_aside(db: str, index: str) -> str:
     name = f"{ASIDE}{now()}"
     with opened(rooms, name) as aside:
         clear(rooms, aside, lambda _room, _name: False)
+    for path in rooms.values():  # a later restore would take the rest of a copy for a whole one
+        for copy in path.glob(f"{COPY}*"):
+            gate.remove_scratch(copy)
     return str(rooms[DB] / name)
 
 

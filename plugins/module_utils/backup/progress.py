@@ -11,7 +11,6 @@ from __future__ import annotations
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
 
 
@@ -39,8 +38,7 @@ def decide(
     unfinished = sorted(name for node in nodes.values() if (name := node.get("restore", "")).startswith(prefix))
     if unfinished:
         name = unfinished[-1]
-        # A node that has copied its data from the others may not know their history yet.
-        is_put = name in histories and {*histories} <= {name, identity.ANY_HISTORY}
+        is_put = all(found == name for found in histories)
         # Each run of a clone makes another backup, which all nodes have to get.
         if is_put or not is_clone:
             return Step(history=name, is_put=is_put)

@@ -21,7 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import l
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS, option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import CHUNK, WRITER, Data, find
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, Problem, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.files import locations
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate, locations
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.programs import Program
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import family
@@ -195,10 +195,13 @@ def require_own(config: str, db: str, index: str, *, refused: str) -> None:
     in_use = place(["--config", config], {}) if os.path.exists(config) else None
     was = noted(config) or (in_use.db if in_use else None)
     if was is None:
-        problem = "has a database, and no node of this cluster is known to have used it" if find(db) else ""
+        problem = "has files of a database, and no node of this cluster is known to have used it"
+        problem = problem if gate.survey(db).known else ""
     elif not locations.is_same(was, db):
         problem = f"is planned as the directory of the data, but the node has them in {was}"
-        problem = problem if find(was) or find(db) else ""
+        problem = problem if find(was) or gate.survey(db).known else ""
+    elif not locations.is_same(db, index) and find(index):
+        db, problem = index, "is planned as the directory of the index, but has another database"
     elif in_use and locations.is_same(in_use.db, db) and not locations.is_same(in_use.index, index):
         db, problem = index, f"is planned as the directory of the index, but the node has it in {in_use.index}"
     else:

@@ -123,11 +123,20 @@ class Mover:
         """Raise ServiceError if a planned directory has data that are no copy of this node's."""
         hint = "Nothing was moved. Plan an empty directory"
         for room in self._copied:
-            there = None if room.is_index else data.find(str(room.new))
-            if there and not self._is_copy(room, there):
+            there = data.find(str(room.new))
+            if (room.new.parent / store.MANIFEST).exists():
+                raise ServiceError("it is a part of a backup", where=str(room.new), hint=hint)
+            if room.is_index and any(locations.is_same(room.new, own.db) for own in (self._was, self._shall)):
+                there = None  # the index lies next to the node's own log
+            if there and (room.is_index or not self._is_copy(room, there)):
                 raise ServiceError(f"there is another database ({there.amount})", where=str(room.new), hint=hint)
-            if room.is_index and room.files(room.new) and not self._is_copy_of_index(room):
+            found = list(room.files(room.new))
+            if found and room.is_index and not self._is_copy_of_index(room):
                 raise ServiceError("there is another index", where=str(room.new), hint=hint)
+            found = [name for name in found if not name.startswith((database.NOTES, database.MARK))]
+            if found and not (room.is_index or there or self._has_begun(room)):
+                problem = f"there are files that the move would replace: {gate.list_names(found)}"
+                raise ServiceError(problem, where=str(room.new), hint=hint)
             gate.require_unused(room.new, room.files(room.new))
 
     def _is_copy(self, room: Room, there: data.Data) -> bool:

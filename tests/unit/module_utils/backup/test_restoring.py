@@ -232,3 +232,11 @@ def test_an_index_that_was_never_made_is_not_missed(tmp_path: Path) -> None:
     (tmp_path / "writer.chk").write_bytes(bytes(8))
     put_aside(str(tmp_path), "index")
     assert restored(tmp_path) == {}
+
+
+def test_a_copy_that_was_given_up_is_not_taken_by_a_later_restore(tmp_path: Path, made: Backup) -> None:
+    old_data(tmp_path / "data")
+    restorer = restoring.Restorer(str(tmp_path / "data"), str(tmp_path / "data/index"), made)
+    restorer.copy()
+    put_aside(str(tmp_path / "data"), "index")
+    assert not restorer.is_copied

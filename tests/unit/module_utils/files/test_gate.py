@@ -37,8 +37,8 @@ def test_only_the_database_goes_wherever_the_removal_is_killed(tmp_path: Path, s
         (made.path / name).touch()
     (made.path / dice.choice(["scavenging", "index/stream-existence"])).symlink_to(work / "other")
     (template / "alias").symlink_to("data")
-    wanted = read_files(template) - {f"data/{name}" for name in own}
     shutil.copytree(template, work, symlinks=True)
+    wanted = read_files(work) - {f"data/{name}" for name in own}
     path = work / dice.choice(["data", "alias"])
     for kills in each_kill(lambda: gate.remove_database(path, keep_directory=True)):
         left = read_files(work / "data")

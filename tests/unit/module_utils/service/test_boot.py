@@ -85,6 +85,8 @@ def test_a_directory_that_the_node_has_not_used_is_not_its_own(tmp_path: Path, c
     data.require_own(config, str(tmp_path / "data"), str(tmp_path / "data/index"), refused="No")
     with pytest.raises(ServiceError, match="but the node has them in"):
         data.require_own(config, str(tmp_path), str(tmp_path / "index"), refused="No")
+    with pytest.raises(ServiceError, match="but has another database"):
+        data.require_own(config, str(tmp_path / "data"), str(Database(tmp_path / "other").path), refused="No")
     with pytest.raises(ServiceError, match="no node of this cluster is known to have used it"):
         data.require_own(str(tmp_path / "new.yaml"), str(tmp_path / "data"), "", refused="No")
 
@@ -97,6 +99,7 @@ def test_a_restore_is_continued_and_repeated_only_by_another_word() -> None:
     old, put, done = {"history": "original"}, {"history": "b@1", "restore": "b@1"}, {"history": "b@1"}
     assert decide(old, old) == {"history": "b@2", "is_put": False}
     assert decide(put, old) == {"history": "b@1", "is_put": False}
+    assert decide(put, {"history": "unknown"}) == {"history": "b@1", "is_put": False}
     assert decide(put, old, is_clone=True) == {"history": "b@2", "is_put": False}
     assert decide(put, done, again=True) == {"history": "b@1", "is_put": True}
     assert isinstance(decide(done, done), Problem)

@@ -13,7 +13,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup import c
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data
 from ansible_collections.eventstore.cluster.plugins.module_utils.work import moving
-from tests.doubles.database import TABLE, Database
+from tests.doubles.database import TABLE, Database, back_up
 
 
 def place(db: Path, index: Path | None = None) -> data.Place:
@@ -131,3 +131,14 @@ def test_a_directory_below_the_old_one_keeps_strangers_files_and_is_not_advised_
     mover.copy()
     assert files(new) == {**before, **dict.fromkeys(strangers, b"")}
     assert str(old.path) not in mover.advise([str(new)])
+
+
+def test_a_backup_and_files_with_a_nodes_names_are_refused(tmp_path: Path, old: Database) -> None:
+    backup = back_up(old.path, tmp_path / "backups", "1")
+    with pytest.raises(ServiceError, match="a part of a backup"):
+        moving.Mover(place(old.path), place(backup.path / "db")).copy()
+    (tmp_path / "lock").touch()
+    with pytest.raises(ServiceError, match="would replace: lock"):
+        moving.Mover(place(old.path), place(tmp_path)).copy()
+    with pytest.raises(ServiceError, match="there is another database"):
+        moving.Mover(place(old.path), place(old.path, Database(tmp_path / "other").path)).copy()
