@@ -23,6 +23,9 @@ systemctl start backup.mount"""
 class Host(Machine):
     def boot(self) -> None:
         self.start()
+        self.await_boot()
+
+    def await_boot(self) -> None:
         wait(f"{self.name} boots", self.has_booted)
 
     def shell(self, script: str) -> str:
@@ -66,5 +69,5 @@ def install(hosts: t.Collection[Host]) -> None:
         host.create([ipaddress.IPv4Address(find_address(host.name))])
         host.start()
     for host in hosts:
-        host.boot()
+        host.await_boot()
         host.shell(PREPARE)
