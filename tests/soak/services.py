@@ -77,9 +77,10 @@ def upgrade(cluster: Cluster, step: Step) -> None:
     versions = VERSIONS[cluster.setup]
     for version in versions[versions.index(cluster.variables["eventstore_version"]) + 1 :][:1]:
         cluster.use_version(version)
-        playbook = "full_stop_upgrade" if step.how else "rolling_upgrade"
-        arguments = ("-e", f"upgrade_accept={version}", *(allow_outage(cluster) if step.how else ()))
-        carry_out(cluster, Work(playbook, arguments, _runs_version(cluster, version)), step)
+        arguments = ("-e", f"upgrade_accept={version}")
+        if step.how and not cluster.play("full_stop_upgrade", *arguments, *STOP_CLUSTER):
+            cluster.note([Finding("exit-code", f"full_stop_upgrade to {version} ends with 0, and this hop can roll")])
+        carry_out(cluster, Work("rolling_upgrade", arguments, _runs_version(cluster, version)), step)
 
 
 def _runs_version(cluster: Cluster, version: str) -> t.Callable[[str], bool]:
