@@ -14,7 +14,7 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import contents, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import NOTES
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.files import removal
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import locations
 
 FSTAB, UNITS = Path("/etc/fstab"), Path("/etc/systemd/system")
 # Next to the data of a node: the directory of its last backup, and the mount point of that disk, each in a line.
@@ -28,7 +28,9 @@ def find_missing(path: str, data: str = "") -> list[str]:
     They are those of fstab and of mount units, and that of the last backup of the node in ``data``.
     """
     expected = {os.path.realpath(point) for point in (*_declared(), *_remembered(path, data))}
-    return sorted(point for point in expected - removal.mounts() if point != "/" and _is_below(path, point))
+    return sorted(
+        point for point in expected - locations.read_mount_points() if point != "/" and _is_below(path, point)
+    )
 
 
 def require_mounted(path: str, data: str = "") -> None:
@@ -47,7 +49,7 @@ def require_mounted(path: str, data: str = "") -> None:
 
 def remember(path: str, data: str) -> None:
     """Note on which disk a node's backup was made: one that was mounted by hand is gone after a reboot."""
-    point = max((point for point in removal.mounts() if _is_below(path, point)), key=len, default="/")
+    point = max((point for point in locations.read_mount_points() if _is_below(path, point)), key=len, default="/")
     store.note(data, LAST_DISK, f"{path}\n{point}\n", time.time())
 
 

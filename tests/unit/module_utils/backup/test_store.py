@@ -20,7 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup import (
     store,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.files import removal
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import locations
 from tests.doubles.database import Database
 
 FIRST, SECOND = "db/chunk-000000.000000", "db/chunk-000001.000000"
@@ -130,7 +130,7 @@ def test_a_disk_that_is_not_mounted_is_refused(tmp_path: Path, monkeypatch: pyte
     path, mounted = f"{point}/orders", {"/", str(point)}
     monkeypatch.setattr(mounts, "FSTAB", tmp_path / "fstab")
     monkeypatch.setattr(mounts, "UNITS", tmp_path)
-    monkeypatch.setattr(removal, "mounts", lambda: mounted)
+    monkeypatch.setattr(locations, "read_mount_points", lambda: mounted)
     if source == "fstab":
         mounts.FSTAB.write_text(f"#x {tmp_path} ext4\n/dev/sdb {tmp_path}/my\\040disk ext4 nofail 0 0\n")
     elif source == "unit":
