@@ -330,7 +330,7 @@ def test_what_the_environment_does_to_a_server_of_today(es_config, path):
 
 def test_a_series_that_is_later_than_all_known_ones_is_doubted(es_config):
     result = es_config(version="27.0.0", options=MODERN)
-    assert "nothing is known of the options of 27.0.0, so those of 26.2.0 are taken" in result["warnings"][0]
+    assert "nothing is known of the options of 27.0.0, so those of 26.2.2 are taken" in result["warnings"][0]
 
 
 def test_an_old_name_is_doubted(es_config):
