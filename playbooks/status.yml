@@ -34,14 +34,6 @@
       when: status_can_ask and inventory_hostname in groups[status_group] and preflight_plan.hosts[inventory_hostname].platform == 'linux'
       register: status_services
 
-    - name: Read what the backups and the timers of each machine have noted
-      eventstore.cluster.es_backup_info:
-        cluster: "{{ preflight_plan.cluster_name }}"
-        data: "{{ preflight_plan.hosts[inventory_hostname].nodes[0].options.Db }}"
-        brief: true
-      when: status_services.nodes | default([]) | length > 0
-      register: status_backups
-
     - name: Show the cluster
       eventstore.cluster.es_report:
         wait: "{{ status_asked if status_can_ask else omit }}"

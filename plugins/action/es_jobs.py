@@ -24,6 +24,7 @@ class ActionModule(ControllerAction):
     def work(self, params: Result) -> Result:
         hosts, hostvars = self.plan["hosts"], self.variables["hostvars"]
         registered = {host: hostvars[host].get(params["registered"] or "", {}) for host in hosts}
+        registered = {host: result.get("noted", result) for host, result in registered.items()}  # of es_servers
         found = {host: result for host, result in registered.items() if "jobs" in result}
         scheduled = {host: self._find_jobs(host) for host in hosts}
         problems = list(backups.find_problems(found))

@@ -108,7 +108,7 @@ class ActionModule(ControllerAction):
         result = self.step("es_health", {**looked, "support": wait["status"]})
         gossip = result["ansible_facts"]["es_gossip"]
         if wait["status"]:
-            jobs = self.step("es_jobs", {"registered": "status_backups"})
+            jobs = self.step("es_jobs", {"registered": "status_services"})
             params["backups"] = jobs.get("backups", [])
             gossip["problems"] += [*self._more_problems(gossip, wait), *jobs["problems"], *wait["problems"]]
         hosts, left = known["ansible_play_hosts_all"], wait["finished"]

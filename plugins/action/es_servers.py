@@ -42,7 +42,12 @@ class ActionModule(HostAction):
             )
             found = {"problems": [problem.facts()]}
         problems = [{**each, "where": self.host} for each in found.get("problems", [])]
-        return {"changed": False, "problems": problems, "nodes": found.get("nodes", [])}
+        return {
+            "changed": False,
+            "problems": problems,
+            "nodes": found.get("nodes", []),
+            "noted": found.get("noted", {}),
+        }
 
     def _look(self, arguments: Result) -> Result:
         """The result of the module, or ``msg``: playbook status shows its table without this machine, too."""
@@ -53,6 +58,9 @@ class ActionModule(HostAction):
         try:
             with limited(LOOK_S, _limit_of_a_busy_controller):
                 found = self.module(arguments)
+                if found.get("nodes"):  # in the same task and time, so that status stays short
+                    asked = {"cluster": self.plan["cluster_name"], "data": arguments["nodes"][0]["options"]["Db"]}
+                    found["noted"] = self.step("es_backup_info", {**asked, "brief": True})
         except TimeIsUp:
             self._connection._shell.tmpdir = None  # Ansible would log in again to remove it
             notes.mark_slow(self.host)

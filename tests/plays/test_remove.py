@@ -24,7 +24,8 @@ def test_stop_is_refused_and_remove_leaves_only_data(cluster: Site) -> None:
     assert all((site.lab / host / "data/chunk-000000.000000").is_file() for host in HOSTS)
     left = {str(path.relative_to(site.lab)) for path in site.lab.glob("node1/*/*")}
     kept = [path for path in left if path.startswith(("node1/config/", "node1/software/")) and path[-1] != "~"]
-    assert kept == ["node1/config/database.yaml.data"]  # where the data are, which a later deployment must not miss
+    # Where the data are and which, so that a later deployment does not miss them.
+    assert sorted(kept) == ["node1/config/database.yaml.data", "node1/config/database.yaml.history"]
 
 
 @pytest.mark.slow
