@@ -112,7 +112,7 @@ def _write_mark(directory: str, mark: Mark) -> None:
         owner = (status.st_uid, status.st_gid) if os.geteuid() == 0 else (-1, -1)
         with contextlib.suppress(OSError):
             atomic.clear(Path(directory, MARK))
-        atomic.write(Path(directory, MARK), mark.line.encode(), mode=0o644, owner=owner)
+        atomic.write(Path(directory, MARK), mark.line.encode(), mode=0o640, owner=owner)
     except OSError as error:
         raise ServiceError(
             f"cannot be written: {error.strerror}",
