@@ -46,7 +46,8 @@ def test_a_cluster_becomes_a_copy_of_another_one_without_its_passwords(cluster: 
         killed.kill()
     wait_for(lambda: not works("es_restore"))
     said = cluster.done(CLONE, *named, *task)
-    assert "cluster1: user ops: disabled" in said
+    # The killed run may have put its copy on all machines; then none is made again.
+    assert "cluster1: user ops: disabled" in said or "restored by the interrupted run" in said
     wait_for(lambda: has_full_cluster(cluster.net))
     for address in cluster.nodes:
         assert old in stored(address)
