@@ -162,7 +162,7 @@ class Action(ActionBase):
 
     def _with_all_defaults(self, name: str, arguments: Result) -> Result:
         apply = getattr(module_common, "_apply_action_arg_defaults", None)  # from ansible-core 2.19 on
-        if apply:
+        if apply is not None:
             return t.cast("Result", apply(name, self._task, arguments, self._templar))
         groups = self._task.get_play()._action_groups
         given = vars(module_common)["get_action_args_with_defaults"](

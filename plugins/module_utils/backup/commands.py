@@ -55,7 +55,8 @@ def run(command: str, variables: t.Mapping[str, str], show: t.Callable[[str], ob
     last_line = "it printed nothing"
     # Every account can read the arguments of a process, and the journal stores them.
     with open(os.memfd_create("command"), "w", encoding="utf-8") as script:
-        print(command, file=script, flush=True)
+        script.write(f"{command}\n")
+        script.flush()
         with programs.Program(
             [*shell, f"/proc/self/fd/{script.fileno()}"],
             env={**os.environ, **variables},
