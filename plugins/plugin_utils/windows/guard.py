@@ -36,8 +36,8 @@ def permit(
             asked.decide()
             yield asked
     else:
-        with permission.permit(policy, stop, hold_s=hold_s, check_mode=host.check_mode) as permitted:
-            yield permitted
+        with contextlib.ExitStack() as held:
+            yield held.enter_context(permission.permit(policy, stop, hold_s=hold_s, check_mode=host.check_mode))
 
 
 class Claimed(permission.Asked):
