@@ -16,6 +16,7 @@ from dataclasses import dataclass
 
 import dns.exception
 import dns.resolver
+import psutil
 
 from tests.doubles.windows import rights, services, sockets, software, tasks
 from tests.doubles.windows.accounts import sid_of
@@ -265,7 +266,9 @@ def _process(machine: Machine, given: dict[str, t.Any]) -> dict[str, t.Any]:
         raise NotUnderstood(f"Get-Process -Id {pid!r}")
     if not processes:
         raise Refused(f"Cannot find a process with the process identifier {pid}.")
-    started = _date_time(machine, processes[0].create_time())
+    # psutil counts from a time of the boot without its fraction, which puts a start before the files written for it.
+    booted = time.time() - time.clock_gettime(time.CLOCK_BOOTTIME)
+    started = _date_time(machine, booted + processes[0].create_time() - psutil.boot_time())
     return {"id": pid, "starttime": {"touniversaltime": lambda: started}}
 
 
