@@ -1,0 +1,33 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The Python of a soak's machine loads this file at its start, and then compiles each file of a zip archive only once.
+
+Ansible sends a module as an archive of sources, and to compile them takes longer than the module's work.
+"""
+
+from __future__ import annotations
+
+import _imp
+import marshal
+import os
+import zipimport
+
+CACHE = "/var/cache/soak"
+_compile_source = zipimport._compile_source  # type: ignore[attr-defined]
+
+
+def compile_once(path: str, source: bytes) -> object:
+    kept = f"{CACHE}/{_imp.source_hash(0, source).hex()}"
+    try:
+        with open(kept, "rb") as stream:
+            code = marshal.loads(stream.read())  # noqa: S302 -- only root writes there
+    except (OSError, EOFError, ValueError):
+        code = _compile_source(path, source)
+        if os.access(CACHE, os.W_OK):
+            with open(f"{kept}.{os.getpid()}", "wb") as stream:
+                marshal.dump(code, stream)
+            os.replace(stream.name, kept)
+    _imp._fix_co_filename(code, path)
+    return code
+
+
+zipimport._compile_source = compile_once  # type: ignore[attr-defined]
