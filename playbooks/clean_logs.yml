@@ -27,7 +27,7 @@
       register: clean_logs_found
 
     - name: Remove them
-      ansible.builtin.file:
-        path: "{{ item }}"
+      eventstore.cluster.es_data:
+        directories: "{{ clean_logs_found.files | map(attribute='path') }}"
+        content: logs
         state: absent
-      loop: "{{ clean_logs_found.files | map(attribute='path') }}"

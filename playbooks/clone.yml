@@ -113,16 +113,15 @@
       when: ansible_check_mode
 
     - name: Remove them from the machines, also those of interrupted runs
-      ansible.builtin.shell: rm -rf {{ clone_copies | quote }}/????????T??????Z-clone
+      ansible.builtin.import_tasks: tasks/remove_copies.yml
       vars:
-        clone_copies: "{{ eventstore_backup_dir | default('/var/backups/eventstore') }}/{{ preflight_plan.cluster_name }}"
-      changed_when: true
+        clone_directory: "{{ eventstore_backup_dir | default('/var/backups/eventstore') }}"
 
     - name: Remove them from the controller
-      ansible.builtin.shell: rm -rf {{ clone_copies | quote }}/????????T??????Z-clone
+      ansible.builtin.import_tasks: tasks/remove_copies.yml
       vars:
-        clone_copies: "{{ eventstore_backup_fetch | default('backups') | realpath }}/{{ preflight_plan.cluster_name }}"
-      changed_when: true
+        clone_directory: "{{ eventstore_backup_fetch | default('backups') | realpath }}"
+        ansible_python_interpreter: "{{ ansible_playbook_python }}"
       delegate_to: localhost
       become: false
       run_once: true

@@ -17,6 +17,7 @@
   max_fail_percentage: 0
   vars: &full_stop
     upgrade_stop_all: true
+    services_hold: full_stop_upgrade
   tasks:
     - name: Plan the hop
       ansible.builtin.import_role:

@@ -22,7 +22,7 @@
         src: "{{ (recover_nodes | selectattr('name', 'equalto', item.0) | first).options.Db }}/{{ item.1 }}"
       vars:
         recover_nodes: "{{ preflight_plan.hosts[inventory_hostname].nodes }}"
-      loop: "{{ recover_nodes | map(attribute='name') | product(['epoch.chk', 'writer.chk']) }}" # names: a loop's items are shown with -v
+      loop: "{{ recover_nodes | map(attribute='name') | product(['epoch.chk', 'writer.chk', 'truncate.chk']) }}" # names: a loop's items are shown with -v
       register: recover_checkpoints
       failed_when: recover_checkpoints is failed and 'not found' not in recover_checkpoints.msg
       when: preflight_plan.hosts[inventory_hostname].platform == 'linux' # on Windows, preflight has read them

@@ -191,6 +191,17 @@ class Site:
         assert done.returncode == 0, done.stdout + done.stderr
         return " ".join(done.stdout.split())
 
+    def settled(self, playbook: str, *arguments: str) -> str:
+        """As ``done``; after it, site --check with the same variables must find nothing to change."""
+        said = self.done(playbook, *arguments)
+        variables = []
+        for flag, value in zip(arguments, arguments[1:]):
+            variables += [flag, value] if flag == "-e" and "eventstore_" in value else []
+        checked = self.play("site.yml", "--check", "--diff", *variables)
+        assert checked.returncode == 0, checked.stdout + checked.stderr
+        assert set(changed(checked.stdout).values()) == {0}, checked.stdout
+        return said
+
     def refused(self, playbook: str, *arguments: str) -> str:
         """Run a playbook that must fail and change nothing. Gives what it prints, in one line."""
         before = self.state()

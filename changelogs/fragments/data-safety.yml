@@ -5,7 +5,8 @@ breaking_changes:
     continued, and keeps the events that were written since.
   - es_data, remove - only the files of a database are removed. Other files stay and are named, and a directory that the node has not used is refused.
 minor_changes:
-  - patch, move_data, restore, clone - a node that one of them has stopped stays stopped until that playbook starts it. ``-e release_hold=<machine>`` ends this
+  - patch, move_data, restore, clone, full_stop_upgrade - a node that one of them has stopped stays stopped until that playbook starts it.
+    ``-e release_hold=<machine>`` ends this
     after a killed run.
   - es_service - units of nodes from 20.6 on try to start every 5 seconds without a limit, and units check more before a start. ``site`` writes the new units and
     reports a pending restart.

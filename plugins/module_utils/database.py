@@ -63,6 +63,11 @@ def is_database(names: t.Iterable[str]) -> bool:
     return any(name == WRITER or CHUNK.fullmatch(name) for name in names)
 
 
+def find_log_end(writer: int, truncate: int) -> int:
+    """Return up to where a log goes after the next start, which truncates it if the leader has said so."""
+    return min(writer, truncate) if truncate >= 0 else writer
+
+
 @dataclass(frozen=True)
 class Data:
     """A database on the disk; ``writer``: up to where its log goes, ``epoch``: where the newest one begins.
@@ -81,8 +86,7 @@ class Data:
 
     @property
     def log_end(self) -> int:
-        """Up to where the log goes after the next start, which cuts it if the leader has said so."""
-        return min(self.writer, self.truncate) if self.truncate >= 0 else self.writer
+        return find_log_end(self.writer, self.truncate)
 
     @property
     def amount(self) -> str:
@@ -112,7 +116,7 @@ def find(directory: str) -> Data | None:
             _read_position(directory, EPOCH, otherwise=-1),
             head[: identity.HEADER_BYTES],
             # A node that has lost the first election is told to cut all, and then has no database of its own.
-            identity.of_chunk(head, min(writer, cut) if cut >= 0 else writer),
+            identity.of_chunk(head, find_log_end(writer, cut)),
             cut,
         )
     except (FileNotFoundError, NotADirectoryError):
@@ -170,6 +174,7 @@ __all__ = [
     "WRITER",
     "Data",
     "find",
+    "find_log_end",
     "is_database",
     "is_known_directory",
     "is_known_file",

@@ -15,7 +15,7 @@ import typing as t
 from dataclasses import dataclass
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import EPOCH, WRITER
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import EPOCH, TRUNCATE, WRITER, find_log_end
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.overview import is_hidden
@@ -66,11 +66,9 @@ def recover(gossip: ClusterFacts, plan: Plan, checkpoints: Checkpoints) -> dict[
         return {**answer, "lines": [f"{name} has quorum; there is nothing to recover"]}
     planned, size = voters(plan), max(plan["cluster_size"], gossip["cluster_size"])
     needed = quorum(size)
-    every = [
-        Position(f"{host}/{node}", host, _number(files.get(EPOCH, ""), -1), _number(files.get(WRITER, ""), 0))
-        for host, nodes in checkpoints.items()
-        for node, files in nodes.items()
-    ]
+    every = []
+    for host, nodes in checkpoints.items():
+        every += [_read_position(host, node, files) for node, files in nodes.items()]
     ranked = sorted(
         (each for each in every if each.name in planned), key=lambda each: (-each.epoch, -each.writer, each.name)
     )
@@ -105,6 +103,13 @@ def recover(gossip: ClusterFacts, plan: Plan, checkpoints: Checkpoints) -> dict[
             "eventstore.cluster.status"
         )
     return {**answer, "lines": lines, "order": hosts, "last": last}
+
+
+def _read_position(host: str, node: str, files: t.Mapping[str, str]) -> Position:
+    """Read how far a log goes after the next start. An epoch in the part that is cut no longer counts."""
+    log_end = find_log_end(_number(files.get(WRITER, ""), 0), _number(files.get(TRUNCATE, ""), -1))
+    epoch = _number(files.get(EPOCH, ""), -1)
+    return Position(f"{host}/{node}", host, epoch if epoch <= log_end else -1, log_end)
 
 
 def _number(content: str, otherwise: int) -> int:

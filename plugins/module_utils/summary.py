@@ -58,6 +58,8 @@ def summary(
         # Where files were written and services started, and yet nothing works, only what is missing is told.
         if gossip["has_quorum"] or not not_met or line.startswith("NOT "):
             lines.append(line)
+    if done and not check and not not_met:
+        lines += _name_absent_nodes(gossip, left)
     failure = ""
     if not_met:
         why = not_met.splitlines()[0]
@@ -65,6 +67,12 @@ def summary(
     elif version and not check:
         failure = "\n".join(problem_lines(version_problems(gossip, plan, started=True)))
     return {"lines": lines, "failure": failure}
+
+
+def _name_absent_nodes(gossip: Facts, hosts: t.Container[str]) -> list[str]:
+    """Name the nodes of these machines that do not answer: a play that waits for quorum does not wait for them."""
+    absent = [member["name"] for member in gossip["members"] if member["host"] in hosts and not member["answers"]]
+    return [f"NOT joined: {', '.join(absent)}. The problems and their remedies are listed above."] if absent else []
 
 
 def note_lines(notes: t.Mapping[str, t.Sequence[str]]) -> list[str]:

@@ -22,6 +22,13 @@ options:
     type: list
     elements: path
     required: true
+  content:
+    description: With V(logs), the directories are removed with all their files. The module then fails if one of them
+      contains a database or a mount.
+    type: str
+    choices: [database, logs]
+    default: database
+    version_added: 2.1.0
   nodes:
     description: The database nodes of the machine, each with C(config) and C(data) as the plan has them. The module
       then fails unless their planned directories are those in which they had their data.
@@ -75,13 +82,27 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service import 
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "directories": {"type": "list", "elements": "path", "required": True},
+    "content": {"choices": ["database", "logs"], "default": "database"},
     "nodes": {"type": "list", "elements": "dict", "default": []},
     "state": {"choices": ["absent"], "required": True},
 }
 
 
+def remove_logs(module: AnsibleModule) -> dict[str, t.Any]:
+    """Remove directories of logs, and return the result of the module."""
+    found = sorted(directory.path for directory in removal.look(module.params["directories"]))
+    for path in found:
+        gate.require_no_database(path)
+    for path in () if module.check_mode else found:
+        gate.remove_without_database(path)
+    diff = {"before": {"logs": found}, "after": {"logs": []}}
+    return {"changed": bool(found), "removed": found, "kept": [], "left": [], "diff": diff}
+
+
 def run(module: AnsibleModule) -> dict[str, t.Any]:
     """Remove what is there, and return the result of the module."""
+    if module.params["content"] == "logs":
+        return remove_logs(module)
     for node in module.params["nodes"]:
         db, index = node["data"][0], node["data"][-1] if node["data"][1:] else os.path.join(node["data"][0], "index")
         data.require_own(node["config"], db, index, refused="Nothing was removed")

@@ -48,9 +48,10 @@ class Place:
         self.folder = folder / "var"
         self.folder.mkdir()
 
-    def remove(self, prepare: str, *directories: str, check: bool = False) -> Outcome:
+    def remove(self, prepare: str, *directories: str, check: bool = False, content: str = "database") -> Outcome:
         args = {
             "directories": [str(self.folder / each) for each in directories],
+            "content": content,
             "state": "absent",
             "_ansible_check_mode": check,
             "_ansible_diff": True,
@@ -165,3 +166,13 @@ def test_of_several_directories_none_is_removed_if_one_cannot_be(place: Place) -
     refused = place.remove(prepare, "one", "two")
     assert "exists, but is not a directory" in refused.result["msg"]
     assert refused.left == ["one", "one/writer.chk", "two"]
+
+
+def test_logs_go_with_all_their_files(place: Place) -> None:
+    assert place.remove("mkdir day; touch day/node.log", "day", content="logs").left == []
+
+
+def test_no_logs_go_if_one_of_their_directories_has_a_database(place: Place) -> None:
+    result, left = place.remove("mkdir -p a b/copy; touch a/node.log b/copy/writer.chk", "a", "b", content="logs")
+    assert "expected no database in it, found one in" in result["msg"]
+    assert left == ["a", "a/node.log", "b", "b/copy", "b/copy/writer.chk"]

@@ -23,7 +23,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import G
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import names
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, history, systemd
+from tests.doubles.database import Database
 
 ABSENT = "192.0.2.1"  # TEST-NET-1, on no machine
 
@@ -675,3 +676,28 @@ def test_a_file_with_sections_is_sound(today, look):
     assert result["nodes"] == [
         {"name": "database", "running": False, "cluster_size": 3, "insecure": False, "has_data": False}
     ]
+
+
+@pytest.mark.parametrize(
+    ("variable", "path", "said"),
+    [("eventstore_data_dir", "es$PATH", "Ansible would read"), ("eventstore_root", "ann's", "systemd cannot start")],
+)
+def test_a_path_that_would_be_misread_is_refused(machine, look, tmp_path, monkeypatch, variable, path, said):
+    monkeypatch.setattr(systemd, "runs", lambda _provider: True)
+    monkeypatch.setattr(systemd, "show", lambda _unit, *names: {name: "0" * (name == "MainPID") for name in names})
+    found = look(machine(eventstore_cluster_mode="nodes", **{variable: f"{tmp_path}/{path}"}))["problems"]
+    assert [problem["code"] for problem in found if said in problem["text"]] == ["path-misread"]
+
+
+def test_while_data_move_their_history_is_that_of_the_former_directory(machine, look, tmp_path):
+    """The copy gets its mark last. Without one, it would be a database from before the restore."""
+    given = machine()
+    former, copy_of_it = Database(tmp_path / "former", 2**20), tmp_path / "data"
+    former.write(5000)
+    shutil.copytree(former.path, copy_of_it)
+    former.write(5000)
+    config = given["nodes"][0]["config"]
+    Path(config).parent.mkdir()
+    data.note(config, str(former.path))
+    history.record(config, str(former.path), history.make_mark("backup@1", "3.4.0"))
+    assert look(given)["nodes"][0]["history"] == "backup@1"

@@ -45,7 +45,7 @@ def test_a_cluster_becomes_a_copy_of_another_one_without_its_passwords(cluster: 
         wait_for(lambda: list(cluster.lab.glob("node*/data/before-restore-*")))
         killed.kill()
     wait_for(lambda: not works("es_restore"))
-    said = cluster.done(CLONE, *named, *task)
+    said = cluster.settled(CLONE, *named, *task)
     # The killed run may have put its copy on all machines; then none is made again.
     assert "cluster1: user ops: disabled" in said or "restored by the interrupted run" in said
     wait_for(lambda: has_full_cluster(cluster.net))

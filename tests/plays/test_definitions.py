@@ -26,14 +26,14 @@ def test_definitions_are_shown_made_and_made_again(cluster: Site) -> None:
     assert "RunProjections" in cluster.refused("playbooks/definitions.yml")
     cluster.change(eventstore_database_options=OPTIONS)
     cluster.deploy()
-    cluster.done("playbooks/rolling_restart.yml")
+    cluster.settled("playbooks/rolling_restart.yml")
 
     shown = cluster.done("playbooks/definitions.yml", "--check", "--diff")
     assert "+ $init: () => ({count: 0})" in shown
     assert [line for line in MADE if line.replace(": ", " would be changed: ") not in shown] == []
     done = cluster.done("playbooks/definitions.yml")
     assert [line for line in MADE if line not in done] == []
-    again = cluster.done("playbooks/definitions.yml")
+    again = cluster.settled("playbooks/definitions.yml")
     assert again.count("The database has everything that the inventory defines") == 1
 
     assert curl(f"http://{cluster.nodes[0]}/subscriptions/orders/invoicing", "-X", "DELETE")[0] == 200

@@ -105,11 +105,11 @@ def test_a_full_stop_goes_on_where_it_was_interrupted_and_loses_nothing(site: Si
         killed.send_signal(signal.SIGKILL)
         killed.communicate()
         assert len(list(site.lab.glob("node*/config/*.full-stop"))) == 3
+        assert "held by playbook full_stop_upgrade" in site.refused("playbooks/start.yml")
         for playbook in ("site.yml", "playbooks/recover.yml"):
-            refused = site.play(playbook, *TO)
-            assert refused.returncode != 0
-            assert "node1, node2, node3: es-cluster1 last ran 3.4.0" in text(refused.stdout), refused.stdout
-            assert "full_stop_upgrade" in text(refused.stdout)
+            said = site.refused(playbook, *TO, "-e", f"release_hold={','.join(HOSTS)}")
+            assert "node1, node2, node3: es-cluster1 last ran 3.4.0" in said
+            assert "full_stop_upgrade" in said
         assert not site.processes("eventstored")
         assert configurations(site) == old
 
@@ -119,7 +119,7 @@ def test_a_full_stop_goes_on_where_it_was_interrupted_and_loses_nothing(site: Si
         assert "node1: es-cluster1, 3.4.0 -> 4.0.3: 4.0.3 failed:" in said, first.stdout
         assert "node1 is stopped; it last ran 4.0.3; it has failed" in said
         assert "node2 is stopped; it last ran 3.4.0" in said
-        assert "eventstore_version=3.4.0 --limit node2,node3" in said
+        assert "eventstore_version=3.4.0 --limit node2,node3 -e release_hold=node2,node3" in said
         assert not site.processes("eventstored")
         assert {host: text for host, text in configurations(site).items() if host != "node1"} == {
             host: old[host] for host in HOSTS if host != "node1"
@@ -148,6 +148,7 @@ def test_a_full_stop_goes_on_where_it_was_interrupted_and_loses_nothing(site: Si
     assert all(b"BetterOrdering" in text for text in configurations(site).values())
 
     assert not list(site.lab.glob("node*/config/*.full-stop"))
+    site.settled(UPGRADE, *NAMED, *option)
 
     pids = {each.pid for each in site.processes("")}
     again = site.play(UPGRADE, *NAMED, *option)

@@ -28,7 +28,7 @@ def test_data_move_to_the_planned_directories_also_after_a_kill(cluster: Site) -
     assert "held by playbook move_data" in cluster.refused("playbooks/start.yml")
     late = str(uuid.uuid4())
     wait_for(lambda: any(append(address, late) == 201 for address in cluster.nodes))
-    cluster.done(MOVE, *moved)
+    cluster.settled(MOVE, *moved)
     wait_for(lambda: all({event, late} <= set(stored(address).split('"')) for address in cluster.nodes))
     for host in HOSTS:
         assert (cluster.lab / host / "config/database.yaml.data").read_text() == f"{cluster.lab}/{host}/moved\n"

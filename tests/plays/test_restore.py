@@ -53,7 +53,7 @@ def test_a_cluster_goes_back_to_a_backup_also_after_a_kill(cluster: Site) -> Non
         wait_for(lambda: list(cluster.lab.glob("node*/data/before-restore-*")))
         killed.kill()
     wait_for(lambda: not works("es_restore"))  # on a machine the module comes to its end
-    assert "3 of 3 nodes in sync" in cluster.done(RESTORE, *named)
+    assert "3 of 3 nodes in sync" in cluster.settled(RESTORE, *named)
     wait_for(lambda: has_full_cluster(cluster.net))
     assert len(list((cluster.folder / "backups").glob("node?/cluster1/*/backup.json"))) == 3
     for host, address in zip(HOSTS, cluster.nodes):
@@ -70,7 +70,7 @@ def test_a_cluster_goes_back_to_a_backup_also_after_a_kill(cluster: Site) -> Non
     assert "two-databases" in cluster.refused("playbooks/start.yml")
     assert "data-exchanged" in cluster.refused("playbooks/start.yml", "--limit", "node1")
     mark.write_bytes(restored)
-    cluster.done("playbooks/start.yml")
+    cluster.settled("playbooks/start.yml")
     wait_for(lambda: all(since in stored(address) for address in cluster.nodes))
 
 

@@ -140,7 +140,7 @@ def test_no_acknowledged_event_is_lost_while_a_cluster_grows(site: Site) -> None
 
 def test_machines_leave_while_events_are_appended(site: Site) -> None:
     """Continues the test before; alone, it makes the cluster larger first."""
-    site.done("playbooks/scale.yml")
+    site.settled("playbooks/scale.yml")
     change(site, {name: {"eventstore_leaving": True} for name in NEW})
     assert "cluster-size-changes" in site.refused("playbooks/site.yml")
     # The plan of a play before it has no machines that leave.

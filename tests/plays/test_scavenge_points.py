@@ -19,7 +19,7 @@ def test_one_node_writes_a_new_point_and_the_others_follow(cluster: Site) -> Non
         logs = "".join(path.read_text() for path in sorted((cluster.lab / host / "log").rglob("log[0-9]*.json")))
         return re.findall(r"(Using existing|Adding new) scavenge point (\d+)", logs)
 
-    cluster.done("playbooks/scavenge.yml")
+    cluster.settled("playbooks/scavenge.yml")
     for host in HOSTS:
         shutil.rmtree(cluster.lab / host / "data/index/scavenging")  # as after a restore
     old = max(int(points(host)[-1][1]) for host in HOSTS)

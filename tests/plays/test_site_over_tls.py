@@ -182,7 +182,7 @@ def test_a_new_machine_starts_no_node_that_the_others_would_not_trust(site: Site
     assert not (site.lab / "node3/config/certs").exists()
     assert not [each for each in site.node_processes() if "/node3/" in " ".join(each.cmdline())]
     site.done("playbooks/renew_certificates.yml", "--limit", "node1,node2")
-    site.done("playbooks/replace.yml", "-e", "replace_lost=node3")
+    site.settled("playbooks/replace.yml", "-e", "replace_lost=node3")
     status, body = curl(
         f"https://{HOSTS['node1']}:2113/gossip", "--cacert", str(site.folder / "certificates/ca/ca.crt")
     )

@@ -50,7 +50,7 @@ def test_recover_refuses_what_could_lose_acknowledged_writes_and_starts_the_high
     for host in ("node1", "node2"):
         (cluster.lab / host / "data").rmdir()
         (cluster.lab / host / "kept").rename(cluster.lab / host / "data")
-    assert "bytes less than node" in cluster.done(RECOVER)
+    assert "bytes less than node" in cluster.settled(RECOVER)
     assert last_started(cluster) == "node1"
     wait_for(lambda: event in stored(cluster.nodes[0]))
 

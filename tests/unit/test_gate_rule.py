@@ -7,16 +7,16 @@ import re
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-CALL = re.compile(r"rmtree\(|\.unlink\(|os\.(?:remove|replace)\(|\.rename\(|\.rmdir\(|rm -r")
+CALL = re.compile(r"rmtree\(|\.unlink\(|os\.(?:remove|replace)\(|\.rename\(|\.rmdir\(|rm -r|file:\n.*\n +state: absent")
 UTILS = "plugins/module_utils"
-# File -> its number of such lines, and what they touch.
+# File -> its number of such calls, and what they touch.
 ALLOWED = {
     f"{UTILS}/files/gate.py": (4, "the gate"),
     f"{UTILS}/files/atomic.py": (2, "one named file, and its temporary twin"),
     f"{UTILS}/files/journal.py": (1, "the journal of configuration files"),
     f"{UTILS}/files/posix.py": (1, "a configuration file"),
     f"{UTILS}/backup/store.py": (3, "notes, and the name of a finished backup"),
-    f"{UTILS}/certificates/laid.py": (4, "certificates"),
+    f"{UTILS}/certificates/laid.py": (5, "certificates"),
     f"{UTILS}/service/control.py": (1, "CONFIG.data"),
     f"{UTILS}/service/daemon.py": (2, "pid files"),
     f"{UTILS}/service/data.py": (1, "CONFIG.data"),
@@ -30,7 +30,10 @@ ALLOWED = {
     "plugins/modules/es_timers.py": (2, "units and their stamps"),
     "plugins/plugin_utils/certificate_folder.py": (1, "certificates on the controller"),
     "plugins/plugin_utils/fetching.py": (2, "its own unfinished copy, by a shell on the machine"),
-    "playbooks/clone.yml": (2, "its own copies of a backup, by their whole names"),
+    "roles/services/tasks/data.yml": (1, "the notes next to a configuration"),
+    "roles/services/tasks/exporter_absent.yml": (1, "configuration files"),
+    "roles/services/tasks/remove.yml": (2, "the manager's program, and a file of needrestart"),
+    "roles/upgrade/tasks/start.yml": (1, "the mark of a full stop"),
 }
 
 
@@ -38,7 +41,7 @@ def test_no_new_code_deletes_past_the_gate() -> None:
     found = {}
     for folder in ("plugins", "roles", "playbooks"):
         for path in [*(ROOT / folder).rglob("*.py"), *(ROOT / folder).rglob("*.yml")]:
-            count = sum(bool(CALL.search(line)) for line in path.read_text("utf-8").splitlines())
+            count = len(CALL.findall(path.read_text("utf-8")))
             if count:
                 found[path.relative_to(ROOT).as_posix()] = count
     assert found == {name: count for name, (count, _touches) in ALLOWED.items()}

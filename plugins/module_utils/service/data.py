@@ -202,6 +202,8 @@ def require_own(config: str, db: str, index: str, *, refused: str) -> None:
         problem = problem if find(was) or gate.survey(db).known else ""
     elif not locations.is_same(db, index) and find(index):
         db, problem = index, "is planned as the directory of the index, but has another database"
+    elif not locations.is_same(db, around := os.path.dirname(os.path.realpath(index))) and find(around):
+        db, problem = index, f"is planned as the directory of the index, but lies in another database, {around}"
     elif in_use and locations.is_same(in_use.db, db) and not locations.is_same(in_use.index, index):
         db, problem = index, f"is planned as the directory of the index, but the node has it in {in_use.index}"
     else:

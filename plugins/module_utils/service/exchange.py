@@ -147,6 +147,7 @@ class Exchange(Change):
         super().prepare(result, present=present)
         old, new = self._previous.running, self.running
         is_back = isinstance(new, Others)
+        self._previous._admission.refuse_held()  # the package's service knows of no hold
         if not old.pids():
             self._refuse_files(self._previous if is_back else self)
         if isinstance(old, Others) and old.is_barred() and not old.pids() and data.noted(new.config):

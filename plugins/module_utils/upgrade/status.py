@@ -82,8 +82,8 @@ def _next(plan: Plan, hop: Facts, looks: t.Mapping[str, Facts], running: t.Seque
     if hop["from"] == hop["to"]:
         if not running:
             yield (
-                f"Or go back: set eventstore_tls to {hop['tls']} again, and run playbook eventstore.cluster.site. It "
-                "writes the files of all machines and starts them"
+                f"Or go back: set eventstore_tls to {hop['tls']} again, and run playbook eventstore.cluster.site with "
+                f"-e release_hold={','.join(plan['hosts'])}. It writes the files of all machines and starts them"
             )
         return
     untouched = [host for host, look in looks.items() if set(look["last_versions"].values()) == {hop["from"]}]
@@ -99,7 +99,8 @@ def _next(plan: Plan, hop: Facts, looks: t.Mapping[str, Facts], running: t.Seque
         return
     yield (
         f"Or return to {hop['from']}, because no master of {hop['to']} was elected: playbook "
-        f"eventstore.cluster.{playbook} with -e eventstore_version={hop['from']} --limit {','.join(untouched)}"
+        f"eventstore.cluster.{playbook} with -e eventstore_version={hop['from']} --limit {','.join(untouched)} "
+        f"-e release_hold={','.join(untouched)}"
     )
     if touched:
         yield (

@@ -17,7 +17,7 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils import families, peers, space
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, watchdog
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import EPOCH, WRITER
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import EPOCH, TRUNCATE, WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, HostError, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import ALLOWED_SKEW_S
@@ -113,7 +113,7 @@ def inspect(host: Host, machine: InspectedMachine) -> dict[str, t.Any]:
 
 def _checkpoints(host: Host, directory: str) -> dict[str, str | None]:
     """The checkpoints that say how far the log of a node goes, in base64; None where there is none."""
-    found = {name: host.read(ntpath.join(directory, name)) for name in (EPOCH, WRITER)}
+    found = {name: host.read(ntpath.join(directory, name)) for name in (EPOCH, WRITER, TRUNCATE)}
     return {name: None if content is None else base64.b64encode(content).decode() for name, content in found.items()}
 
 

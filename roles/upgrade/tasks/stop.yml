@@ -17,6 +17,21 @@
     - upgrade_hop | length > 0
     - not __upgrade_status.begun
 
+# One machine that refuses its stop would leave the others down.
+- name: Check that the services of all machines can be stopped, and started again
+  ansible.builtin.include_role:
+    name: eventstore.cluster.services
+    tasks_from: service
+    apply:
+      check_mode: true
+      any_errors_fatal: true
+  vars: &previous
+    services_state: stopped
+    preflight_plan: "{{ upgrade_previous }}"
+  when:
+    - upgrade_hop | length > 0 # else there is no previous plan
+    - inventory_hostname in __upgrade_status.upgrading
+
 - name: Record that the full stop began from a healthy cluster
   ansible.builtin.copy:
     content: "{{ upgrade_hop.from }} -> {{ upgrade_hop.to }}\n"
@@ -40,9 +55,7 @@
   ansible.builtin.include_role: &stop
     name: eventstore.cluster.services
     tasks_from: service
-  vars: &previous
-    services_state: stopped
-    preflight_plan: "{{ upgrade_previous }}"
+  vars: *previous
   when:
     - upgrade_hop | length > 0 # else there is no previous plan
     - inventory_hostname in __upgrade_status.upgrading

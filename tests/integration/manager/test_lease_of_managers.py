@@ -7,6 +7,8 @@ import asyncio
 import json
 import subprocess
 import threading
+import time
+import types
 
 import pytest
 
@@ -15,6 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members 
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.membership import utc_now
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import Target
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.server import Handler, HttpServer, Response
+from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import exclusive
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.exclusive import Exclusive
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.lease import LeaseClient, LeaseHeld
 from es_manager.server import GossipServer
@@ -103,6 +106,22 @@ def test_it_keeps_stops_away_from_a_scavenge_and_the_other_way_round(managers):
     refused = pytest.raises(LeaseHeld, match="not scavenged: another stop is in progress: bob@b:2:node2")
     with refused, scavenge.held(Target(ALL[0])):
         pytest.fail("it was held by two")
+
+
+def test_work_that_has_lost_it_says_so(managers, monkeypatch):
+    managers.run(*IPS)
+    endpoints = [{"name": f"m{at.host}", "kind": "manager", "address": str(at)} for at in ALL]
+    scavenge = Exclusive({"name": "c1", "endpoints": endpoints, "owner": "alice"}, "not scavenged")
+    with scavenge.held(Target(ALL[0])) as keep:
+        bob = LeaseClient(ALL, "bob", cluster="c1")
+        bob.end("alice")
+        bob.take(60)
+        later = time.monotonic() + exclusive.LEASE_S / 2
+        monkeypatch.setattr(exclusive, "time", types.SimpleNamespace(monotonic=lambda: later))
+        keep()
+    (warning,) = scavenge.warnings
+    assert "the lease was lost" in warning
+    assert "bob" in warning
 
 
 def test_it_is_broken_by_the_owner_s_name_only(managers):

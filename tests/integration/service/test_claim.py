@@ -23,6 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.claim 
     USER_PORTS,
     Claim,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.exclusive import Exclusive
 
 NODES = [Endpoint(f"127.0.62.{last}", 2113) for last in (1, 2, 3)]
 
@@ -179,3 +180,33 @@ def test_of_many_at_the_same_moment_one_at_a_time_holds(claims):
         thread.join(120)
     assert len(worst) == 45
     assert set(worst) == {1}
+
+
+def test_a_claim_is_renewed_without_a_gap_after_the_servers_have_closed_it(servers, claims, monkeypatch):
+    """A waiter looks at the worst moment: right before each new connection."""
+    for server in servers:
+        server.patience_s = 0.01
+    holder, waiter = claims(0), claims(1)
+    holder.attempt(others(0))
+    for connection in holder._held:
+        assert connection.recv(1) == b""
+    connect, seen = claim._connection, []
+
+    def look_and_connect(port, endpoint):
+        seen.append(bool(waiter.rivals()))
+        return connect(port, endpoint)
+
+    monkeypatch.setattr(claim, "_connection", look_and_connect)
+    holder.renew(others(0))
+    assert seen == [True, True]
+    assert len(waiter.rivals()) == 1
+
+
+@pytest.mark.usefixtures("servers")
+def test_work_keeps_a_stop_away_also_on_its_own_machine(claims):
+    endpoints = [{"name": f"es{number}", "address": str(node)} for number, node in enumerate(NODES)]
+    work = Exclusive({"name": "orders", "endpoints": endpoints}, "not scavenged")
+    with work.held(work.target("es0")):
+        assert claims(0).attempt(others(0))
+        assert claims(1).attempt(others(1))
+    assert claims(0).attempt(others(0)) == []

@@ -51,3 +51,14 @@ def test_a_manager_is_kept_from_its_empty_node_until_others_have_quorum(place, n
     assert place.processes()
     assert (place.path / "node1.yaml.data").read_text() == f"{place.path}/none\n"
     assert not (place.path / "node0.yaml.data").exists()
+
+
+def test_a_node_that_could_not_start_again_is_not_stopped_for_an_operation(place):
+    arguments = place.database()
+    assert place.run(arguments)["changed"]
+    running = place.processes()
+    (place.path / "eventstored").chmod(0o644)
+    refused = place.run({**arguments, "cluster": {"name": "c", "override": "c", "hold": "patch"}}, "stopped")
+    assert "is not executable" in refused["msg"]
+    assert place.processes() == running
+    assert not (place.path / "database.yaml.hold").exists()

@@ -28,7 +28,7 @@ def checkpoints(**machines):
         return base64.b64encode(value.to_bytes(8, "little", signed=True)).decode()
 
     return {
-        host: {"database": {"epoch.chk": number(value[0]), "writer.chk": number(value[1])} if value else {}}
+        host: {"database": dict(zip(("epoch.chk", "writer.chk", "truncate.chk"), map(number, value or ())))}
         for host, value in machines.items()
     }
 
@@ -43,6 +43,9 @@ def text(answer):
         ({"a": (10, 500), "b": (10, 700), "c": (10, 600)}, ["b", "c", "a"], []),
         ({"a": (10, 900), "b": (20, 700), "c": (20, 600)}, ["b", "c", "a"], []),  # a later epoch counts more than bytes
         ({"b": (10, 500), "c": (10, 700)}, ["c", "b"], []),
+        ({"a": (10, 900, 400), "b": (10, 500, -1), "c": (10, 700)}, ["c", "b", "a"], []),  # a has to truncate
+        ({"a": (800, 900, 400), "b": (10, 500), "c": (10, 700)}, ["c", "b", "a"], []),
+        ({"a": (10, 900, 0), "b": (10, 500), "c": (10, 700)}, ["c", "b"], ["a"]),
         ({"a": None, "b": (10, 500), "c": (10, 700)}, ["c", "b"], ["a"]),
         ({"a": (-1, 0), "b": (10, 500), "c": (10, 700)}, ["c", "b"], ["a"]),
     ],

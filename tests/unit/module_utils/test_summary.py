@@ -127,3 +127,9 @@ def test_advice_is_given_once_with_the_machines_it_is_about():
     notes = {"node1": ["1024 files are few"], "node2": [], "node3": ["1024 files are few", "a URL is reserved"]}
     assert note_lines(notes) == ["- node1, node3: 1024 files are few.", "- node3: a URL is reserved."]
     assert note_lines({"node1": []}) == []
+
+
+def test_a_node_that_was_started_and_has_not_joined_is_named():
+    members = [{"name": f"{host}/database", "host": host, "answers": host == "node1"} for host in HOSTS]
+    given = ({**GOSSIP, "members": members}, PLAN, HOSTS[:2], HOSTS[:2], {host: {} for host in HOSTS})
+    assert es_summary(*given, done="started")["lines"][-1].startswith("NOT joined: node2/database. ")

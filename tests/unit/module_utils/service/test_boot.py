@@ -87,6 +87,8 @@ def test_a_directory_that_the_node_has_not_used_is_not_its_own(tmp_path: Path, c
         data.require_own(config, str(tmp_path), str(tmp_path / "index"), refused="No")
     with pytest.raises(ServiceError, match="but has another database"):
         data.require_own(config, str(tmp_path / "data"), str(Database(tmp_path / "other").path), refused="No")
+    with pytest.raises(ServiceError, match="but lies in another database"):
+        data.require_own(config, str(tmp_path / "data"), str(tmp_path / "other/index"), refused="No")
     with pytest.raises(ServiceError, match="no node of this cluster is known to have used it"):
         data.require_own(str(tmp_path / "new.yaml"), str(tmp_path / "data"), "", refused="No")
 

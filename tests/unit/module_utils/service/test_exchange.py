@@ -15,7 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import l
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import programs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, exchange, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, exchange, holds, systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.control import Control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import Definition
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.exchange import Exchange
@@ -168,6 +168,9 @@ class Machine:
     def get_other_database(self):
         self.strays = [(None, Problem("two-databases", "it has another database than the others", ""))]
 
+    def be_held(self):
+        holds.acquire(f"{self.path}/es-orders.yaml", "restore", "ann@laptop:17:es1")
+
     def break_package(self):
         self.packaged = ""
 
@@ -189,6 +192,7 @@ def machine(tmp_path, monkeypatch):
         (Machine.upgrade_and_forget, "runs 25.1.4, and eventstore would start 24.10.14"),
         (Machine.lose_disk, "had its data in .*/old, and now there is no database"),
         (Machine.get_other_database, "another database"),
+        (Machine.be_held, "held by playbook restore of ann@laptop"),
         (Machine.break_package, "the program of eventstore does not tell its version"),
         (Machine.get_dependant, "would stop shop.service together with it"),
     ],

@@ -292,3 +292,11 @@ def test_a_program_has_the_defaults_of_its_versions(tmp_path, program, text, db)
     config.write_text(text)
     effective = family.settings([], str(config), {}, program=program)
     assert effective.value("Db") == db
+
+
+def test_a_child_that_has_just_ended_is_no_node():
+    """Nodes up to 5.x run df for their statistics. It is a zombie first, and then gone."""
+    with subprocess.Popen(["/bin/true"]) as child:
+        os.waitid(os.P_PID, child.pid, os.WEXITED | os.WNOWAIT)
+        assert family.nodes(family.inspect([child.pid])) == []
+    assert family.nodes(family.inspect([child.pid])) == []
