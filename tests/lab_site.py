@@ -49,6 +49,7 @@ class Site:
     ) -> None:
         self.folder = folder
         self.net = net
+        self._plugins = {"ANSIBLE_CALLBACK_PLUGINS": str(ROOT / "tests/doubles/callback_plugins")} if compiled else {}
         self.lab = folder / ".lab" / family
         self.inventory = folder / "inventory"
         self.deployed: dict[str, bytes] = {}  # the files that the inventory alone has led to
@@ -166,6 +167,7 @@ class Site:
         ``within``: a program and its arguments, which runs ansible-playbook.
         """
         environment = {
+            **self._plugins,
             **os.environ,
             "ANSIBLE_NOCOLOR": "1",
             "PWD": str(self.folder),  # as a shell there has it

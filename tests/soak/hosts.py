@@ -5,7 +5,6 @@ from __future__ import annotations
 
 import ipaddress
 import re
-import shutil
 import typing as t
 from pathlib import Path
 
@@ -15,9 +14,7 @@ from tests.soak.invariants import Undecided
 from tests.soak.runs import wait
 
 BACKUP_DISK, STORE = "/mnt/share", "/srv/store"
-PACKAGES = "/usr/lib/python3/dist-packages"
-PREPARE = f"""echo 'import compiled' >{PACKAGES}/compiled.pth
-mkdir -p /var/cache/soak /backup {BACKUP_DISK} {STORE}
+PREPARE = f"""mkdir -p /backup {BACKUP_DISK} {STORE}
 echo '{BACKUP_DISK} /backup none bind,nofail 0 0' >>/etc/fstab
 systemctl daemon-reload
 systemctl start backup.mount"""
@@ -73,5 +70,4 @@ def install(hosts: t.Collection[Host]) -> None:
         host.start()
     for host in hosts:
         host.await_boot()
-        shutil.copy(Path(__file__).with_name("compiled.py"), host.locate(PACKAGES))
         host.shell(PREPARE)

@@ -106,7 +106,8 @@ def remove(cluster: Cluster, step: Step) -> None:
 
 
 def clone(cluster: Cluster, step: Step) -> None:
-    """Copy a backup to a new cluster of one machine."""
+    """Copy a backup to a new cluster: of one machine, or of three where a node alone has no gossip."""
+    machines = ("node6", "node7", "node8") if cluster.setup == "managers" else ("node6",)
     backup = choose_backup(cluster)
     fetched = WORK / f"fetched-{next(cluster.numbers)}"
     source = cluster.hosts[backup.machine].locate(f"{BACKUP_DISK}/{NAME}/{backup.name}")
@@ -114,18 +115,18 @@ def clone(cluster: Cluster, step: Step) -> None:
     production = cluster.variables, cluster.members
     staging = {"eventstore_cluster_name": "staging", "eventstore_clone_of": NAME, "eventstore_backup_receive": ""}
     cluster.variables = {**cluster.variables, **staging, "eventstore_backup_fetch": str(fetched)}
-    cluster.members = {"node6": {}}
+    cluster.members = {machine: {} for machine in machines}
     arguments = ("-e", f"backup_name={backup.name}", "-e", "stop_cluster=staging", "-e", "clone_password=changeit")
 
     def is_copy(machine: str) -> bool:
         return bool(Host(machine).find_node()) and watch(lambda: cluster.clients.read(machine) == backup.events, 60)
 
-    with more_machines("node6"):
+    with more_machines(*machines):
         cluster.prepare("site")
         alone = tuple(trouble for trouble in step.troubles if trouble not in ("stop", "restart"))
         carry_out(
             cluster,
-            Work("clone", arguments, is_copy, ("node6",)),
+            Work("clone", arguments, is_copy, machines),
             step._replace(on="", troubles=alone) if alone or not step.at else None,
         )
     cluster.variables, cluster.members = production

@@ -64,7 +64,7 @@ class Run:
             "NO_COLOR": "1",
             "PYTHONUNBUFFERED": "1",
             "SOAK_RUN": str(folder),
-            "ANSIBLE_CALLBACK_PLUGINS": str(HERE / "callback_plugins"),
+            "ANSIBLE_CALLBACK_PLUGINS": f"{HERE}/callback_plugins:{HERE.parent}/doubles/callback_plugins",
             "ANSIBLE_CALLBACK_RESULT_FORMAT": "yaml",
             "ANSIBLE_COLLECTIONS_PATH": str(collection / "collections"),
             "ANSIBLE_CONNECTION_PLUGINS": str(HERE.parent / "doubles/hosts/connection_plugins"),

@@ -120,7 +120,15 @@ class Machine:
         (etc / "hosts").write_text("127.0.0.1 localhost\n")
         (etc / "resolv.conf").write_text(f"nameserver {gateway(addresses[0])}\noptions timeout:1 attempts:2\n")
         (etc / "environment").touch()
+        self._speed_up_modules()
         run("mount", "-t", "tmpfs", "-o", f"size={DATA_SIZE},mode=755", "data", str(self.directory / "data"))
+
+    def _speed_up_modules(self) -> None:
+        packages = self.directory / "upper/usr/lib/python3/dist-packages"
+        packages.mkdir(parents=True)
+        (self.directory / "upper/var/cache/compile-once").mkdir(parents=True)
+        (packages / "compile_once.py").write_bytes(Path(__file__).with_name("compile_once.py").read_bytes())
+        (packages / "compile_once.pth").write_text("import compile_once\n")
 
     def start(self) -> None:
         """Switch on; has_booted says when it is up."""

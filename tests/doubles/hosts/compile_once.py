@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The Python of a soak's machine loads this file at its start, and then compiles each file of a zip archive only once.
+"""The Python of a machine loads this file at its start, and then compiles each file of a zip archive only once.
 
 Ansible sends a module as an archive of sources, and to compile them takes longer than the module's work.
 """
@@ -11,7 +11,7 @@ import marshal
 import os
 import zipimport
 
-CACHE = "/var/cache/soak"
+CACHE = "/var/cache/compile-once"
 _compile_source = zipimport._compile_source  # type: ignore[attr-defined]
 
 
