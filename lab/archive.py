@@ -15,7 +15,7 @@ import typing as t
 import zipfile
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import DistributionError
 from ansible_collections.eventstore.cluster.plugins.plugin_utils import zipapp
@@ -37,7 +37,7 @@ class Built(t.NamedTuple):
 def build(output: Path, *, version: str, python: str) -> Built:
     """Write the archive and next to it ``.sha256`` with the digest alone; equal files are left untouched."""
     option_set("database", version)
-    traits = families.traits(version)
+    traits = server_traits.traits(version)
     if not python.startswith("/") or re.search(r"\s", python) or len(python) > LONGEST_INTERPRETER:
         raise DistributionError(
             "the first line of a program holds an absolute path without spaces of at most "

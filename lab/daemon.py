@@ -14,7 +14,7 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import family
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import process_tree
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
 if t.TYPE_CHECKING:
@@ -93,7 +93,7 @@ def stop_servers(directory: Path) -> list[str]:
     A manager takes its nodes along, so nodes come second.
     """
     running = _servers(directory)
-    _end(directory, {pid for pid in running if family.is_manager(pid)})
+    _end(directory, {pid for pid in running if process_tree.is_manager(pid)})
     _end(directory, set(running))
     return sorted(set(running.values()))
 
@@ -113,7 +113,7 @@ def _end(directory: Path, pids: set[int]) -> None:
 
 def _servers(directory: Path) -> dict[int, str]:
     """Pid -> configuration file."""
-    files = {pid: family.config_file(pid) for pid in procfs.all_pids()}
+    files = {pid: process_tree.config_file(pid) for pid in procfs.all_pids()}
     return {pid: file for pid, file in files.items() if file and Path(file).is_relative_to(directory)}
 
 

@@ -1,35 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Proves the newest backup of each machine: starts a node with it that only this machine can reach, reads the last event, and stops the node. The cluster and
-# the backups stay as they are.
+# The former name of playbook backup_verify.
 #   -e backup_name=<name>      another backup than the newest
 #   -e backup_timeout=<s>      for a large database, which opens slowly (default: 900)
-- name: Check the plan
-  ansible.builtin.import_playbook: check_group.yml
-
-- name: Prove backups
-  hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
-  strategy: ansible.builtin.linear
-  gather_facts: false
-  tasks:
-    - name: Start a node with the backup
-      eventstore.cluster.es_backup_proof:
-        path: "{{ eventstore_backup_dir | default(omit) }}"
-        cluster: "{{ preflight_plan.cluster_name }}"
-        backup: "{{ backup_name | default(omit) }}"
-        executable: "{{ backup_software.home }}/{{ backup_software.executable }}"
-        version: "{{ preflight_plan.version }}"
-        options: "{{ preflight_plan.hosts[inventory_hostname].nodes | map(attribute='options') | first | default({}) }}"
-        timeout: "{{ backup_timeout | default(omit) }}"
-      vars:
-        backup_software: "{{ preflight_plan.hosts[inventory_hostname].software }}"
-      throttle: 1 # machines may share the directory
-      register: backup_proof
-
-    - name: Check that there was a backup
-      ansible.builtin.fail:
-        msg: >-
-          None of these machines has {{ 'backup ' ~ backup_name if backup_name is defined else 'a backup' }} of {{ preflight_plan.cluster_name }} in
-          eventstore_backup_dir. {{ 'Without backup_name, the newest is proved.' if backup_name is defined else 'Run playbook eventstore.cluster.backup.' }}
-      when: ansible_play_hosts | map('extract', hostvars, ['backup_proof', 'backup']) | select | length == 0
-      run_once: true
+- name: Verify backups
+  ansible.builtin.import_playbook: backup_verify.yml

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Shows the certificate of each machine, how many days it is still valid, and which nodes accept it. Changes no machine.
-#   -e new_authority=true   first creates an authority in eventstore_certificates if there is none; site then signs with it
+#   -e new_ca=true          first creates a CA in eventstore_certificates if there is none; site then signs with it
+#   -e new_authority=true   the former name of new_ca
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
 
@@ -13,7 +14,7 @@
     - name: Create an authority if there is none
       eventstore.cluster.es_certificates:
         state: authority
-      when: new_authority | default(false) | bool
+      when: new_ca | default(new_authority) | default(false) | bool
       register: certificates_authority
       run_once: true
 

@@ -29,7 +29,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parent.parent
 sys.path[:0] = [str(ROOT), str(ROOT / "collections")]
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families  # noqa: E402
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits  # noqa: E402
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import DistributionError, EventStoreError  # noqa: E402
 from ansible_collections.eventstore.cluster.plugins.module_utils.software.archive import open_archive  # noqa: E402
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until  # noqa: E402
@@ -104,7 +104,7 @@ def facts(value: t.Any, path: str = "") -> t.Iterator[str]:
 
 def observe(home: Path, version: str) -> set[str]:
     """What a server says and does, a fact a line."""
-    traits = families.traits(version)
+    traits = server_traits.traits(version)
     program = str(home / traits.executable)
     environment = {"PATH": os.environ["PATH"], "HOME": str(home), "LD_LIBRARY_PATH": str(home)}
     environment |= vendor.without_telemetry(version)

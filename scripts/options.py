@@ -11,7 +11,7 @@ from pathlib import Path
 import yaml
 
 DATA = Path(__file__).with_suffix(".yml")
-TABLE = DATA.parent.parent / "plugins/module_utils/config/nodes.py"
+TABLE = DATA.parent.parent / "plugins/module_utils/config/node_options_generated.py"
 
 TEXT = '''\
 # SPDX-License-Identifier: GPL-3.0-or-later

@@ -29,7 +29,7 @@ import yaml
 ROOT = Path(__file__).resolve().parent.parent
 sys.path[:0] = [str(ROOT), str(ROOT / "collections")]
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families  # noqa: E402
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits  # noqa: E402
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until  # noqa: E402
 from scripts import package, vendor  # noqa: E402
 from tests.doubles.packages import shape  # noqa: E402
@@ -110,7 +110,7 @@ class Run:
         (backup,) = set(
             re.findall(rf"/{self.cluster}/(\S+-database)$", self.play("playbooks/backup.yml"), re.MULTILINE)
         )
-        self.play("playbooks/backup_prove.yml")
+        self.play("playbooks/backup_verify.yml")
         self.play("playbooks/restore.yml", backup_name=backup, stop_cluster=self.cluster)
         accepted = {"upgrade_accept": newer["eventstore_version"]}
         self.watched(lambda: self.play("playbooks/rolling_upgrade.yml", **newer, **accepted))
@@ -165,7 +165,7 @@ class Packaged(Run):
         return ["env", *given, program, str(ROOT / playbook), "-i", str(self.folder / self.inventory)]
 
     def start(self) -> None:
-        traits = families.traits(self.version)
+        traits = server_traits.traits(self.version)
         options = {"Db": traits.db, "Index": f"{traits.db}/index", "Log": traits.log, "EnableAtomPubOverHttp": True}
         reached = {"ansible_connection": "lab_machine", "ansible_python_interpreter": "/usr/bin/python3"}
         hosts = {

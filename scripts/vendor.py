@@ -18,7 +18,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parent.parent
 sys.path[:0] = [str(ROOT), str(ROOT / "collections")]
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families  # noqa: E402
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits  # noqa: E402
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set  # noqa: E402
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import DistributionError, EventStoreError  # noqa: E402
 from ansible_collections.eventstore.cluster.plugins.module_utils.software import archive as archives  # noqa: E402
@@ -68,8 +68,8 @@ def take(archive: str, checksum: str, lab: Path) -> str:
     if not said:
         raise DistributionError("expected a version in its name", where=archive, hint="Such as kurrentdb_26.1.0.deb")
     version = said[0]
-    traits = families.traits(version)
-    series = "" if traits.managers else families.parse(version).series
+    traits = server_traits.traits(version)
+    series = "" if traits.managers else server_traits.parse(version).series
     (lab / series).mkdir(parents=True, exist_ok=True)
     text = TEXT.format(version=version, archive=archive, checksum=checksum)
     text += (

@@ -17,7 +17,7 @@ import psutil
 import pytest
 import yaml
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from scripts import vendor
 
 ROOT = pathlib.Path(__file__).parents[1]
@@ -81,7 +81,7 @@ class Site:
         if family and "{{" in self.version:
             self.version = data["lab"]["vars"]["lab_versions"].get(family, family)
         mode = planned.get("eventstore_cluster_mode") or "managers"
-        self.has_managers = mode == "managers" and families.traits(self.version).managers
+        self.has_managers = mode == "managers" and server_traits.traits(self.version).managers
         for group in ("lab", "eventstore"):
             data[group]["vars"] = {name: value for name, value in data[group]["vars"].items() if value is not None}
         (self.inventory / "hosts.yml").write_text(yaml.safe_dump(data))
@@ -94,8 +94,8 @@ class Site:
         series = vendor.take(os.environ["ARCHIVE"], os.environ.get("CHECKSUM", ""), self.folder / "archive")
         text = (self.folder / "archive" / series / vendor.INVENTORY).read_text("utf-8")
         found = t.cast("dict[str, t.Any]", yaml.safe_load(text)["eventstore"]["vars"])
-        traits = families.traits(found["eventstore_version"])
-        if wanted and families.traits(wanted).managers != traits.managers:
+        traits = server_traits.traits(found["eventstore_version"])
+        if wanted and server_traits.traits(wanted).managers != traits.managers:
             kind = "from 20.6 on" if traits.managers else "up to 5.x"
             pytest.skip(f"needs nodes {kind}, and ARCHIVE is {found['eventstore_version']}")
         if wanted or traits.managers:
@@ -121,7 +121,7 @@ class Site:
 
     def master(self) -> str:
         """The address of the node that says it is master."""
-        word = f'"{families.traits(self.version).master}"'
+        word = f'"{server_traits.traits(self.version).master}"'
         return next(address for address in self.nodes if word in curl(f"http://{address}/info")[1].lower())
 
     def pids(self) -> dict[str, int]:
@@ -234,7 +234,7 @@ class Site:
 
     def need_managers(self) -> None:
         """Skip a test of what only managers do, if the archive of make test-plays ARCHIVE=… has none."""
-        if not families.traits(self.version).managers:
+        if not server_traits.traits(self.version).managers:
             pytest.skip(f"needs managers, and {self.version} has none")
 
     def need_stand_in(self, why: str) -> None:

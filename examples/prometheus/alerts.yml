@@ -122,7 +122,7 @@ groups:
           summary: >-
             {{ if gt $value 1e9 }}No backup has ever been verified{{ else }}The last verification of a backup was {{
             $value | humanizeDuration }} ago{{ end }}
-          description: Run the playbook eventstore.cluster.backup_prove.
+          description: Run the playbook eventstore.cluster.backup_verify.
       - alert: EventStoreJobFailed
         expr: eventstore_machine_job_failed == 1
         for: 6h

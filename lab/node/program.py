@@ -15,13 +15,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import a
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.families import traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.server import (
     Handler,
     HttpServer,
     Request,
     Response,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.server_traits import traits
 from lab.node.log import DamagedLog
 from lab.node.modern import truncation
 from lab.node.node import Node

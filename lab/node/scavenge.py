@@ -15,7 +15,7 @@ import typing as t
 import uuid
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import EMPTY_ID
 from lab.node.node import NotReady, WriteTimeout
 from lab.node.streams import to_payload
@@ -28,8 +28,8 @@ STREAM = "$scavenges"
 POINTS = "$scavengePoints"
 # The seconds that one takes.
 DURATION = "LAB_SCAVENGE_S"
-HAS_STREAM = bool(families.has(VERSION, "4.0.0"))
-HAS_POINTS = families.traits(VERSION).scavenge_points
+HAS_STREAM = bool(server_traits.has(VERSION, "4.0.0"))
+HAS_POINTS = server_traits.traits(VERSION).scavenge_points
 UNKNOWN, RUNNING, SUCCESS, STOPPED = "Unknown", "InProgress", "Success", "Stopped"
 
 

@@ -11,7 +11,7 @@ import resource
 import typing as t
 from html import escape
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import members, membership
@@ -25,7 +25,7 @@ if t.TYPE_CHECKING:
     from lab.node.scavenge import Scavenges
 
 # Up to 4.1 anyone may list users and read streams, and a scavenge has no id.
-USERS_ARE_HIDDEN = HAS_SCAVENGE_IDS = bool(families.has(VERSION, "5.0.0"))
+USERS_ARE_HIDDEN = HAS_SCAVENGE_IDS = bool(server_traits.has(VERSION, "5.0.0"))
 COMMON_HEADERS = {
     "Cache-Control": "max-age=0, no-cache, must-revalidate",
     "Vary": "Accept",

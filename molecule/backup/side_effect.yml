@@ -27,10 +27,10 @@
       register: backup_made
 
     - name: Start a node with the backup
-      ansible.builtin.command: "{{ backup_play }} {{ backup_project }}/playbooks/backup_prove.yml"
+      ansible.builtin.command: "{{ backup_play }} {{ backup_project }}/playbooks/backup_verify.yml"
       changed_when: true
-      register: backup_proved
-      failed_when: backup_proved.rc != 0 or backup_proved.stdout is not search('and the event /streams/')
+      register: backup_verifyd
+      failed_when: backup_verifyd.rc != 0 or backup_verifyd.stdout is not search('and the event /streams/')
 
     - name: Append another event
       ansible.builtin.uri:

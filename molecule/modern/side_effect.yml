@@ -37,7 +37,7 @@
     - name: Lose the key of the authority, and make a new one
       ansible.builtin.shell: |
         rm {{ modern_authorities }}/ca.key
-        {{ modern_play }}/certificates.yml -e new_authority=true
+        {{ modern_play }}/certificates.yml -e new_ca=true
       changed_when: true
 
     - name: Append events, and watch every node, all the time
@@ -59,7 +59,7 @@
       changed_when: true
 
     - name: Make another node the leader
-      ansible.builtin.command: "{{ modern_play }}/move_master.yml"
+      ansible.builtin.command: "{{ modern_play }}/move_leader.yml"
       changed_when: true
 
     - name: Another one leads, with a certificate of the new authority

@@ -54,7 +54,7 @@
       failed_when: timers_sent.rc != 0 or timers_sent.stdout is not search('ActiveState=activating')
 
     - name: A node starts with the backup
-      ansible.builtin.command: "{{ timers_play }}/backup_prove.yml"
+      ansible.builtin.command: "{{ timers_play }}/backup_verify.yml"
       changed_when: true
 
     - name: Remove the backups of all machines, and restore the one that was taken away

@@ -50,7 +50,7 @@
       changed_when: true
 
     - name: Lose the key of the authority, and make a new one
-      ansible.builtin.shell: rm {{ year_authorities }}/ca.key && {{ year_play }}/certificates.yml -e new_authority=true
+      ansible.builtin.shell: rm {{ year_authorities }}/ca.key && {{ year_play }}/certificates.yml -e new_ca=true
       changed_when: true
 
     - name: Append events, and watch every node, all the time

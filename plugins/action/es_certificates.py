@@ -8,17 +8,17 @@ import typing as t
 
 from ansible.errors import AnsibleError
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.certificate import (
-    Certificate,
-    CertificateFacts,
-    in_pem,
-    read,
-)
 from ansible_collections.eventstore.cluster.plugins.module_utils.certificates import checks, sets
 from ansible_collections.eventstore.cluster.plugins.module_utils.certificates.sets import Certificates
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, Problem, problem_lines
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep, tls
+from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificate import (
+    Certificate,
+    CertificateFacts,
+    in_pem,
+    read,
+)
 from ansible_collections.eventstore.cluster.plugins.modules.es_certificates import ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.certificate_folder import Folder, make_authority

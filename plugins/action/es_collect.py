@@ -14,13 +14,14 @@ import typing as t
 import zipfile
 from datetime import datetime, timezone
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families, overview
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin import collect, nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import facts
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import join
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import servers, units
+from ansible_collections.eventstore.cluster.plugins.module_utils.reports import overview
 from ansible_collections.eventstore.cluster.plugins.modules.es_collect import ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result, TaskFailure
 
@@ -105,9 +106,8 @@ def _wanted(machine: MachinePlan, version: str) -> Result:
     """Where the machine keeps what explains its servers."""
     manager = machine["manager"]
     # On Windows, nodes log next to their program by default.
-    default = (
-        join(machine["software"]["home"], "logs") if machine["platform"] == "windows" else families.traits(version).log
-    )
+    is_windows = machine["platform"] == "windows"
+    default = join(machine["software"]["home"], "logs") if is_windows else server_traits.traits(version).log
     logs = [node["log"] or default for node in machine["nodes"]]
     logs += [str(manager["options"].get("Log", ""))] if manager else []
     return {

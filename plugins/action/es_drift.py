@@ -9,9 +9,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.admin import no
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.drift import drift
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import parse_json
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import view
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.starts import planned
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import USER, ControllerAction, Result
 
 if t.TYPE_CHECKING:

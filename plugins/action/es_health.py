@@ -11,10 +11,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client im
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.health import look
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan import version
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan import requested_version
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import silent
-from ansible_collections.eventstore.cluster.plugins.module_utils.summary import two_databases
+from ansible_collections.eventstore.cluster.plugins.module_utils.reports.summary import two_databases
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import start_failures
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import support
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import USER, ControllerAction, Result
 
@@ -43,7 +43,7 @@ class ActionModule(ControllerAction):
         health = look(nodes, leader, admin, plan, [] if self._task.check_mode else params["enable"])
         health.needs_user &= context is not None
         health.problems += _of_machines(self.variables, plan, {node.name for node in nodes})
-        missing = version.missing(plan, gossip)
+        missing = requested_version.missing(plan, gossip)
         if missing:  # the rest was found with the ports and the access of another version
             gossip, health.problems = {**gossip, "problems": []}, [missing]
         elif params["support"]:
@@ -65,4 +65,4 @@ def _of_machines(task_vars: t.Mapping[str, t.Any], plan: Plan, answering: t.Cont
     two = two_databases(nodes, plan)
     # The last word about a node can be older than its last start.
     silent_nodes = {name: node for name, node in nodes.items() if name not in answering}
-    return [*silent.problems(silent_nodes), *([two] if two else [])]
+    return [*start_failures.problems(silent_nodes), *([two] if two else [])]

@@ -8,7 +8,7 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, problem_lines
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep
-from ansible_collections.eventstore.cluster.plugins.module_utils.work import results, settings, units
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations import results, settings, units
 from ansible_collections.eventstore.cluster.plugins.plugin_utils import backups
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import ControllerAction, Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show

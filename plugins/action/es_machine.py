@@ -10,9 +10,9 @@ import typing as t
 from ansible.plugins.filter.core import to_nice_yaml
 
 from ansible_collections.eventstore.cluster.plugins.action import es_service
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations import settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.services import files, services
 from ansible_collections.eventstore.cluster.plugins.module_utils.software.archive import checksum
-from ansible_collections.eventstore.cluster.plugins.module_utils.work import settings
 from ansible_collections.eventstore.cluster.plugins.modules.es_machine import ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import Action, Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.zipapp import manager

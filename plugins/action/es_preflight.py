@@ -13,6 +13,7 @@ from ansible.errors import AnsibleError
 from ansible_collections.eventstore.cluster.plugins.filter.es_machine_problems import es_machine_problems
 from ansible_collections.eventstore.cluster.plugins.filter.es_running_plan import es_running_plan
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import looks_of
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     EventStoreError,
@@ -20,11 +21,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     ProblemFacts,
     problem_lines,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.machines import looks_of
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations import settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_use
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import holds, planned
 from ansible_collections.eventstore.cluster.plugins.module_utils.software.archive import check_checksum, open_archive
-from ansible_collections.eventstore.cluster.plugins.module_utils.work import settings
 from ansible_collections.eventstore.cluster.plugins.modules.es_preflight import ARGUMENTS, RULES
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.runs import is_other_run_here

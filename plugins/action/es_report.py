@@ -11,10 +11,10 @@ from datetime import datetime, timezone
 from ansible import constants
 
 from ansible_collections.eventstore.cluster.plugins.action import es_drift
-from ansible_collections.eventstore.cluster.plugins.module_utils import overview
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import ADVICE
-from ansible_collections.eventstore.cluster.plugins.module_utils.summary import note_lines, summary
+from ansible_collections.eventstore.cluster.plugins.module_utils.reports import overview
+from ansible_collections.eventstore.cluster.plugins.module_utils.reports.summary import note_lines, summary
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns import REGISTERED, spans, turns
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import (
     USER,

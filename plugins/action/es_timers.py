@@ -3,8 +3,8 @@
 
 from __future__ import annotations
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations import settings, units
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import join
-from ansible_collections.eventstore.cluster.plugins.module_utils.work import settings, units
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.vaulted import decrypted
 

@@ -5,12 +5,14 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import identity, machines, recovery, summary
+from ansible_collections.eventstore.cluster.plugins.module_utils import identity
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks import all_machines
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import looks_of
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ProblemFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.machines import looks_of
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_use, steps
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_use, scaling
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.requested_version import refusal
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.version import refusal
+from ansible_collections.eventstore.cluster.plugins.module_utils.reports import recovery, summary
 
 Hosts = t.Sequence[str]
 HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
@@ -85,7 +87,7 @@ def es_machine_problems(
     refused = refusal(plan, gossip, looks, accepted)
     if refused:  # what else there is was found for another version
         return [refused.facts()]
-    found = machines.problems(
+    found = all_machines.problems(
         gossip, plan, looks, last_version=str(last_version), other_version=other_version, only_version=only_version
     )
     nodes, is_new = identity.seen(looks), new_cluster == plan["cluster_name"]
@@ -93,7 +95,7 @@ def es_machine_problems(
     more = [summary.two_databases(nodes, plan) if starts else None]
     if not only_version:  # else nothing is written, and who starts nodes has an order for them
         more += [] if other_version else in_use.problems(plan, looks)
-        more += steps.successors(plan, t.cast("t.Any", gossip), nodes)
+        more += scaling.successors(plan, t.cast("t.Any", gossip), nodes)
         more += [None if is_new else recovery.new_nodes(gossip, plan, looks)]
     return [*found, *(problem.facts() for problem in more if problem)]
 

@@ -14,13 +14,13 @@ from jinja2 import Undefined
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import TopologyError
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.group import confirmation_warning
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.requested_version import note
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.variables import (
     ANSIBLE_VARIABLES,
     PREFIX,
     SECRETS,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.version import note
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import addresses
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.vaulted import decrypted, is_vaulted
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import recovery
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import looks_of
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.machines import looks_of
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.reports import recovery
 
 DOCUMENTATION = r"""
 name: es_recovery

@@ -5,9 +5,9 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import aside, progress
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import move_aside, progress
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import looks_of
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.machines import looks_of
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 
 DOCUMENTATION = r"""
@@ -63,7 +63,7 @@ def es_restore_step(
         )
     else:
         nodes = identity.seen(looks_of(plan["hosts"], hostvars))
-        found = progress.decide(nodes, str(backup), aside.now(), again=bool(again), is_clone=clone)
+        found = progress.decide(nodes, str(backup), move_aside.now(), again=bool(again), is_clone=clone)
     if isinstance(found, Problem):
         return {"history": "", "is_put": False, "problems": [found.facts()]}
     return {**found, "problems": []}

@@ -5,10 +5,11 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import identity, machines
+from ansible_collections.eventstore.cluster.plugins.module_utils import identity
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks import all_machines
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import looks_of
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import GossipFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.machines import looks_of
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan import steps
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan import scaling
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 
 Hosts = t.Sequence[str]
@@ -64,10 +65,10 @@ def es_steps(
     """The next step of a cluster that grows or shrinks."""
     looks = looks_of(hosts, hostvars)
     nodes = identity.seen(looks)
-    problems = [problem.facts() for problem in steps.problems(plan, gossip, nodes, lost=lost, confirmed=stop_cluster)]
+    problems = [problem.facts() for problem in scaling.problems(plan, gossip, nodes, lost=lost, confirmed=stop_cluster)]
     staying = {host: look for host, look in looks.items() if not plan["hosts"][host]["leaving"]}
-    problems += machines.problems(gossip, plan, staying, sizes_change=True)
-    return {"problems": problems, "way": [], **({} if problems else steps.next_step(plan, gossip, nodes))}
+    problems += all_machines.problems(gossip, plan, staying, sizes_change=True)
+    return {"problems": problems, "way": [], **({} if problems else scaling.next_step(plan, gossip, nodes))}
 
 
 class FilterModule:

@@ -5,8 +5,8 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import summary
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.reports import summary
 
 Hosts = t.Sequence[str]
 HostVars = t.Mapping[str, t.Mapping[str, t.Any]]

@@ -5,8 +5,8 @@ from __future__ import annotations
 
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import looks_of
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.machines import looks_of
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import refusals
 

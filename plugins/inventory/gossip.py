@@ -15,8 +15,8 @@ description:
     reads an inventory. If it has ssh only, list the machines in a file; the playbooks need no other port.
   - Servers with the same internal IP address are one machine. Its host has that address as its name, unless an earlier
     inventory source has a host with this C(eventstore_int_ip), C(ansible_host) or name, which then gets the variables.
-  - Each machine is in the group O(group) and in a group for each role that its servers have now, such as C(master),
-    C(slave), C(manager) or C(clone). Leaders and followers of 20.6 and later are in C(master) and C(slave) too. A
+  - Each machine is in the group O(group) and in a group for each role that its servers have now, such as C(leader),
+    C(follower), C(manager) or C(clone). C(master) and C(slave) have the same hosts as C(leader) and C(follower). A
     machine with a server that does not answer is in C(unreachable).
   - The hosts get the variables C(es_internal_ip), C(es_roles) (the groups of roles), C(es_state), C(es_version) and
     C(es_lag_bytes) of the first database node, and C(es_nodes) and C(es_manager) (entries of C(members) and C(managers)
@@ -123,6 +123,8 @@ SUFFIXES = tuple(f"{stem}.{end}" for stem in ("gossip", "eventstore") for end in
 # What an earlier inventory source may call a machine's address, in the order in which the plan reads it.
 _ADDRESSES = ("eventstore_int_ip", "ansible_host")
 
+NEWER_NAMES = {"master": "leader", "slave": "follower"}
+
 
 class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
     """The plugin eventstore.cluster.gossip."""
@@ -200,7 +202,8 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
 
     def _add(self, machine: Machine, group: str, known: str | None) -> None:
         host = known or self.inventory.add_host(machine.host)
-        for name in (group, *map(self.inventory.add_group, map(self._sanitize_group_name, machine.groups))):
+        roles = [*machine.groups, *(NEWER_NAMES[role] for role in machine.groups if role in NEWER_NAMES)]
+        for name in (group, *map(self.inventory.add_group, map(self._sanitize_group_name, roles))):
             self.inventory.add_child(name, host)
         variables = machine.variables()
         if not known:

@@ -10,7 +10,7 @@ import re
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import parse_number
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_number
 
 # RFC 1123, and the underscore that containers have in their names. Only digits and dots would be a broken address.
 _LABEL = re.compile(r"(?!-)[A-Za-z0-9_-]{1,63}(?<!-)\Z", re.ASCII)

@@ -11,7 +11,7 @@ import struct
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import parse_json
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json
 
 TWO = "two-databases"
 # The history of data that were never restored, and of a node that has copied its data from nodes that were not seen.

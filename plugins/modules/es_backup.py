@@ -97,8 +97,8 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import store
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations import backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import exclusive
-from ansible_collections.eventstore.cluster.plugins.module_utils.work import backup
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     **exclusive.ARGUMENTS,

@@ -76,7 +76,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import listing, mounts, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
-from ansible_collections.eventstore.cluster.plugins.module_utils.work import results
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations import results
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "cluster": {"type": "str", "required": True},

@@ -73,13 +73,13 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import proof, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import store, verify
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule, finish, require_yaml
-from ansible_collections.eventstore.cluster.plugins.module_utils.work import results
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations import results
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
-    **proof.ARGUMENTS,
+    **verify.ARGUMENTS,
     "cluster": {"type": "str", "required": True},
     "backup": {"type": "str"},
     "options": {"type": "dict", "default": {}},
@@ -96,11 +96,11 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     if check:
         return found
     began = time.monotonic()
-    software = proof.Software(params["executable"], params["version"], params["options"])
+    software = verify.Software(params["executable"], params["version"], params["options"])
     db = params["options"].get("Db")
     has_data = bool(db) and os.path.isdir(db)
     try:
-        unread = proof.prove(backup, software, params["timeout"])
+        unread = verify.prove(backup, software, params["timeout"])
     except ServiceError:
         if has_data and backups.noted(backup.name, store.FAILED):
             store.note(db, results.FAILED_PROOF, f"{backup.name}\n", time.time())

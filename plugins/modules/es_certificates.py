@@ -134,12 +134,12 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.certificate import CertificateFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.certificates import laid, sets, trial
+from ansible_collections.eventstore.cluster.plugins.module_utils.certificates import installed, sets, trial
 from ansible_collections.eventstore.cluster.plugins.module_utils.certificates.sets import Certificates
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
+from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificate import CertificateFacts
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "state": {"choices": ["present", "checked", "tried", "authority"], "default": "present"},
@@ -172,16 +172,16 @@ def run(module: AnsibleModule) -> dict[str, t.Any]:
     if params["state"] in ("checked", "authority"):
         raise ConfigError("this state needs a plan", where="state", hint="Run the role preflight first")
     directory = os.path.abspath(params["directory"])
-    there = laid.read(directory)
+    there = installed.read(directory)
     if params["state"] == "present":
         return _replace(module, directory, there)
-    present, fault = Certificates.of(there), laid.fault(directory, params["key_password"])
+    present, fault = Certificates.of(there), installed.fault(directory, params["key_password"])
     return {
         "changed": False,
         "certificate": _facts(present),
         "present": present._asdict(),
         "fault": fault if present.leaf else "",
-        "is_usable": not fault and laid.is_private(directory, _owner(module)),
+        "is_usable": not fault and installed.is_private(directory, _owner(module)),
         "refused_by": {} if fault else _tried(module, directory),
     }
 
@@ -189,7 +189,7 @@ def run(module: AnsibleModule) -> dict[str, t.Any]:
 def _replace(module: AnsibleModule, directory: str, there: dict[str, str]) -> dict[str, t.Any]:
     params, present = module.params, Certificates.of(there)
     given = Certificates(params["authorities"], params["certificate"] or present.bundle)
-    is_usable = not laid.fault(directory, params["key_password"])
+    is_usable = not installed.fault(directory, params["key_password"])
     wanted = sets.following(present if is_usable else None, given, params["part"])
     is_kept = is_usable and wanted.leaf == present.leaf
     key = (None if is_kept else params["key"]) or there.get(sets.KEY, "")
@@ -200,7 +200,7 @@ def _replace(module: AnsibleModule, directory: str, there: dict[str, str]) -> di
             hint=f"Nothing was changed. Put {sets.KEY} next to {sets.BUNDLE} on the controller",
         )
     files = {**wanted.files(), sets.KEY: key}
-    changed = files != there or not laid.is_private(directory, _owner(module))
+    changed = files != there or not installed.is_private(directory, _owner(module))
     return {
         "changed": changed,
         "certificate": _facts(wanted),
@@ -215,9 +215,9 @@ def _put(module: AnsibleModule, directory: str, files: dict[str, str], *, is_usa
     if module.check_mode:
         parent = module.tmpdir
     else:
-        laid.refuse(directory)
-    with laid.staged(parent, name, files, (-1, -1) if module.check_mode else _owner(module)) as fresh:
-        fault = laid.fault(fresh, module.params["key_password"]).replace(fresh, directory)
+        installed.refuse(directory)
+    with installed.staged(parent, name, files, (-1, -1) if module.check_mode else _owner(module)) as fresh:
+        fault = installed.fault(fresh, module.params["key_password"]).replace(fresh, directory)
         if fault:
             raise ConfigError(
                 f"its node would not start: {fault}",
@@ -228,7 +228,7 @@ def _put(module: AnsibleModule, directory: str, files: dict[str, str], *, is_usa
         if is_usable and any(refused.values()):
             _refuse_worse(_tried(module, directory), refused)
         if not module.check_mode:
-            laid.use(directory, fresh)
+            installed.use(directory, fresh)
     return refused
 
 

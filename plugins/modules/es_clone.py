@@ -91,18 +91,18 @@ changes:
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin import users
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import choice, proof, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import choice, store, verify
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule, finish, require_yaml
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import tls
-from ansible_collections.eventstore.cluster.plugins.module_utils.work import clone
-from ansible_collections.eventstore.cluster.plugins.module_utils.work.backup import require_readable
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations import clone
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations.backup import require_readable
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
-    **proof.ARGUMENTS,
+    **verify.ARGUMENTS,
     "name": {"type": "str", "required": True},
     "source": {"type": "str", "required": True},
     "backup": {"type": "str", "required": True},
@@ -124,7 +124,7 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     require_readable(backup, params["version"])
     if check:
         return {"changed": True}
-    software = proof.Software(params["executable"], params["version"], params["options"])
+    software = verify.Software(params["executable"], params["version"], params["options"])
     target = store.Store(params["path"], params["cluster"]["name"])
     made, changes = clone.make(backup, target, software, access, params["timeout"])
     return {"changed": True, "backup": made.name, "changes": changes}
@@ -133,7 +133,7 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
 def access_of(params: t.Mapping[str, t.Any]) -> clone.Access | None:
     """How the users are changed; None where the nodes have none: from 20.6 on without certificates."""
     given = params["cluster"]
-    if families.traits(params["version"]).tls and not given["tls"]:
+    if server_traits.traits(params["version"]).tls and not given["tls"]:
         return None
     if not params["password"]:
         raise ConfigError(

@@ -13,7 +13,7 @@ description:
   - From 20.6 on, the master resigns. The module then checks that another node has won and that all nodes are back in
     sync.
   - Up to 5.x a master cannot resign. The module then changes nothing, checks that the wanted node would win, and
-    returns the machine to restart. The playbook C(eventstore.cluster.move_master) restarts it.
+    returns the machine to restart. The playbook C(eventstore.cluster.move_leader) restarts it.
   - Not needed before a restart, because the playbooks do the same before they stop a master.
 options:
   user:

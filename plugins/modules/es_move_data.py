@@ -74,8 +74,8 @@ size:
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule, finish, require_yaml
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations import moving
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import planned
-from ansible_collections.eventstore.cluster.plugins.module_utils.work import moving
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "nodes": {"type": "list", "elements": "dict", "required": True},

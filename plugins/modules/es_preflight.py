@@ -160,6 +160,11 @@ nodes:
   sample:
     - {name: database, running: true, cluster_size: 3, insecure: false, has_data: true,
        database: 7f3c1f0e-7e53-4a8e-9a60-4bd8e0f4a1f2, log_end: 158983}
+has_other_node:
+  description: Whether a database node that is not one of the planned services listens on a planned port.
+  returned: on Linux
+  type: bool
+  version_added: 2.1.0
 stop_all_needed:
   description: Options of running servers that the plan changes, and that all nodes must change together.
   returned: on Linux
@@ -220,8 +225,8 @@ def main() -> None:
         python = {"path": sys.executable, "version": platform.python_version(), "is_old": is_old}
         module.exit_json(changed=False, problems=[], notes=[], python=python)
 
+    from ansible_collections.eventstore.cluster.plugins.module_utils.checks.preflight import inspect
     from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
-    from ansible_collections.eventstore.cluster.plugins.module_utils.preflight import inspect
 
     plan, time = module.params["plan"], module.params["controller_time"]
     finish(module, lambda: {"changed": False, **inspect(plan, controller_time=time)})

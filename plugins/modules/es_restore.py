@@ -109,9 +109,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import S
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election, query, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule, finish, require_yaml
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations.backup import require_readable
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, history
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.policy import SWEEP_TIMEOUT_S
-from ansible_collections.eventstore.cluster.plugins.module_utils.work.backup import require_readable
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "name": {"type": "str", "required": True},

@@ -97,8 +97,8 @@ import typing as t
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations import scavenge
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import exclusive
-from ansible_collections.eventstore.cluster.plugins.module_utils.work import scavenge
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     **exclusive.ARGUMENTS,

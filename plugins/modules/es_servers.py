@@ -99,8 +99,8 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks.preflight import inspect_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish, require_yaml
-from ansible_collections.eventstore.cluster.plugins.module_utils.preflight import inspect_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.planned import seconds
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import stopped
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.search import find

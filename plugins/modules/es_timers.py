@@ -79,8 +79,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import C
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule, finish
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.programs import find_python
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations import units
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.systemd import BOOTED, UNITS
-from ansible_collections.eventstore.cluster.plugins.module_utils.work import units
 
 # Where systemd keeps the last run of a persistent timer.
 STAMPS = Path("/var/lib/systemd/timers")

@@ -7,9 +7,10 @@ from __future__ import annotations
 import time
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import overview
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import size
+from ansible_collections.eventstore.cluster.plugins.module_utils.reports import overview
+from ansible_collections.eventstore.cluster.plugins.module_utils.tables import columns
 
 # Machine -> the result of es_backup_info there.
 Found = t.Mapping[str, t.Mapping[str, t.Any]]
@@ -64,7 +65,7 @@ def find_problems(found: Found) -> t.Iterator[Problem]:
             yield Problem(
                 "backup-failed",
                 f"backup {machine['last']['failed']['name']} has failed its verification",
-                "Run the playbooks eventstore.cluster.backup and backup_prove with --limit for this machine",
+                "Run the playbooks eventstore.cluster.backup and backup_verify with --limit for this machine",
                 host,
             )
 
@@ -79,7 +80,7 @@ def tabulate(found: Found) -> list[str]:
             database = backup["database"][:8] or "unknown"
             rows.append((backup["name"], host, database, str(backup["position"]), size(backup["size"]), verified, sent))
     head = ("name", "machine", "database", "position", "size", "verified (UTC)", "sent (UTC)")
-    return overview.columns([head, *rows]) if rows else [f"No backups on {', '.join(found) or 'these machines'}"]
+    return columns([head, *rows]) if rows else [f"No backups on {', '.join(found) or 'these machines'}"]
 
 
 def _format_time(moment: float | None) -> str:

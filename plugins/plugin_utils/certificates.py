@@ -13,9 +13,9 @@ import typing as t
 from dataclasses import replace
 from datetime import datetime, timedelta, timezone
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import certificate
 from ansible_collections.eventstore.cluster.plugins.module_utils.certificates import checks
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError
+from ansible_collections.eventstore.cluster.plugins.module_utils.http import certificate
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.tls import ENDINGS
 
 try:

@@ -13,15 +13,16 @@ from pathlib import Path
 
 import jinja2
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families, overview
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import problem_places
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import ALLOWED_SKEW_S
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import ADVICE
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts, MemberFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ALLOWED_LAG_BYTES
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.watch import Watched, lines
-from ansible_collections.eventstore.cluster.plugins.module_utils.overview import BAD, DOUBTFUL, GOOD, PLAIN
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.reports import overview
+from ansible_collections.eventstore.cluster.plugins.module_utils.reports.overview import BAD, DOUBTFUL, GOOD, PLAIN
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns import alarms
 
 View = dict[str, t.Any]
@@ -67,7 +68,7 @@ def view(
     healthy = GOOD if gossip["healthy"] else DOUBTFUL
     rows = overview.rows(gossip)
     names = {row.node["name"]: row.machine for row in rows if row.node}
-    master = families.traits(plan["version"]).master
+    master = server_traits.traits(plan["version"]).master
     heads = _heads(plan)
     return {
         "name": plan["cluster_name"],
@@ -91,7 +92,7 @@ def view(
 
 
 def _heads(plan: Plan) -> tuple[str, ...]:
-    if families.traits(plan["version"]).one_http_port:
+    if server_traits.traits(plan["version"]).one_http_port:
         return ("Machine", "State", "Address", "In gossip", "Version", "Clock")
     return ("Machine", "State", "External", "Internal", "Version", "Clock", "Manager")
 

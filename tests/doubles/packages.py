@@ -23,7 +23,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT), str(ROOT / "collections")]
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families  # noqa: E402
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits  # noqa: E402
 from lab import archive  # noqa: E402
 
 CONFFILE = "---\nRunProjections: None\nClusterSize: 1\n"
@@ -52,7 +52,7 @@ class Shape:
 
 def shape(version: str) -> Shape:
     """The shape of the vendor's package of this version."""
-    traits = families.traits(version)
+    traits = server_traits.traits(version)
     name = traits.unit.partition(".")[0]
     if traits.managers:
         folder, units = "/usr/bin", "/etc/systemd/system"
@@ -65,7 +65,7 @@ def shape(version: str) -> Shape:
 def build(output: Path, *, version: str, python: str = "/usr/bin/python3", name: str = "") -> Path:
     """Write the package. ``python`` runs the node on the machine; ``name``: another one for the package."""
     parts = shape(version)
-    revision = "-1" if families.traits(version).managers else ""
+    revision = "-1" if server_traits.traits(version).managers else ""
     output.mkdir(parents=True, exist_ok=True)
     path = output / f"{name or parts.package}_{version}{revision}_amd64.deb"
     with tempfile.TemporaryDirectory() as folder:

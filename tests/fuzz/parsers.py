@@ -13,7 +13,7 @@ import tempfile
 import typing as t
 import zipfile
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import certificate, foreign, identity
+from ansible_collections.eventstore.cluster.plugins.module_utils import identity, untrusted_input
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import (
     checks,
     document,
@@ -28,8 +28,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.options 
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import members
-from ansible_collections.eventstore.cluster.plugins.module_utils.http import client, server
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import ends
+from ansible_collections.eventstore.cluster.plugins.module_utils.http import certificate, client, server
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import exit_reasons
 from ansible_collections.eventstore.cluster.plugins.module_utils.software import package
 from ansible_collections.eventstore.cluster.plugins.module_utils.software.archive import open_archive
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import policy
@@ -82,7 +82,7 @@ def _option(raw: str) -> None:
     for name in ("ClusterSize", "IntIp", "GossipSeed", "MemDb", "Db", "Log", "StatsPeriodSec"):
         option = OPTIONS.find(name)
         if option:
-            with contextlib.suppress(foreign.FormatError):
+            with contextlib.suppress(untrusted_input.FormatError):
                 values.parse(option, raw, OPTIONS.traits)
     with contextlib.suppress(EventStoreError):
         checks.check(OPTIONS, {"ClusterSize": raw, "IntIp": raw, "GossipSeed": [raw], raw: raw}, refuse_unknown=False)
@@ -151,14 +151,14 @@ def parsers() -> dict[str, Parser]:
         "document mask": Parser(document.mask, [f"{YAML}CertificatePassword: x\n"]),
         "endpoint": Parser(Endpoint.parse, ["192.168.1.11:2113", "[::1]:2113"]),
         "endpoint by name": Parser(lambda text: Endpoint.parse(text, names=True), ["node1.example.org:2113"]),
-        "ends": Parser(ends.read, [ENDED]),
+        "ends": Parser(exit_reasons.read, [ENDED]),
         "gossip": Parser(lambda raw: members.parse(raw, where="x"), gossip),
         "http": Parser(_answer, [HTTP, SIZED]),
         "http request": Parser(server.parse_head, [b"POST /gossip?x=1 HTTP/1.1\r\nHost: x\r\nContent-Length: 3"]),
-        "json": Parser(foreign.parse_json, ['{"a": [1, -2.5e3, "\\u00fc\\ud834\\udd1e", null]}']),
+        "json": Parser(untrusted_input.parse_json, ['{"a": [1, -2.5e3, "\\u00fc\\ud834\\udd1e", null]}']),
         "layers": Parser(_layers, ["--cluster-size 3 --int-ip=10.0.0.1 -MemDb"]),
         "lease": Parser(leases.parse, [b'{"owner": "someone", "seconds": 30}']),
-        "number": Parser(lambda text: foreign.parse_number(text, -(2**63), 2**63), ["4711", "-1"]),
+        "number": Parser(lambda text: untrusted_input.parse_number(text, -(2**63), 2**63), ["4711", "-1"]),
         "options": Parser(_option, ["3", "10.0.0.1", "10.0.0.1:2112,10.0.0.2:2112", "true", "/srv/es"]),
         "time": Parser(members.seconds, [TIME, "2026-11-22T22:46:08Z"]),
         "url": Parser(

@@ -61,7 +61,7 @@ def test_scavenge_takes_one_node_after_the_other_and_the_master_last(cluster: Si
 @pytest.mark.slow  # admin/test_master.py
 def test_move_master_restarts_the_machine_of_the_master(cluster: Site) -> None:
     before = master(cluster)
-    assert "writes pause for one election" in run(cluster, "move_master", "--check")
+    assert "writes pause for one election" in run(cluster, "move_leader", "--check")
     assert master(cluster) == before
     run(cluster, "move_master")
     assert master(cluster) != before
@@ -118,8 +118,8 @@ def test_a_backup_is_of_a_slave_and_the_next_one_copies_what_is_new(cluster: Sit
 def test_a_node_starts_with_a_backup_and_has_the_last_event(cluster: Site) -> None:
     directory = cluster.folder / "proved"
     where = ("-e", f"eventstore_backup_dir={directory}", *ADMIN)
-    assert "None of these machines has a backup" in run(cluster, "backup_prove", *where, fails=True)
-    named = run(cluster, "backup_prove", *where, "-e", "backup_name=typo", fails=True)
+    assert "None of these machines has a backup" in run(cluster, "backup_verify", *where, fails=True)
+    named = run(cluster, "backup_verify", *where, "-e", "backup_name=typo", fails=True)
     assert "None of these machines has backup typo of cluster1" in named
     run(cluster, "backup", *where)
     before = cluster.state()

@@ -4,11 +4,12 @@
 from __future__ import annotations
 
 import os
+import socket
 import subprocess
 
 import pytest
 
-from tests.lab_site import HOSTS, Site, changed, has_full_cluster
+from tests.lab_site import HOSTS, Site, changed, has_full_cluster, lose_power
 
 REMOVE_DATA = ("-e", "database_remove_data=cluster1")
 
@@ -19,7 +20,9 @@ def test_stop_is_refused_and_remove_leaves_only_data(cluster: Site) -> None:
     assert "can lose 1 of its nodes in sync, but this play would stop 3" in refused
     assert "-e stop_cluster=cluster1" in refused
     assert has_full_cluster(site.net)
-    site.done("playbooks/remove.yml", "-e", "stop_cluster=cluster1")
+    lose_power(site, "node1")
+    with socket.create_server((f"{site.net}.11", 1113)):  # another program, which is no node
+        site.done("playbooks/remove.yml", "-e", "stop_cluster=cluster1")
     assert not site.processes("")
     assert all((site.lab / host / "data/chunk-000000.000000").is_file() for host in HOSTS)
     left = {str(path.relative_to(site.lab)) for path in site.lab.glob("node1/*/*")}

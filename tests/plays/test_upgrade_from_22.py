@@ -14,7 +14,7 @@ import zipfile
 import pytest
 import yaml
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from tests.doubles.repositories import Apt
 from tests.lab_site import Site, changed, curl, has_full_cluster, wait_for
 from tests.watcher import Watcher, Writer
@@ -36,7 +36,7 @@ def publish(site: Site, repository: Apt, version: str) -> None:
     site.build(version)
     with zipfile.ZipFile(site.lab / f"EventStore-Lab-v{version}.zip") as archive:
         files = {f"usr/share/server/{name.partition('/')[2]}": archive.read(name) for name in archive.namelist()}
-    repository.add(families.traits(version).package, version, files)
+    repository.add(server_traits.traits(version).package, version, files)
 
 
 @pytest.fixture(scope="module")

@@ -24,18 +24,18 @@ GUARD, LEASE, PERMISSION = (
     f"{UTILS}/stopping/permission.py",
 )
 POLICY, COMEBACK = f"{UTILS}/stopping/policy.py", f"{UTILS}/stopping/comeback.py"
-FAMILY = f"{UTILS}/service/family.py"
+FAMILY = f"{UTILS}/service/process_tree.py"
 DATABASE, BOOT = f"{UTILS}/database.py", f"{UTILS}/service/boot.py"
 DATA, JOURNAL, UPGRADE = f"{UTILS}/service/data.py", f"{UTILS}/files/journal.py", f"{UTILS}/service/upgrade.py"
-RECOVERY = f"{UTILS}/recovery.py"
+RECOVERY = f"{UTILS}/reports/recovery.py"
 TESTS = {
     GUARD: "tests/unit/module_utils/stopping/test_conditions.py",
     LEASE: "tests/unit/module_utils/stopping/test_lease.py",
     PERMISSION: "tests/unit/module_utils/stopping/test_permission.py",
     POLICY: "tests/unit/module_utils/stopping/test_permission.py",
     COMEBACK: "tests/unit/module_utils/stopping/test_permission.py",
-    FAMILY: "tests/unit/module_utils/service/test_family.py",
-    RECOVERY: "tests/unit/module_utils/test_recovery.py",
+    FAMILY: "tests/unit/module_utils/service/test_process_tree.py",
+    RECOVERY: "tests/unit/module_utils/reports/test_recovery.py",
     DATABASE: "tests/unit/module_utils/service/test_data.py",
     BOOT: "tests/unit/module_utils/service/test_data.py",
     DATA: "tests/unit/module_utils/service/test_data.py",

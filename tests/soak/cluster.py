@@ -86,7 +86,7 @@ class Cluster:
         self.use_version(VERSIONS[self.setup][0])
         install(self.hosts.values())
         if self.setup == "tls":
-            self.prepare("certificates", "-e", "new_authority=true")
+            self.prepare("certificates", "-e", "new_ca=true")
         self.prepare("site")
         tls = trusting(WORK / "certificates/ca") if self.setup == "tls" else None
         self.clients = Clients(tls, self.variables.get("eventstore_admin_password", ""))

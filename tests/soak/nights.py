@@ -83,7 +83,7 @@ def back_up_by_hand(cluster: Cluster, step: Step) -> None:
     carry_out(cluster, Work("backup"), step)
     cluster.note(invariants.check_made(cluster.list_new_backups(cluster.backups), expected))
     if not cluster.damaged:
-        carry_out(cluster, Work("backup_prove"))
+        carry_out(cluster, Work("backup_verify"))
 
 
 def _jump_clock(cluster: Cluster, _step: Step) -> None:
@@ -146,8 +146,8 @@ def _damage_backup(cluster: Cluster, _step: Step) -> None:
         chunk.seek(4000)
         chunk.write(b"\xff\xfe")
     cluster.damaged |= {(other.machine, other.name) for other in cluster.open_backups() if other.damage}
-    if not cluster.play("backup_prove", "--limit", backup.machine, "-e", f"backup_name={backup.name}"):
-        cluster.note([Finding("exit-code", f"backup_prove ends with 0, and {backup.name} is damaged")])
+    if not cluster.play("backup_verify", "--limit", backup.machine, "-e", f"backup_name={backup.name}"):
+        cluster.note([Finding("exit-code", f"backup_verify ends with 0, and {backup.name} is damaged")])
     back_up(cluster)
 
 

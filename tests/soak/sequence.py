@@ -31,7 +31,7 @@ PERFORMERS: dict[str, t.Callable[[Cluster, Step], None]] = {
     "scale": services.scale,
     "upgrade": services.upgrade,
     "scavenge": services.scavenge,
-    "move_master": services.move_master,
+    "move_leader": services.move_leader,
     "credentials": services.change_credentials,
     "look": services.look,
     "night": nights.pass_night,

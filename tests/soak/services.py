@@ -87,9 +87,9 @@ def _runs_version(cluster: Cluster, version: str) -> t.Callable[[str], bool]:
     return lambda machine: f"/{version}/" in cluster.hosts[machine].find_node()
 
 
-def move_master(cluster: Cluster, _step: Step) -> None:
+def move_leader(cluster: Cluster, _step: Step) -> None:
     former = cluster.find_host("leader").name
-    work = Work("move_master", (), lambda machine: cluster.find_host("leader").name != machine, (former,))
+    work = Work("move_leader", (), lambda machine: cluster.find_host("leader").name != machine, (former,))
     carry_out(cluster, work)
 
 

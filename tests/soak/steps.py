@@ -50,7 +50,7 @@ KINDS = {
     "scale": Kind(1, 30),
     "upgrade": Kind(2, 25, ("", "full-stop")),
     "scavenge": Kind(1, 5),
-    "move_master": Kind(1),
+    "move_leader": Kind(1),
     "credentials": Kind(1, 6),
     "look": Kind(1),
     "night": Kind(7, 0, ("", "clock", "cut", "store-down", "unmounted", "one-timer", "damage", "scavenge")),

@@ -41,6 +41,7 @@ def load(path: Path) -> dict[str, object]:
 FILES = committed()
 MODULES = sorted(path.stem for path in ROOT.glob("plugins/modules/*.py"))
 ROLES = sorted(path for path in ROOT.glob("roles/*") if path.is_dir())
+FORMER_NAMES = {"move_master": "move_leader", "backup_prove": "backup_verify"}
 
 in_every_role = pytest.mark.parametrize("role", ROLES, ids=lambda role: role.name)
 
@@ -118,6 +119,9 @@ def test_no_playbook_ends_well_without_a_machine(playbook: Path) -> None:
     if playbook.stem in ("check_group", "status"):  # status is one play, to be short
         assert (first["hosts"], plays) == (f"{group},all,localhost", [])
         assert first["name"].endswith(group)
+        return
+    if playbook.stem in FORMER_NAMES:
+        assert (first["ansible.builtin.import_playbook"], plays) == (f"{FORMER_NAMES[playbook.stem]}.yml", [])
         return
     assert first["ansible.builtin.import_playbook"] == "check_group.yml"
     assert plays[0]["hosts"] == group
@@ -328,13 +332,14 @@ def test_no_imports_make_a_circle() -> None:
 
 
 # Ansible sends all that a module imports, and the machine compiles it at each task. These modules run in each play.
+RARELY_USED = {"operations", "reports", "windows"}
 MUST_NOT_IMPORT = {
-    "es_config": {"admin", "backup", "gossip", "plan", "service", "software", "stopping", "upgrade", "windows", "work"},
-    "es_distribution": {"admin", "backup", "gossip", "plan", "service", "stopping", "upgrade", "windows", "work"},
-    "es_gossip_facts": {"backup", "plan", "service", "software", "stopping", "windows", "work"},
-    "es_preflight": {"admin", "backup", "windows", "work"},
-    "es_service": {"plan", "windows", "work"},
-    "es_machine": {"plan", "windows", "work"},
+    "es_config": {"admin", "backup", "checks", "gossip", "plan", "service", "software", "stopping", "upgrade"},
+    "es_distribution": {"admin", "backup", "checks", "gossip", "plan", "service", "stopping", "upgrade"},
+    "es_gossip_facts": {"backup", "checks", "plan", "service", "software", "stopping"},
+    "es_preflight": {"admin", "backup"},
+    "es_service": {"checks", "plan"},
+    "es_machine": {"checks", "plan"},
 }
 
 
@@ -351,7 +356,7 @@ def find_packages_sent_with(module: str) -> set[str]:
 def test_a_module_imports_no_package_of_another_job(module: str) -> None:
     packages = find_packages_sent_with(module)
     assert "errors" in packages
-    assert packages & MUST_NOT_IMPORT[module] == set()
+    assert packages & (MUST_NOT_IMPORT[module] | RARELY_USED) == set()
 
 
 # Modules run on the managed hosts, where only module_utils is sent with them.

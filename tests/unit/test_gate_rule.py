@@ -16,7 +16,7 @@ ALLOWED = {
     f"{UTILS}/files/journal.py": (1, "the journal of configuration files"),
     f"{UTILS}/files/posix.py": (1, "a configuration file"),
     f"{UTILS}/backup/store.py": (3, "notes, and the name of a finished backup"),
-    f"{UTILS}/certificates/laid.py": (5, "certificates"),
+    f"{UTILS}/certificates/installed.py": (5, "certificates"),
     f"{UTILS}/service/control.py": (1, "CONFIG.data"),
     f"{UTILS}/service/daemon.py": (2, "pid files"),
     f"{UTILS}/service/data.py": (1, "CONFIG.data"),

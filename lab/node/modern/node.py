@@ -13,12 +13,12 @@ import ssl
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import certificate
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint, is_ip
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, GossipError
-from ansible_collections.eventstore.cluster.plugins.module_utils.families import traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import discovery, members, membership
+from ansible_collections.eventstore.cluster.plugins.module_utils.http import certificate
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.client import request
+from ansible_collections.eventstore.cluster.plugins.module_utils.server_traits import traits
 from lab.node.modern import gossip, tls, truncation
 from lab.node.modern.log import DEBUG, ERROR, FATAL, WARNING
 from lab.node.modern.raft import ModernRaft, TruncationNeeded

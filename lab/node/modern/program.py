@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The start of a node from 20.6 on: whether its options allow one is predicted by ``config.layers``, as for a playbook.
 
-How it ends: 0 after an orderly stop, a truncation or as a surplus node; the codes of ``families`` for wrong options;
-143 for SIGTERM before HTTP answers; 134 where the runtime of the server crashes.
+How it ends: 0 after an orderly stop, a truncation or as a surplus node; the codes of ``server_traits`` for wrong
+options; 143 for SIGTERM before HTTP answers; 134 where the runtime of the server crashes.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ import sys
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
@@ -34,7 +34,7 @@ from lab.node.version import VERSION
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
 
-TRAITS = families.traits(VERSION)
+TRAITS = server_traits.traits(VERSION)
 STAND_IN = "This is the lab's stand-in for a database node; it is no database."
 MAX_BODY_BYTES = 4 * 1024 * 1024
 EARLY_END = 128 + signal.SIGTERM
@@ -71,7 +71,7 @@ class Refusal(Exception):
 def main() -> int:
     signal.signal(signal.SIGTERM, lambda *_unused: os._exit(EARLY_END))
     code = run(sys.argv[1:], os.environ, Path(sys.argv[0]).resolve().parent)
-    if code == families.CRASH:
+    if code == server_traits.CRASH:
         resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
         os.kill(os.getpid(), signal.SIGABRT)
     return code
@@ -116,9 +116,9 @@ def read(arguments: t.Sequence[str], environment: t.Mapping[str, str], home: Pat
 def _refuse(error: ConfigError, log: Log) -> int:
     """Say why, where the server says it, and end as it ends."""
     refused = error if isinstance(error, layers.Refused) else None
-    if TRAITS.reader == families.RAGS and (not refused or refused.unknown):
+    if TRAITS.reader == server_traits.RAGS and (not refused or refused.unknown):
         print(f"Error while parsing options: {error}", file=sys.stderr)
-    elif not refused and TRAITS.unreadable_file == families.CRASH:
+    elif not refused and TRAITS.unreadable_file == server_traits.CRASH:
         print(f"Unhandled exception. System.IO.InvalidDataException: {error}", file=sys.stderr, flush=True)
     elif refused and refused.unknown:
         for name in refused.unknown:
@@ -135,7 +135,7 @@ def _run(effective: Effective, log: Log, reread: t.Callable[[], dict[str, t.Any]
     named = newest_names(effective)
     log.open(named)
     log(STAND_IN)
-    log(f"{'DB' if TRAITS.family == families.KURRENT else 'ES'} VERSION: {VERSION} (EventStore-Lab)")
+    log(f"{'DB' if TRAITS.family == server_traits.KURRENT else 'ES'} VERSION: {VERSION} (EventStore-Lab)")
     log(dump(effective))
     if effective.value("WhatIf"):
         return 0

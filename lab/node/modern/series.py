@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """How the answers and the log of one series look, where that tells a client or an operator apart.
 
-What a deployment has to know of a version is in ``families``. Measured on 20.10.6, 22.10.5, 23.10.6, 24.10.4, 26.1.0.
+What a deployment has to know of a version is in ``server_traits``.
+Measured on 20.10.6, 22.10.5, 23.10.6, 24.10.4, 26.1.0.
 """
 
 from __future__ import annotations
@@ -9,7 +10,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 
 
 @dataclass(frozen=True)
@@ -59,7 +60,7 @@ def series(version: str) -> Series:
     """How a server of this version answers."""
     found = Series()
     for since, change in _CHANGES:
-        if families.has(version, since):
+        if server_traits.has(version, since):
             found = replace(found, **change)
     return found
 

@@ -10,7 +10,7 @@ import json
 import typing as t
 from urllib.parse import unquote
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.server import Request, Response
 from lab.node.modern.leader import ask_leader, keep
 from lab.node.version import VERSION
@@ -19,7 +19,7 @@ if t.TYPE_CHECKING:
     from lab.node.modern.node import ModernNode
 
 STREAM = "$persistentSubscriptionConfig"
-NO_TIME = 2**31 - 1 if families.has(VERSION, "26.0.0") else -(2**31)
+NO_TIME = 2**31 - 1 if server_traits.has(VERSION, "26.0.0") else -(2**31)
 DEFAULTS: dict[str, t.Any] = {
     "resolveLinktos": False,
     "startFrom": 0,

@@ -19,8 +19,8 @@ import typing as t
 import warnings
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import certificate
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
+from ansible_collections.eventstore.cluster.plugins.module_utils.http import certificate
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.tls import ENDINGS
 from lab.node.modern.log import WARNING
 

@@ -11,7 +11,7 @@ import typing as t
 import uuid
 from dataclasses import replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import members
@@ -60,7 +60,7 @@ class ModernWeb:
         self._appends = Appends(node, "ES-RequireLeader")
         self._projections = Projections(node)
         self._users = node.users
-        self._unread = families.traits(VERSION).unread_in_passwords
+        self._unread = server_traits.traits(VERSION).unread_in_passwords
         self._users_web = UsersWeb(node.users, message_ids=self._series.message_ids, is_modern=True)
         self._routes = [*self._always(), *self._by_options()]
 
@@ -189,7 +189,7 @@ class ModernWeb:
 
     async def _info(self, _request: Request) -> Response:
         version = self._node.membership.own.es_version
-        has_two = self._node.traits.family == families.KURRENT
+        has_two = self._node.traits.family == server_traits.KURRENT
         kind = "insecure" if self._is_insecure else "internal"
         return Response.of_json(
             {

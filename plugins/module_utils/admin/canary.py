@@ -12,7 +12,7 @@ import uuid
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import EVENTS
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, Problem, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import printable
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import printable
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
 if t.TYPE_CHECKING:

@@ -11,12 +11,12 @@ from __future__ import annotations
 import json
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError
-from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import parse_json, printable
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.default_password import CURRENT
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import client
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.sweep import Access, Request, Result, Sweeper
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json, printable
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
 if t.TYPE_CHECKING:
@@ -55,7 +55,7 @@ class Admin:
     def of(cls, nodes: t.Sequence[Target], tls: ssl.SSLContext | None, user: str, password: str) -> Admin:
         """The user for requests to these nodes; none if they accept everyone, from 20.6 on with Insecure."""
         version = versions(nodes, tls)[0]
-        needs_user = tls is not None or not families.traits(version).tls
+        needs_user = tls is not None or not server_traits.traits(version).tls
         admin = cls(tls, user, password) if needs_user else cls(None)
         if needs_user and not password:
             raise admin.refusal(nodes[0])

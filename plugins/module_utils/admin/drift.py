@@ -9,7 +9,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import values
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import printable
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import printable
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective, Setting

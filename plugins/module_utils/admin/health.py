@@ -10,8 +10,8 @@ from dataclasses import dataclass, field
 from ansible_collections.eventstore.cluster.plugins.module_utils import space
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin import projections
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, GossipError, Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import parse_json
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import ADVICE
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin

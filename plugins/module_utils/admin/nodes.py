@@ -11,7 +11,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin, Change
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, Problem, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election, majority, query, view
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election, query, rules_quorum, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep
 
 if t.TYPE_CHECKING:
@@ -57,8 +57,8 @@ def living(endpoints: t.Sequence[t.Any], tls: ssl.SSLContext | None) -> list[vie
 
 def require_reached(cluster: view.ClusterView) -> None:
     """GossipError where nothing is known of the quorum, with the reason."""
-    for problem in majority.no_quorum(cluster):
-        if isinstance(problem, Problem) and problem.code == majority.QUORUM_UNKNOWN:
+    for problem in rules_quorum.no_quorum(cluster):
+        if isinstance(problem, Problem) and problem.code == rules_quorum.QUORUM_UNKNOWN:
             raise GossipError.of(problem)
 
 

@@ -15,8 +15,8 @@ from urllib.parse import quote
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin, Change
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import parse_json, printable
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import MASTERS
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json, printable
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
 if t.TYPE_CHECKING:
@@ -141,7 +141,7 @@ def problems(found: Found, enabled: t.Collection[str] = ()) -> t.Iterator[Proble
             "projections-unknown",
             f"the master gave no steady answer about projections within {CONFIRM_S:g} s",
             "That is normal for a minute after an election: check again. If it stays, run playbook "
-            "eventstore.cluster.move_master",
+            "eventstore.cluster.move_leader",
         )
         return
     faulted = [each for each in found if each.is_faulted]
@@ -174,7 +174,7 @@ def _not_started(projection: Projection) -> Problem:
             "projections-unknown",
             text,
             "That is normal for a minute after an election: check again. If it stays, run playbook "
-            "eventstore.cluster.move_master",
+            "eventstore.cluster.move_leader",
         )
     hint = (
         "Check that RunProjections is All. Then give it a checkpoint_unhandled_bytes_threshold that is at least its "
@@ -188,7 +188,7 @@ def way_out(name: str) -> str:
     return (
         f"Its stored thresholds are wrong. Append the last event of the stream $projections-{name} again, with the "
         "same type and a checkpointUnhandledBytesThreshold of at least checkpointHandledThreshold. Then run playbook "
-        "eventstore.cluster.move_master"
+        "eventstore.cluster.move_leader"
     )
 
 

@@ -18,9 +18,9 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import parse_json
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
 if t.TYPE_CHECKING:
@@ -78,7 +78,7 @@ class Scavenge:
     """``data``, ``log``: the node's directories on this machine. ``notes``: for the operator."""
 
     def __init__(self, node: Target, admin: Admin, data: str, log: str) -> None:
-        self._traits = families.traits(admin.version)
+        self._traits = server_traits.traits(admin.version)
         self._node, self._admin, self._data, self._log = node, admin, Path(data), Path(log or self._traits.log)
         self._log_sizes: dict[Path, int] = {}  # before the run
         self._id = ""
@@ -172,7 +172,7 @@ class Scavenge:
     def _begin(self, path: str) -> None:
         self._process, self._seen = self._ask_process(), time.monotonic()
         self._log_sizes = _log_sizes(self._log)
-        is_running = self._traits.scavenge == families.BY_LOG and self._has_temporary_file()
+        is_running = self._traits.scavenge == server_traits.BY_LOG and self._has_temporary_file()
         answer = self._admin.send("POST", self._node, path)
         is_running = is_running or answer.status == 400
         if not is_running and answer.status != 200:
@@ -180,7 +180,7 @@ class Scavenge:
         self._has_waited = is_running
         if is_running:
             self.notes.append("a scavenge was under way, so this run has waited for that one")
-        if self._traits.scavenge != families.BY_LOG:
+        if self._traits.scavenge != server_traits.BY_LOG:
             self._id = self.current() if is_running else str(parse_json(answer.body)["scavengeId"])
 
     def _look(self) -> str:
@@ -197,10 +197,10 @@ class Scavenge:
             return RUNNING
         if process != self._process:
             return CUT_OFF
-        if self._traits.scavenge == families.BY_LOG:
+        if self._traits.scavenge == server_traits.BY_LOG:
             return self._look_at_files(now)
         self._seen = now
-        if self._traits.scavenge == families.BY_CURRENT:
+        if self._traits.scavenge == server_traits.BY_CURRENT:
             return RUNNING if self._id and self.current() == self._id else ENDED
         last = self._admin.ask(self._node, f"{PATH}/last")
         return _RESULTS.get(last["scavengeResult"], FAILED) if last["scavengeId"] == self._id else ENDED
@@ -224,7 +224,7 @@ class Scavenge:
 
     def current(self) -> str:
         """The id of the run that is under way, empty if there is none; ServiceError where nodes do not say it."""
-        said = None if self._traits.scavenge == families.BY_LOG else self._admin.ask(self._node, f"{PATH}/current")
+        said = None if self._traits.scavenge == server_traits.BY_LOG else self._admin.ask(self._node, f"{PATH}/current")
         if said is None:  # also with DisableAdminUi
             raise ServiceError(
                 f"{self._admin.version} does not say which scavenge runs, so it cannot be stopped",

@@ -11,7 +11,7 @@ from __future__ import annotations
 import typing as t
 import uuid
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Change
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.definitions import (
     ABSENT,
@@ -23,7 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.admin.definitio
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.names import in_path
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import parse_json
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json
 
 SETTINGS_STREAM = "/streams/$settings"
 POLICY_STREAM = "/streams/$authorization-policy-settings"
@@ -111,7 +111,7 @@ class DefaultAcl(Definition):
             )
         self.warnings += _open_through_metadata({**(found or {}), **self.given})
         self.warnings += self._unknown_names(leader)
-        has_policies = families.has(leader.version, "24.10.0")
+        has_policies = server_traits.has(leader.version, "24.10.0")
         if has_policies and _last_event(leader, POLICY_STREAM).get("streamAccessPolicyType", "acl") != "acl":
             self.warnings.append("$authorization-policy-settings turns stream policies on, so nodes enforce no ACL")
 
@@ -198,12 +198,12 @@ class Subscription(Definition):
             return None
         state = {name: found["config"].get(camel(name)) for name in SETTINGS}
         state |= {name: 0 for name in TIMES if state[name] in NO_TIME}
-        if not families.traits(leader.version).consumer_limit:
+        if not server_traits.traits(leader.version).consumer_limit:
             state["max_subscriber_count"] = self.given.get("max_subscriber_count")
         return state
 
     def check(self, leader: Leader, found: State | None) -> None:
-        self._takes_zero = not families.traits(leader.version).managers
+        self._takes_zero = not server_traits.traits(leader.version).managers
         defaults = [text for name, text in SURPRISES.items() if name not in self.given]
         if found is None and self.state == PRESENT and defaults:
             self.warnings.append(f"by default, a new one {', '.join(defaults)}")

@@ -12,7 +12,7 @@ import re
 import typing as t
 from dataclasses import dataclass, field
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import TIMEOUT_S, Admin, Change
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.names import in_path
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, GossipError
@@ -96,7 +96,7 @@ def read(entries: t.Sequence[t.Mapping[str, t.Any]], admin: str) -> list[Wanted]
 def require_readable(wanted: t.Iterable[Wanted], versions: t.Iterable[str]) -> None:
     """ConfigError for a name or a password with which no one could log in: nodes store it, and cannot read it."""
     for version in dict.fromkeys(versions):
-        unread = families.traits(version).unread_in_passwords
+        unread = server_traits.traits(version).unread_in_passwords
         for user in wanted:
             if unread and user.state == PRESENT and re.search(unread, f"{user.name}{user.password or ''}"):
                 characters = "ASCII characters without a colon" if ":" in unread else "ASCII characters"

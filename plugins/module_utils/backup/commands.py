@@ -12,8 +12,8 @@ import subprocess
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import secret
-from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import printable
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import programs
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import printable
 
 LINE_BYTES = 65536
 SHORTEST_SECRET = 4  # a shorter one is in every text

@@ -14,7 +14,7 @@ import zlib
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import contents
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup.aside import DB, INDEX
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB, INDEX
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.store import (
     FAILED,
     UNFINISHED,

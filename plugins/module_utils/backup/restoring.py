@@ -13,7 +13,7 @@ import collections
 import os
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import aside, copying, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, move_aside, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.copying import DB, INDEX
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import ASIDE, COPY, WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
@@ -26,7 +26,7 @@ class Restorer:
     """Restores a backup to the directories of one node."""
 
     def __init__(self, db: str, index: str, backup: store.Backup) -> None:
-        self._rooms = aside.rooms_of(db, index)
+        self._rooms = move_aside.rooms_of(db, index)
         self._backup = backup
 
     @property
@@ -60,7 +60,7 @@ class Restorer:
         if self._is_restored():
             return
         copying.require_whole(self._backup)
-        tag = aside.now()
+        tag = move_aside.now()
         owner = store.account(self._rooms[DB])
         if not self._rooms[INDEX].exists():
             directories.give(str(self._rooms[INDEX]), owner, ())
@@ -105,11 +105,11 @@ class Restorer:
         with self._opened(COPY, tag) as copies, self._opened(ASIDE, tag) as old:
             new = store.load(copies[DB]).files
             # What has already come from the copy stays.
-            aside.clear(
+            move_aside.clear(
                 self._rooms, old, lambda room, name: f"{room}/{name}" in new and not (copies[room] / name).exists()
             )
             for room in (INDEX, DB):
-                for name in sorted(set(os.listdir(copies[room])) - {store.MANIFEST}, key=aside.writer_last):
+                for name in sorted(set(os.listdir(copies[room])) - {store.MANIFEST}, key=move_aside.writer_last):
                     if name == WRITER:
                         atomic.sync(self._rooms[room])
                     gate.move(copies[room] / name, self._rooms[room] / name)
@@ -123,8 +123,8 @@ class Restorer:
         for room in (INDEX, DB):
             gate.remove_scratch(self._rooms[room] / f"{COPY}{tag}")
 
-    def _opened(self, prefix: str, tag: str) -> t.ContextManager[aside.Rooms]:
-        return aside.opened(self._rooms, f"{prefix}{tag}")
+    def _opened(self, prefix: str, tag: str) -> t.ContextManager[move_aside.Rooms]:
+        return move_aside.opened(self._rooms, f"{prefix}{tag}")
 
 
 __all__ = ["Restorer"]

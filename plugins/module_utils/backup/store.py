@@ -18,11 +18,11 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup.aside import DB, INDEX
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB, INDEX
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic, gate
 from ansible_collections.eventstore.cluster.plugins.module_utils.files.directories import Others, opened
-from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import parse_json
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json
 
 DIRECTORY = "/var/backups/eventstore"
 MANIFEST = "backup.json"

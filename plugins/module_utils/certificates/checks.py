@@ -12,14 +12,14 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
-from ansible_collections.eventstore.cluster.plugins.module_utils.certificate import ENDS_SOON_S
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import is_ip
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificate import ENDS_SOON_S
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.certificate import Certificate
+    from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificate import Certificate
 
 REFUSED, DENIED = "certificate-refused", "certificate-denied"
 ADVICE = ENDS_SOON, USAGES, UNUSED, CLIENTS = (
@@ -131,7 +131,7 @@ def _of_node(cluster: Cluster, node: Node) -> list[Problem]:
 def key_fault(text: str, version: str) -> str:
     """Why a server cannot read the lines of a key file: the first is the header, all but the last are base64."""
     lines = text.splitlines()
-    headers = (*_HEADERS, *((_ENCRYPTED,) if families.traits(version).encrypted_keys else ()))
+    headers = (*_HEADERS, *((_ENCRYPTED,) if server_traits.traits(version).encrypted_keys else ()))
     if not lines:
         return "is empty"
     if lines[0] not in headers:
@@ -199,7 +199,7 @@ def _start_faults(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
         if each.certificate.begins > cluster.now:
             text = f"the node would not start: the {each.certificate} has not begun"
             yield Problem(REFUSED, text, "Check the clock of the controller, or get a new one")
-    is_read = node.reserved_name and not families.traits(cluster.version).shared_name
+    is_read = node.reserved_name and not server_traits.traits(cluster.version).shared_name
     if is_read and not _is_named(cluster, node.leaf.common_name, node.reserved_name):
         yield Problem(
             REFUSED,
@@ -225,7 +225,7 @@ def _path(cluster: Cluster, node: Node) -> list[Seen]:
 def _is_named(cluster: Cluster, common_name: str, reserved: str) -> bool:
     """Whether a node with this reserved name takes the other for a node."""
     has_wildcard = reserved.startswith("*.") and reserved.count(".") >= 2
-    if common_name == reserved or not has_wildcard or families.traits(cluster.version).shared_name:
+    if common_name == reserved or not has_wildcard or server_traits.traits(cluster.version).shared_name:
         return common_name == reserved
     label, _dot, rest = common_name.partition(".")
     return rest == reserved[2:] and "*" not in label
@@ -309,7 +309,7 @@ def _common_name(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
     for other in cluster.nodes:
         if not other.bundle:
             continue
-        shared = COMMON_NAME if families.traits(cluster.version).shared_name else other.leaf.common_name
+        shared = COMMON_NAME if server_traits.traits(cluster.version).shared_name else other.leaf.common_name
         reserved = other.reserved_name or shared
         if not _is_named(cluster, node.leaf.common_name, reserved):
             yield Problem(
@@ -323,7 +323,7 @@ def _common_name(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
 
 def _remedy_of_common_names(version: str) -> str:
     same = "Get certificates with the same common name for all nodes"
-    if families.traits(version).shared_name:
+    if server_traits.traits(version).shared_name:
         return (
             f"{same}, and set CertificateReservedNodeCommonName to that name unless it is {COMMON_NAME}. Or upgrade to "
             f"23.10 or later: {version} compares the option letter by letter, also a wildcard"
@@ -333,7 +333,7 @@ def _remedy_of_common_names(version: str) -> str:
 
 def _usages(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
     missing = " and ".join(missing_usages(node.leaf.certificate.usages, server_only=node.server_only))
-    if missing and families.traits(cluster.version).key_usages:
+    if missing and server_traits.traits(cluster.version).key_usages:
         yield Problem(
             DENIED,
             f"the other nodes do not take it for a node: its {node.leaf.certificate} is not for {missing}",

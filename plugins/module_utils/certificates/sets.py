@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.certificate import Certificate, in_pem
+from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificate import Certificate, in_pem
 
 ALL, AUTHORITIES, CERTIFICATE = PARTS = ("all", "authorities", "certificate")
 FOLDER, BUNDLE, KEY = "ca", "node.crt", "node.key"  # below the directory of a machine

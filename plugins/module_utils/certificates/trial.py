@@ -13,10 +13,10 @@ import tempfile
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.certificate import in_pem
 from ansible_collections.eventstore.cluster.plugins.module_utils.certificates import sets
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep, tls
+from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificate import in_pem
 
 # Open to a node, and closed to a client without a user, regardless of the options of the server.
 PATH = "/info/options"

@@ -10,8 +10,8 @@ import typing as t
 import unicodedata
 from dataclasses import dataclass
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import later
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import renamed_options
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import Option, OptionSet, Value
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.values import LIMITS
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint, is_ip
@@ -79,11 +79,11 @@ def _permits_unknown(options: OptionSet, wanted: t.Mapping[str, object]) -> bool
 def _why_unknown(options: OptionSet, name: str, option: Option | None) -> str:
     if option:
         return f"{name} is an option of the built-in manager, but not of the vendor's" if option.builtin else ""
-    meant = later.meant(options, name)
+    meant = renamed_options.meant(options, name)
     return f"{name} is not an option of a {options.kind} node {options.version}{f'; {meant}' if meant else ''}"
 
 
-def check_value(option: Option, given: object, traits: families.Traits) -> Value:
+def check_value(option: Option, given: object, traits: server_traits.Traits) -> Value:
     """The value to write for ``option``; ValueError says what is wrong and what to write."""
     if option.environment_only:
         raise ValueError("can only be set by an environment variable; the server does not start with it in a file")
@@ -101,16 +101,16 @@ def _check_any(given: object) -> Value:
     return _check_text(given)
 
 
-def _check_bool(_option: Option, given: object, traits: families.Traits) -> bool:
+def _check_bool(_option: Option, given: object, traits: server_traits.Traits) -> bool:
     text = str(given).lower()
     if isinstance(given, (bool, str)) and text in ("true", "false"):
         return text == "true"
     would = f"the server would read {str(text not in ('false', '0')).lower()} (only false and 0 are false)"
-    is_strict = traits.reader != families.RAGS
+    is_strict = traits.reader != server_traits.RAGS
     raise ValueError(f"{given!r} is not true or false; {'the server does not start with it' if is_strict else would}")
 
 
-def _check_int(option: Option, given: object, _traits: families.Traits) -> int:
+def _check_int(option: Option, given: object, _traits: server_traits.Traits) -> int:
     if isinstance(given, str) and re.fullmatch(r"-?[0-9]+", given):
         given = int(given)
     if isinstance(given, bool) or not isinstance(given, int):
@@ -130,7 +130,7 @@ def _check_int(option: Option, given: object, _traits: families.Traits) -> int:
     return given
 
 
-def _check_double(_option: Option, given: object, _traits: families.Traits) -> float:
+def _check_double(_option: Option, given: object, _traits: server_traits.Traits) -> float:
     number: object = given
     if isinstance(given, str) and re.fullmatch(r"-?[0-9]+(\.[0-9]+)?", given):
         number = float(given)
@@ -139,7 +139,7 @@ def _check_double(_option: Option, given: object, _traits: families.Traits) -> f
     return number
 
 
-def _check_ip(_option: Option, given: object, traits: families.Traits) -> str:
+def _check_ip(_option: Option, given: object, traits: server_traits.Traits) -> str:
     text = _check_text(given)
     hint = "write an address such as 192.168.1.11, because the server does not resolve names here"
     if is_ip(text):
@@ -149,7 +149,7 @@ def _check_ip(_option: Option, given: object, traits: families.Traits) -> str:
     raise ValueError(f"{text!r} is not an IP{'' if traits.names_as_addresses else 'v4'} address; {hint}")
 
 
-def _check_endpoints(option: Option, given: object, traits: families.Traits) -> tuple[Endpoint, ...]:
+def _check_endpoints(option: Option, given: object, traits: server_traits.Traits) -> tuple[Endpoint, ...]:
     endpoints = []
     for text in _check_strings(option, given, traits):
         try:
@@ -163,7 +163,7 @@ def _check_endpoints(option: Option, given: object, traits: families.Traits) -> 
     return tuple(endpoints)
 
 
-def _check_strings(_option: Option, given: object, _traits: families.Traits) -> tuple[str, ...]:
+def _check_strings(_option: Option, given: object, _traits: server_traits.Traits) -> tuple[str, ...]:
     if isinstance(given, str):
         given = given.split(",") if given else []
     if not isinstance(given, (list, tuple)):
@@ -189,7 +189,7 @@ def dns_name_problem(text: str) -> str:
     return f"{text!r} is not a DNS name{several}"
 
 
-def _check_string(option: Option, given: object, _traits: families.Traits) -> str:
+def _check_string(option: Option, given: object, _traits: server_traits.Traits) -> str:
     text = _check_text(given, secret=option.secret)
     if option.name == "ClusterDns" and dns_name_problem(text):
         raise ValueError(dns_name_problem(text))
@@ -224,14 +224,14 @@ def _check_path(option: Option, text: str) -> None:
         )
 
 
-def _check_enum(option: Option, given: object, _traits: families.Traits) -> str:
+def _check_enum(option: Option, given: object, _traits: server_traits.Traits) -> str:
     for name in option.allowed:
         if isinstance(given, str) and given.lower() == name.lower():
             return name
     raise ValueError(f"{given!r} is not one of {', '.join(option.allowed)}")
 
 
-_CHECKS: dict[str, t.Callable[[Option, object, families.Traits], Value]] = {
+_CHECKS: dict[str, t.Callable[[Option, object, server_traits.Traits], Value]] = {
     "bool": _check_bool,
     "int": _check_int,
     "int64": _check_int,

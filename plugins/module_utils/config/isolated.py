@@ -7,7 +7,7 @@ from __future__ import annotations
 import functools
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 
@@ -42,7 +42,7 @@ def alone(version: str, free_ports: t.Iterator[int], access: Options) -> Options
     ``access``: from 20.6 on, its certificates, or that it has none.
     """
     found: Options = {"ClusterSize": 1, "DiscoverViaDns": False}
-    if families.traits(version).managers:
+    if server_traits.traits(version).managers:
         found |= {"IntIp": LOOPBACK, "ExtIp": LOOPBACK}
         return {**found, **{option: next(free_ports) for option in VARIABLES_UNTIL_5}}
     for name, port in named_ports(version, with_tcp=False):

@@ -15,7 +15,7 @@ import re
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Given, Layers
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, Problem
@@ -82,7 +82,7 @@ def other_options(options: OptionSet, home: str) -> t.Iterator[Problem]:
 
 
 def _has_sections(options: OptionSet) -> bool:
-    return options.traits.reader == families.SECTIONS
+    return options.traits.reader == server_traits.SECTIONS
 
 
 def _option(options: OptionSet, name: str) -> Option | None:

@@ -10,8 +10,8 @@ from __future__ import annotations
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, keyed, later, start
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, keyed, renamed_options, start
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import (
     DEFAULT,
     Effective,
@@ -66,7 +66,7 @@ def effective(
 
 
 def _unknown(options: OptionSet, unknown: t.Sequence[tuple[str, str]]) -> Refused:
-    meant = [later.meant(options, name) for name, _where in unknown]
+    meant = [renamed_options.meant(options, name) for name, _where in unknown]
     told = [f"nor is {where}{f'; {each}' if each else ''}" for (_name, where), each in zip(unknown, meant)]
     told[0] = f"not an option of a {options.kind} node {options.version}{f'; {meant[0]}' if meant[0] else ''}"
     hint = f"Correct or remove it{', or set AllowUnknownOptions' if options.find('AllowUnknownOptions') else ''}"
@@ -114,7 +114,7 @@ def _environment(layers: Layers, environment: t.Mapping[str, str]) -> None:
         option = names.get(variable)
         if not option:
             if variable.upper().startswith(PREFIX):
-                meant = later.meant(options, variable[len(PREFIX) :], lambda option: option.environment_name)
+                meant = renamed_options.meant(options, variable[len(PREFIX) :], lambda option: option.environment_name)
                 layers.ignored.append(f"{where}: not known to the server{f'; {meant}' if meant else ''}")
             continue
         if not text:
@@ -137,7 +137,7 @@ def _environment(layers: Layers, environment: t.Mapping[str, str]) -> None:
 
 def reference(version: str, text: str) -> str:
     """The other variable whose value a server takes in place of ``text``; empty if it takes the text."""
-    match = _REFERENCE.fullmatch(text) if families.traits(version).references else None
+    match = _REFERENCE.fullmatch(text) if server_traits.traits(version).references else None
     return match[1] if match else ""
 
 

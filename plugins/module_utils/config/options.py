@@ -13,8 +13,8 @@ import re
 import typing as t
 from dataclasses import dataclass, field, replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import nodes
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import node_options_generated
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret import is_secret_option
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError
@@ -82,8 +82,8 @@ class OptionSet:
     def __init__(self, kind: str, version: str, options: t.Iterable[Option]) -> None:
         self.kind = kind
         self.version = version
-        self.traits = families.traits(version)
-        self.keyed = self.traits.reader != families.RAGS
+        self.traits = server_traits.traits(version)
+        self.keyed = self.traits.reader != server_traits.RAGS
         self._options = {flat(option.name): option for option in options}
 
     def __iter__(self) -> t.Iterator[Option]:
@@ -105,9 +105,14 @@ class OptionSet:
     @property
     def sections(self) -> list[str]:
         """The keys of a file below which the server and its plugins have settings."""
-        if self.traits.reader != families.SECTIONS:
+        if self.traits.reader != server_traits.SECTIONS:
             return []
-        return [name for since, names in nodes.SECTIONS.items() if families.has(self.version, since) for name in names]
+        return [
+            name
+            for since, names in node_options_generated.SECTIONS.items()
+            if server_traits.has(self.version, since)
+            for name in names
+        ]
 
     def section_problem(self, name: str) -> str:
         """Why settings below this key do nothing; empty where they do."""
@@ -130,7 +135,7 @@ def option_set(kind: str, version: str) -> OptionSet:
 
     With them are those of which it is not known whether they came with this or with a later release: see ``doubt``.
     """
-    if kind == "manager" and not families.traits(version).managers:
+    if kind == "manager" and not server_traits.traits(version).managers:
         raise ConfigError(
             f"{version} has no manager: there are none from 20.x on",
             hint="Give kind: database, or a version from 3.x to 5.x",
@@ -148,7 +153,7 @@ def table(kind: str) -> tuple[Option, ...]:
         return _MANAGER
     return tuple(
         Option(name, type_, _no_list(default), **{fact: _no_list(value) for fact, value in more.items()})
-        for name, type_, default, more in nodes.OPTIONS
+        for name, type_, default, more in node_options_generated.OPTIONS
     )
 
 
@@ -157,17 +162,17 @@ def _no_list(value: t.Any) -> t.Any:
 
 
 def _has(option: Option, version: str) -> bool | None:
-    return families.has(version, option.since, after=option.after, until=option.until, earlier=option.earlier)
+    return server_traits.has(version, option.since, after=option.after, until=option.until, earlier=option.earlier)
 
 
 def _in_version(option: Option, version: str) -> Option:
-    if option.change == "reload" and families.traits(version).managers:
+    if option.change == "reload" and server_traits.traits(version).managers:
         option = replace(option, change="restart")
     for since, default in option.later.items():
-        if families.has(version, since):
+        if server_traits.has(version, since):
             option = replace(option, default=default)
     for since, allowed in option.more.items():
-        if families.has(version, since):
+        if server_traits.has(version, since):
             option = replace(option, allowed=(*option.allowed, *allowed))
     return option
 

@@ -12,7 +12,7 @@ from __future__ import annotations
 import posixpath
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective, Refused
 
@@ -95,7 +95,7 @@ def _in_cluster(effective: Effective, value: Value) -> t.Iterator[Finding]:
     if value("Archiver"):
         if not value("ReadOnlyReplica"):
             yield "Archiver", "is true without ReadOnlyReplica", "Set ReadOnlyReplica too"
-        if effective.options.traits.family == families.KURRENT and value("UnsafeIgnoreHardDelete"):
+        if effective.options.traits.family == server_traits.KURRENT and value("UnsafeIgnoreHardDelete"):
             yield "Archiver", "is true with UnsafeIgnoreHardDelete", "Remove one of the two"
 
 

@@ -11,8 +11,8 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.later import CLIENT_TCP, present
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import OptionSet, flat, table
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.renamed_options import CLIENT_TCP, present
 
 # What a server can do without, and why. Sources: the vendor's upgrade guides, and its changelog.
 _LEFT_OUT = {

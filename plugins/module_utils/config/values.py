@@ -9,7 +9,7 @@ import re
 import socket
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import Option, Value
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
@@ -29,13 +29,13 @@ _EXPECTED = {
 }
 
 
-def parse(option: Option, raw: str, traits: families.Traits) -> Value:
+def parse(option: Option, raw: str, traits: server_traits.Traits) -> Value:
     """The value the server makes of ``raw``; a list comes here as the server sees it, joined by commas.
 
     FormatError where the server refuses the text. Lists are tuples, ``endpoint[]`` a tuple of Endpoint. ``traits``: of
     the server that reads it.
     """
-    is_new = traits.reader != families.RAGS or (option.type == "endpoint[]" and traits.names_as_addresses)
+    is_new = traits.reader != server_traits.RAGS or (option.type == "endpoint[]" and traits.names_as_addresses)
     try:
         return (_KEYED if is_new else _READERS)[option.type](option, raw)
     except (ValueError, OSError):

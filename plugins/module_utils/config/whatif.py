@@ -13,7 +13,7 @@ import collections
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import values
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.document import MASK
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import DEFAULT, Effective, Setting
@@ -66,7 +66,7 @@ def read(text: str) -> Effective | None:
     None up to 20.10, where nothing separates the parts of a list.
     """
     found = parse(text[max(text.rfind(HEADING), 0) :])
-    versions = (option_set("database", version) for version in reversed(families.SAMPLES))
+    versions = (option_set("database", version) for version in reversed(server_traits.SAMPLES))
     options = min(versions, key=lambda each: len({option.title for option in each} ^ found.keys()))
     settings = {option.name: _setting(options, option, *found.get(option.title, ("", DEFAULT))) for option in options}
     return Effective(options, settings, ()) if options.keyed else None

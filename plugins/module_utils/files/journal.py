@@ -10,7 +10,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import parse_json
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json
 
 NAME = ".es_config-unfinished"
 MAX_BYTES = 1024 * 1024

@@ -17,8 +17,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import (
     watchdog,
     writing,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.doubts import doubts
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import OptionSet, option_set
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.suspicious_values import doubts
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError
 
 Params = t.Mapping[str, t.Any]

@@ -11,10 +11,10 @@ from dataclasses import replace
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, problem_lines
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import default_password, election, query, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.findings import CONFIRM_AFTER_S, Doubts
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.majority import QUORUM_UNKNOWN
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import JOINING
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import report
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.silence import SILENT_CODES
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.rules_quorum import QUORUM_UNKNOWN
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.rules_reachability import SILENT_CODES
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import GossipFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.watch import Watch, lines
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep, tls

@@ -16,7 +16,7 @@ from datetime import datetime, timezone
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, GossipError
-from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import parse_json
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json
 
 EMPTY_ID = "00000000-0000-0000-0000-000000000000"
 

@@ -6,8 +6,11 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.certificate import read
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import majority, neighbours, silence
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import (
+    rules_membership,
+    rules_quorum,
+    rules_reachability,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.findings import Doubts, Findings
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import (
     ClusterFacts,
@@ -17,6 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types im
     ViewFacts,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ClusterView, ServerView, View
+from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificate import read
 from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import grouped
 
 UNREACHABLE = "Unreachable"
@@ -45,30 +49,30 @@ ADVICE = frozenset(
 
 # In the order of importance.
 RULES: tuple[t.Callable[[ClusterView], Findings], ...] = (
-    majority.no_quorum,
-    majority.cluster_size,
-    majority.several_masters,
-    silence.own_cluster,
-    silence.silent_master,
-    silence.no_answer,
-    neighbours.forgotten_nodes,
-    neighbours.dead_managers,
-    silence.wildcard,
-    silence.impostor,
-    majority.no_master,
-    neighbours.unresolved_seeds,
-    neighbours.missing_member,
-    neighbours.cut_off,
-    neighbours.surplus_node,
-    neighbours.unexpected_member,
-    majority.not_in_sync,
-    majority.disagree,
-    majority.lagging,
-    majority.replicas,
-    silence.certificates_end,
-    majority.clock_skew,
-    majority.versions_differ,
-    neighbours.unreached_seeds,
+    rules_quorum.no_quorum,
+    rules_quorum.cluster_size,
+    rules_quorum.several_masters,
+    rules_reachability.own_cluster,
+    rules_reachability.silent_master,
+    rules_reachability.no_answer,
+    rules_membership.forgotten_nodes,
+    rules_membership.dead_managers,
+    rules_reachability.wildcard,
+    rules_reachability.impostor,
+    rules_quorum.no_master,
+    rules_membership.unresolved_seeds,
+    rules_membership.missing_member,
+    rules_membership.cut_off,
+    rules_membership.surplus_node,
+    rules_membership.unexpected_member,
+    rules_quorum.not_in_sync,
+    rules_quorum.disagree,
+    rules_quorum.lagging,
+    rules_quorum.replicas,
+    rules_reachability.certificates_end,
+    rules_quorum.clock_skew,
+    rules_quorum.versions_differ,
+    rules_membership.unreached_seeds,
 )
 
 

@@ -9,8 +9,8 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.watch import Watched
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.certificate import CertificateFacts
     from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ProblemFacts
+    from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificate import CertificateFacts
 
 
 class MasterFacts(t.TypedDict):

@@ -16,7 +16,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError
-from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import printable
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import printable
 
 MAX_BODY_BYTES = 4 * 1024 * 1024
 # What comes out where there is no such answer.

@@ -26,7 +26,7 @@ from dataclasses import dataclass, field
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import parse_number
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_number
 
 log = logging.getLogger(__name__)
 

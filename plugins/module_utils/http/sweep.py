@@ -17,7 +17,6 @@ import typing as t
 from concurrent.futures import ThreadPoolExecutor
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import printable
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import client, names, tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.client import (
     NO_ANSWER,
@@ -26,6 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.http.client imp
     Deadline,
     TooLong,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import printable
 
 # The kinds of failure.
 REFUSED, UNREACHABLE, TIMEOUT, CLOSED = "refused", "unreachable", "timeout", "closed"

@@ -12,7 +12,7 @@ import posixpath
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import packaged
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
@@ -49,7 +49,7 @@ def adopt(running: Found, name: str = "", own: t.Mapping[str, str] | None = None
         return {"eventstore": {"hosts": {}}}, unknown
     hosts = {host: _variables(servers) for host, servers in machines.items()}
     for host, address in (own or {}).items():
-        if host in hosts and families.is_supported(str(hosts[host]["eventstore_version"])):
+        if host in hosts and server_traits.is_supported(str(hosts[host]["eventstore_version"])):
             _advertise(hosts[host], machines[host][0]["options"], address)
     planned = plan(hosts)
     unknown += [
@@ -103,7 +103,7 @@ def _unadvertised(options: Values) -> list[str]:
 
 def _advertise(values: Values, options: Values, address: str) -> None:
     """A plan has to know where the servers are, and so makes them advertise it."""
-    if not families.traits(str(values["eventstore_version"])).managers:
+    if not server_traits.traits(str(values["eventstore_version"])).managers:
         values.setdefault("eventstore_advertise_host", address)
         return
     kinds = ["database", "manager"] if values.get("eventstore_cluster_mode") != "nodes" else ["database"]
@@ -141,7 +141,7 @@ def _compared(server: RunningServer, machine: MachinePlan) -> tuple[Values, list
 
 def _has_tls(values: Values) -> bool:
     version = str(values["eventstore_version"])
-    return families.is_supported(version) and families.traits(version).tls
+    return server_traits.is_supported(version) and server_traits.traits(version).tls
 
 
 def common(machines: t.Iterable[Values]) -> Values:
@@ -185,8 +185,8 @@ def _variables(servers: t.Sequence[RunningServer]) -> Values:
 
 def _defaults(version: str) -> Values:
     """Those that depend on the version."""
-    traits = families.traits(version) if families.is_supported(version) else families.Traits()
-    mode, log = ("managers", None) if traits.managers else ("nodes", families.Traits.log)
+    traits = server_traits.traits(version) if server_traits.is_supported(version) else server_traits.Traits()
+    mode, log = ("managers", None) if traits.managers else ("nodes", server_traits.Traits.log)
     return {"cluster_mode": mode, "log_dir": log, "executable": traits.executable}
 
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, layers, values
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS, Option, OptionSet
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, Problem
@@ -62,7 +62,7 @@ def _value(text: str | None, option: Option) -> object:
         # A key in another case is the same option for servers of every version, one with dashes for some.
         items = document.read(text, where="", keyed=True).items
         found = [item for item in items if re.sub("[-_]", "", item.key).lower() == option.name.lower()]
-        read = families.traits(VERSIONS[0])
+        read = server_traits.traits(VERSIONS[0])
         return values.parse(option, document.joined(found[0].raw), read) if found else option.default
     except EventStoreError:
         return None

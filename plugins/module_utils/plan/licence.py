@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Options, ServicePlan
@@ -38,7 +38,7 @@ def has_key(node: ServicePlan) -> bool:
 def shuts_down(version: str, node: ServicePlan) -> bool:
     """Whether the node would shut down with this version, because it is one of several and has no key."""
     is_in_cluster = str(setting(node["options"], "ClusterSize") or 1) != "1"
-    return families.traits(version).licensed_clusters and is_in_cluster and not has_key(node)
+    return server_traits.traits(version).licensed_clusters and is_in_cluster and not has_key(node)
 
 
 __all__ = ["LAST_WITHOUT", "SET_KEY", "has_key", "setting", "shuts_down"]

@@ -13,10 +13,13 @@ import ipaddress
 import itertools
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, commands
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.doubts import any_prefixes, prefix_doubt
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.suspicious_values import (
+    any_prefixes,
+    prefix_doubt,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import is_any, is_ip
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, WatchdogError
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import is_within, join, same_path
@@ -87,7 +90,7 @@ def _cluster_size(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems
     if size == 0:
         text = "no node of the cluster votes, so none can become its leader"
         yield Problem("no-voting-node", text, "Remove eventstore_role from three machines")
-    elif size == 1 and families.traits(plan["version"]).managers:
+    elif size == 1 and server_traits.traits(plan["version"]).managers:
         yield Problem(
             "cluster-of-one",
             "the cluster has one database node, which with ClusterSize 1 does not open its internal ports and never "
@@ -101,7 +104,7 @@ def _cluster_size(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems
 
 def _derived(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
     """What the servers need to find each other, and the plan to find them."""
-    has_tls = families.traits(plan["version"]).tls
+    has_tls = server_traits.traits(plan["version"]).tls
     for server, service in planned_servers(plan["hosts"]):
         wanted: Options = {"ClusterSize": plan["cluster_size"]}
         if server.kind == "manager":
@@ -193,7 +196,7 @@ def _port_clashes(plan: Plan, inventory: t.Sequence[HostVariables]) -> Problems:
 
 def _prefixes(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
     """Where the HTTP servers listen, and to which names they answer; from 20.6 on to all."""
-    if families.traits(plan["version"]).one_http_port:
+    if server_traits.traits(plan["version"]).one_http_port:
         return
     # That for other nodes is not even started where there are none (measured on 3.4.0).
     sides = [side for side in addresses.SIDES if side == "Ext" or plan["cluster_size"] > 1]
@@ -241,7 +244,7 @@ def _gossip_ports(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems
 
 def _managers(plan: Plan, inventory: t.Sequence[HostVariables]) -> Problems:
     unused = [variables.host for variables in inventory if variables["manager_options"] and plan["mode"] == "nodes"]
-    if unused and families.traits(plan["version"]).managers:
+    if unused and server_traits.traits(plan["version"]).managers:
         text = "eventstore_manager_options is set, but eventstore_cluster_mode is nodes"
         yield Problem("no-managers", text, "Remove one of the two variables", ", ".join(unused))
     for host, machine in plan["hosts"].items():

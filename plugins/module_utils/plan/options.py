@@ -13,8 +13,8 @@ import re
 import typing as t
 from dataclasses import replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import checks, later
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import checks, renamed_options
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import PREFIX, reference
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import Option, OptionSet, option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.translation import translated
@@ -95,7 +95,9 @@ def _check(variables: HostVariables, tables: list[OptionSet], name: str, given: 
 
 def _of_another_name(version: str, name: str) -> Problem | None:
     """A variable of KurrentDB for EventStoreDB, which does not look at it."""
-    read, every = (families.traits(each).prefixes for each in (version, families.newest(families.KURRENT)))
+    read, every = (
+        server_traits.traits(each).prefixes for each in (version, server_traits.newest(server_traits.KURRENT))
+    )
     if not name.upper().startswith(every) or name.upper().startswith(read):
         return None
     text = f"{name} in {VARIABLE} is not read by {version}"
@@ -105,7 +107,7 @@ def _of_another_name(version: str, name: str) -> Problem | None:
 def _ignored(tables: list[OptionSet], name: str) -> Problem | None:
     known = [option.environment_name for table in tables for option in table]
     if name.upper().startswith(PREFIX):
-        meant = later.meant(tables[0], name[len(PREFIX) :], lambda option: option.environment_name)
+        meant = renamed_options.meant(tables[0], name[len(PREFIX) :], lambda option: option.environment_name)
         hint = f"{meant[0].upper()}{meant[1:]}" if meant else f"Remove {name} from {VARIABLE}"
         return Problem("environment-ignored", f"{name} in {VARIABLE} is unknown to the server, which ignores it", hint)
     close = difflib.get_close_matches(name.upper(), known, 1, 0.85)
@@ -122,7 +124,7 @@ def _value_problem(variables: HostVariables, option: Option, given: str) -> str:
         if not isinstance(given, str) or not given:
             return f"{named} is not set, so {option.name} would get the server's default"
     try:
-        checks.check_value(option, given, families.traits(variables["version"]))
+        checks.check_value(option, given, server_traits.traits(variables["version"]))
     except ValueError as error:
         return str(error)
     wrong = path_problem(given, windows=variables.windows) if option.path else ""

@@ -12,7 +12,7 @@ import posixpath
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import RunningServer
@@ -34,7 +34,7 @@ def version(server: t.Mapping[str, t.Any]) -> str:
 
 def as_deployed(servers: t.Sequence[RunningServer], name: str) -> list[RunningServer]:
     """The servers of one machine as site would have deployed them in a cluster ``name``; own ones stay as they are."""
-    others = [server for server in servers if is_others(server) and families.is_supported(version(server))]
+    others = [server for server in servers if is_others(server) and server_traits.is_supported(version(server))]
     made = {server["config"]: _deployed(server, name, alone=len(others) == 1) for server in others}
     return [made.get(server["config"], server) for server in servers]
 
@@ -55,7 +55,7 @@ def parted_environment(environment: t.Mapping[str, str], said: str) -> tuple[dic
 
 def _deployed(server: RunningServer, name: str, *, alone: bool) -> RunningServer:
     said = version(server)
-    traits = families.traits(said)
+    traits = server_traits.traits(said)
     # Of a template such as es@2, too.
     name_of_unit = re.sub(r"[^A-Za-z0-9._-]+", "-", server["name"].removeprefix("es-"))[:40]
     node = "database" if alone or server["name"] in ("eventstore", "kurrentdb") else name_of_unit
@@ -96,7 +96,7 @@ def _is_alone(found: t.Mapping[str, t.Any]) -> bool:
 
 def secrets(server: t.Mapping[str, t.Any], said: str) -> list[str]:
     """The options and other variables that hold secrets, each once, whether the file or the environment has it."""
-    every = families.traits(families.newest(families.KURRENT)).prefixes
+    every = server_traits.traits(server_traits.newest(server_traits.KURRENT)).prefixes
     variables, found = parted_environment(dict.fromkeys(server["secrets"], ""), said)
     return list(
         dict.fromkeys([*(name for name in server["secrets"] if not name.startswith(every)), *found, *variables])

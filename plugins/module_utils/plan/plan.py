@@ -7,13 +7,13 @@ from __future__ import annotations
 import itertools
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import is_ip
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, TopologyError
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import join
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan import lint, starts, version
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan import lint, requested_version, starts
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.group import several_clusters
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.options import check_environment, read_options
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import (
@@ -53,9 +53,9 @@ def plan(machines: t.Mapping[str, t.Mapping[str, t.Any]], *, with_leaving: bool 
             "there is no machine to plan a cluster for",
             hint="Put the machines into the group eventstore of the inventory",
         )
-    wrong_versions = list(version.problems(machines, MODERN))
+    wrong_versions = list(requested_version.problems(machines, MODERN))
     if wrong_versions:
-        machines = {host: {**variables, version.NAME: None} for host, variables in machines.items()}
+        machines = {host: {**variables, requested_version.NAME: None} for host, variables in machines.items()}
     problems: list[Problem] = []
     inventory = [read_machine(host, variables, problems) for host, variables in machines.items()]
     problems += [*several_clusters(inventory)] or differences(inventory)
@@ -66,7 +66,7 @@ def plan(machines: t.Mapping[str, t.Mapping[str, t.Any]], *, with_leaving: bool 
     cluster = inventory[0]
     made: Plan = {
         "version": cluster["version"],
-        "version_said": any(variables.get(version.NAME) is not None for variables in machines.values()),
+        "version_said": any(variables.get(requested_version.NAME) is not None for variables in machines.values()),
         "cluster_name": cluster["cluster_name"],
         "mode": cluster["cluster_mode"],
         "cluster_size": 0,
@@ -103,7 +103,7 @@ def _fill(made: Plan, inventory: list[HostVariables], problems: list[Problem], w
             "name": cluster["cluster_dns"],
             "port": known[0].seed.port,
             # Later servers ask those of the system alone.
-            "nameservers": cluster["nameservers"] if families.traits(made["version"]).managers else [],
+            "nameservers": cluster["nameservers"] if server_traits.traits(made["version"]).managers else [],
             "addresses": list(dict.fromkeys(server.record for server in known)),
         }
     for variables in inventory:
@@ -151,7 +151,7 @@ def _machine(
     manager = next((server for server in running if server.kind == "manager"), None)
     nodes = [server for server in running if server is not manager]
     environment = dict(variables["environment"])
-    if variables["nameservers"] and families.traits(made["version"]).managers and not variables.windows:
+    if variables["nameservers"] and server_traits.traits(made["version"]).managers and not variables.windows:
         environment["EVENTSTORE_NAMESERVERS"] = ",".join(variables["nameservers"])
     planned = []
     for node in nodes:
@@ -159,7 +159,7 @@ def _machine(
             {"DiscoverViaDns": False, "GossipSeed": [str(manager.seed)]} if manager else _discovery(made, node, known)
         )
         planned.append(_node_plan(variables, node, {**found, "ClusterSize": made["cluster_size"]}, environment))
-    package = variables["archive"] == PACKAGE and families.traits(variables["version"]).package
+    package = variables["archive"] == PACKAGE and server_traits.traits(variables["version"]).package
     first = nodes[0].options if nodes else {}
     machine: MachinePlan = {
         "platform": "windows" if variables.windows else "linux",
@@ -186,7 +186,7 @@ def _machine(
         "nodes": planned,
         "manager": None,
         "exporter": None,
-        "urlacls": _urlacls(running) if variables.windows and families.traits(made["version"]).url_acls else [],
+        "urlacls": _urlacls(running) if variables.windows and server_traits.traits(made["version"]).url_acls else [],
         "certificates": certificates(variables, nodes, made["dns"]),
     }
     if manager:
@@ -301,7 +301,7 @@ def _urlacls(running: list[PlannedServer]) -> list[str]:
 
 
 def _endpoint(made: Plan, server: PlannedServer) -> PlannedEndpoint:
-    traits = families.traits(made["version"])
+    traits = server_traits.traits(made["version"])
     lists_clients = traits.one_http_port and traits.gossip == "httpEndPointIp"
     # A node that does not gossip outside answers 404 there.
     port = server.http_ports[-1 if server.free.get("GossipOnExt", True) else 0]

@@ -7,7 +7,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, field
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, isolated
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint, is_ip
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import join
@@ -113,7 +113,7 @@ def node_options(variables: HostVariables, node: t.Mapping[str, t.Any], free: Op
     """The options of a node of ``eventstore_nodes``, without those that depend on other machines."""
     suffix = "" if node["name"] == "database" else f"-{node['name']}"
     found: Options = {"Db": node.get("data_dir", variables["data_dir"].rstrip("/\\") + suffix)}
-    if families.traits(variables["version"]).managers:
+    if server_traits.traits(variables["version"]).managers:
         found |= {"IntIp": variables["int_ip"], "ExtIp": variables["ext_ip"]}
         return {
             **found,
@@ -160,7 +160,7 @@ def _directory(variables: HostVariables) -> str:
 
 def tls(variables: HostVariables) -> dict[str, str] | None:
     """How the cluster of this machine is asked."""
-    has_tls = families.traits(variables["version"]).tls and variables["tls"] != "insecure"
+    has_tls = server_traits.traits(variables["version"]).tls and variables["tls"] != "insecure"
     return {"ca": f"{variables['certificates'].rstrip('/')}/ca"} if has_tls else None
 
 
@@ -172,7 +172,7 @@ def certificates(variables: HostVariables, nodes: t.Sequence[PlannedServer], dns
     names = [node.advertised(port).host for node in nodes for port in addresses.between_nodes(node.options)]
     if dns and not all(map(is_ip, names)):
         # Those that find the node by its record in DNS ask it by address, and from some version on take this name too.
-        by_name = families.traits(variables["version"]).cluster_dns_in_certificates
+        by_name = server_traits.traits(variables["version"]).cluster_dns_in_certificates
         names += [dns["name"]] if by_name else [node.record for node in nodes]
     return {"source": variables["certificates"], "directory": directory, "names": list(dict.fromkeys(names))}
 

@@ -12,8 +12,8 @@ import re
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, isolated, layers, writing
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.doubts import client_doubt, doubts
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.suspicious_values import client_doubt, doubts
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import licence
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import PlannedServer, planned_servers
@@ -70,7 +70,7 @@ def check(plan: Plan, known: t.Sequence[Problem], inventory: t.Sequence[HostVari
             problems += _users_without_tls(effective, server.label)
             notes += effective.ignored
             if effective.value("DisableAdminUi"):
-                notes.append("DisableAdminUi takes away what playbooks scavenge, move_master and scale ask a node for")
+                notes.append("DisableAdminUi takes away what playbooks scavenge, move_leader and scale ask a node for")
         plan["hosts"][server.host]["notes"] += [f"{server.name}: {told}" for told in notes]
     if not places and not problems:  # all addresses can be read
         _note_shared_client_addresses(plan)

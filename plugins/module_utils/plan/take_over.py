@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families, versions
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits, versions
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret import is_secret_variable, parted
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.values import plain
@@ -162,7 +162,7 @@ def _problems(
         yield Problem("other-option", text, hint, where)
     for name in sorted({*packaged.secrets(server, said)} ^ held.keys()) if not accepted else ():
         # Those that can only be variables are the first passwords of a new database.
-        if not name.startswith(families.traits(said).prefixes):
+        if not name.startswith(server_traits.traits(said).prefixes):
             text = f"{name} is a secret that only {'the plan' if name in held else 'the running node'} has"
             hint = f"Let {OPTIONS} have what the node has, encrypted by ansible-vault encrypt_string; {accept}"
             yield Problem("secret-missing", text, hint, where)

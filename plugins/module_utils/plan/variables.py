@@ -16,13 +16,13 @@ import typing as t
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families, keys
+from ansible_collections.eventstore.cluster.plugins.module_utils import keys, server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.checks import DNS_NAME
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret import has_credentials
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint, is_ip, is_name
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import path_problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan import version as versions
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan import requested_version as versions
 from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import grouped
 
 try:
@@ -257,14 +257,14 @@ def _derive(given: t.Container[str], values: dict[str, t.Any], *, windows: bool)
         text = f"eventstore_int_ip is not set, and {address!r}, to which Ansible connects, is {kind}"
         hint = "Set eventstore_int_ip to the machine's address inside the cluster, for example 192.168.1.11"
         yield Problem("wrong-value", text, hint)
-    traits = families.traits(version)
+    traits = server_traits.traits(version)
     has_account = not windows and values["eventstore_service_provider"] != "process"
     derived = {
         "eventstore_cluster_mode": "managers" if traits.managers else "nodes",
         "eventstore_executable": traits.windows_executable if windows else traits.executable,
         "eventstore_ext_ip": address,
         # A later server chooses between old and new default directories by which of them exist.
-        "eventstore_log_dir": None if traits.managers else WINDOWS_LOG if windows else families.Traits.log,
+        "eventstore_log_dir": None if traits.managers else WINDOWS_LOG if windows else server_traits.Traits.log,
         "eventstore_service_name": f"es-{values['eventstore_cluster_name']}",
         "eventstore_user": "eventstore" if has_account else None,
     }
@@ -281,7 +281,7 @@ def _derive(given: t.Container[str], values: dict[str, t.Any], *, windows: bool)
 
 def _of_other_versions(given: t.Mapping[str, t.Any], values: dict[str, t.Any]) -> t.Iterator[tuple[str, str]]:
     """Variables that are set and have no effect in this version: their place, and their name without the prefix."""
-    has_managers = families.traits(values["eventstore_version"]).managers
+    has_managers = server_traits.traits(values["eventstore_version"]).managers
     places = [(name, name.removeprefix(PREFIX)) for name, value in given.items() if value not in ([], {}, "")]
     for node in values["eventstore_nodes"]:
         places += ((f"{name} of {node['name']} in eventstore_nodes", name) for name in node)

@@ -19,10 +19,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import P
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import (
     data,
-    ends,
-    family,
+    exit_reasons,
     holds,
     packaged,
+    process_tree,
     readiness,
     reload,
     states,
@@ -183,7 +183,7 @@ class Control:
         active = self._provider.is_active()
         if self._provider.pid() is not None:
             return ""
-        end = ends.read(self._provider.output())
+        end = exit_reasons.read(self._provider.output())
         if end.final:
             self._provider.stop()  # it would be started again and again
         elif active or end.again:
@@ -199,7 +199,7 @@ class Control:
         if self._cluster and self._cluster.override:
             return
         name, kind = self._definition.name, self._definition.kind
-        managers = [pid for pid in members if family.is_manager(pid)]
+        managers = [pid for pid in members if process_tree.is_manager(pid)]
         wrong = managers[:1] if kind == "database" else [main] if main is not None and not managers else []
         if wrong:
             runs = "is the built-in manager" if managers else "is not the built-in manager, so it counts as a node"
@@ -229,7 +229,7 @@ class Control:
         elif definition.program == definition.argv[0] and not os.access(program, os.X_OK):
             problems.append(f"the executable {program} is not executable (chmod 0755 {program})")
         # What is not stopped before is in the way, but for nodes that outlived a manager: the next one adopts them.
-        own = {pid for pid in members if stops or (definition.kind == "manager" and not family.is_manager(pid))}
+        own = {pid for pid in members if stops or (definition.kind == "manager" and not process_tree.is_manager(pid))}
         nodes = self.running.nodes_to_be()
         manager = [(self.running.config, self.running.effective)] if definition.kind == "manager" else []
         for config, effective in [*manager, *((node.config, node.effective) for node in nodes)]:
@@ -344,12 +344,12 @@ class Control:
             if self._check_mode:
                 return
             self.stop(result)  # what starts it again and again
-            from ansible_collections.eventstore.cluster.plugins.module_utils.backup import aside  # rarely used
+            from ansible_collections.eventstore.cluster.plugins.module_utils.backup import move_aside  # rarely used
 
             for place in places:
                 result.warnings.append(
                     f"{place.name} gets all data from the other nodes. What was left of its own is in "
-                    f"{aside.put_aside(place.db, place.index)}; remove that directory when the node is in sync"
+                    f"{move_aside.put_aside(place.db, place.index)}; remove that directory when the node is in sync"
                 )
             self.start(result)
 
@@ -373,7 +373,7 @@ class Control:
             if pid is not None and not ended():
                 _signal(pid, signal.SIGKILL)  # it has ended by its own words, and would only be in the way
                 wait_until(ended, bool, timeout_s=KILL_TIMEOUT_S)
-            if fresh and ends.read(self._provider.output()).again and not self.crash_loop_problem():
+            if fresh and exit_reasons.read(self._provider.output()).again and not self.crash_loop_problem():
                 provider = self._provider
                 again = wait_until(lambda: provider.pid() if provider.is_active() else None, bool, timeout_s=timeout_s)
                 self._wait_until_ready(result, again.last, fresh=True)
@@ -397,7 +397,7 @@ class Control:
             return
 
         def observe() -> dict[str, str]:
-            return {} if self.running.nodes_listen() else {"": "", **ends.of_manager(self._provider.output())}
+            return {} if self.running.nodes_listen() else {"": "", **exit_reasons.of_manager(self._provider.output())}
 
         waited = wait_until(observe, lambda seen: not seen or len(seen) > len(commands), timeout_s=NODES_TIMEOUT_S)
         problems = [f"node {name} {what}" for name, what in waited.last.items() if name]
@@ -425,9 +425,9 @@ class Control:
 
     def _failure(self, problem: str) -> ServiceError:
         output = self._provider.output()
-        end = ends.read(output)
+        end = exit_reasons.read(output)
         problem = f"{problem}: {end.reason}" if end.reason else problem
-        last = "\n".join(ends.last_words(output, OUTPUT_LINES))
+        last = "\n".join(exit_reasons.last_words(output, OUTPUT_LINES))
         hint = f"Its last output:\n{last}" if last else "It printed nothing"
         if CORRUPT.search(output):
             return self._damaged(problem, f". {hint}")

@@ -18,7 +18,6 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import parse_json
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.programs import Program
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import systemd
@@ -29,6 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.definit
     provide_run_dir,
     write,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
 if t.TYPE_CHECKING:

@@ -24,7 +24,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import E
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate, locations
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.programs import Program
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import family
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import process_tree
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import read_if_exists, write
 
 NOTE_SUFFIX = ".data"
@@ -89,7 +89,7 @@ def place(
         config = layers.config_file(option_set("database", VERSIONS[-1]), arguments)
     except EventStoreError:
         return None
-    effective = family.settings(arguments, str(current(Path(config))) if config else None, environment)
+    effective = process_tree.settings(arguments, str(current(Path(config))) if config else None, environment)
     return place_of(effective, config or "") if effective else None
 
 

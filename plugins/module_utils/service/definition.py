@@ -15,7 +15,7 @@ import typing as t
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.files.directories import give, keep
@@ -46,7 +46,7 @@ class Definition:
     run_dir: Path = Path("/run/eventstore")
     writable: tuple[str, ...] = ()
     timeout_s: float = 60.0
-    traits: families.Traits = field(default_factory=families.Traits)
+    traits: server_traits.Traits = field(default_factory=server_traits.Traits)
 
     def __post_init__(self) -> None:
         if not _NAME.fullmatch(self.name):

@@ -15,8 +15,8 @@ import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import parse_json
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import read_if_exists, write
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json
 
 SUFFIX = ".hold"
 HELD = "held"

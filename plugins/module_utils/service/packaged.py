@@ -19,22 +19,27 @@ import typing as t
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, family, foreign_unit, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import (
+    data,
+    foreign_unit,
+    process_tree,
+    systemd,
+)
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
 
 TAKE_OVER = "playbook eventstore.cluster.take_over"
-_EXECUTABLES = {traits.unit: traits.executable for traits in map(families.traits, families.SAMPLES)}
+_EXECUTABLES = {traits.unit: traits.executable for traits in map(server_traits.traits, server_traits.SAMPLES)}
 SCRIPT_BYTES = 65536
 
 # A drop-in that keeps a unit from being started, where it cannot be masked.
 BARRED = "es_taken_over.conf"
 _HIDDEN = ("/usr/local/lib/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system")  # below a mask in /etc
-_PROGRAM = re.compile(rf"(?:[^\s'\";]*/)?(?:{'|'.join(family.DEFAULT_FILES)})(?=[\s;'\"]|$)[^;'\"]*")
+_PROGRAM = re.compile(rf"(?:[^\s'\";]*/)?(?:{'|'.join(process_tree.DEFAULT_FILES)})(?=[\s;'\"]|$)[^;'\"]*")
 # Where a script names the program to stop it or to look for it, it does not start it.
 _IN_SCRIPT = re.compile(rf"(?m)^(?:.*[;&|]|.*\bexec)?[ \t]*({_PROGRAM.pattern})")
 _CHANGES_DIRECTORY = re.compile(r"""(?m)(?:^|[;&'"])[ \t]*cd[ \t]+["']?([^\s;&|'"$`]+)""")
@@ -69,15 +74,15 @@ class Service:
     def config(self) -> str:
         """The file that the node reads; empty if there is none."""
         if self.pid:
-            return family.config_file(self.pid) or ""
-        chosen = family.chosen_file(self.command)
-        places = family.DEFAULT_FILES.get(os.path.basename(self.command[0]) if self.command else "", [])
+            return process_tree.config_file(self.pid) or ""
+        chosen = process_tree.chosen_file(self.command)
+        places = process_tree.DEFAULT_FILES.get(os.path.basename(self.command[0]) if self.command else "", [])
         return os.path.join(self.working_directory, chosen) if chosen else next(filter(os.path.isfile, places), "")
 
     @functools.cached_property
     def effective(self) -> Effective | None:
         """The options with which its next start would run the node; None if they cannot be read."""
-        return family.settings(self.command[1:], self.config or None, self.environment, program=self.program)
+        return process_tree.settings(self.command[1:], self.config or None, self.environment, program=self.program)
 
     @property
     def directory(self) -> str:
@@ -110,7 +115,7 @@ def services() -> list[Service]:
 
 def is_node(pid: int) -> bool:
     """Whether a process runs a server's program, under whichever service."""
-    return any(os.path.basename(word) in family.DEFAULT_FILES for word in procfs.command_line(pid)[:2])
+    return any(os.path.basename(word) in process_tree.DEFAULT_FILES for word in procfs.command_line(pid)[:2])
 
 
 def nodes() -> t.Iterator[int]:
@@ -136,7 +141,7 @@ def service(unit: str, pid: int | None = None) -> Service | None:
     fragment = next(hidden, "") if is_masked else state["FragmentPath"]
     lines = foreign_unit.read_lines([Path(fragment or os.devnull), *foreign_unit.drop_ins(unit)])
     words = procfs.command_line(pid) if pid else _start(lines) or [_EXECUTABLES.get(unit, "")]
-    program = next((at for at, word in enumerate(words[:2]) if os.path.basename(word) in family.DEFAULT_FILES), 0)
+    program = next((at for at, word in enumerate(words[:2]) if os.path.basename(word) in process_tree.DEFAULT_FILES), 0)
     environment = procfs.environment(pid) if pid else _environment(lines)
     directory = (procfs.directory(pid) if pid else _working_directory(lines)) or "/"
     service = Service(
@@ -148,7 +153,7 @@ def service(unit: str, pid: int | None = None) -> Service | None:
         environment=environment,
         working_directory=directory,
     )
-    left = family.DEFAULT_FILES.get(_EXECUTABLES.get(unit, ""), [""])[0]
+    left = process_tree.DEFAULT_FILES.get(_EXECUTABLES.get(unit, ""), [""])[0]
     return service if fragment or os.path.isfile(left) else None
 
 

@@ -12,7 +12,7 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers, watchdog
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, family, readiness
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, process_tree, readiness
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.conditions import Stop
 
 if t.TYPE_CHECKING:
@@ -76,7 +76,7 @@ class Running:
 
     def with_same_files(self) -> list[int]:
         """The processes that were started with a configuration file of the service or of its nodes."""
-        return family.with_config(filter(None, [self.config, *map(family.chosen_file, self.node_commands)]))
+        return process_tree.with_config(filter(None, [self.config, *map(process_tree.chosen_file, self.node_commands)]))
 
     def nodes_listen(self) -> bool:
         """Whether each node of a manager listens; of a wrapper, what that has started."""
@@ -87,10 +87,10 @@ class Running:
 
     def nodes(self) -> Stop:
         """The database nodes among the processes, which a stop takes down: as they run, not as the task says."""
-        nodes = family.nodes(family.inspect(self.pids()))
-        sizes = {family.cluster_size_of(each.pid) for each in nodes}
+        nodes = process_tree.nodes(process_tree.inspect(self.pids()))
+        sizes = {process_tree.cluster_size_of(each.pid) for each in nodes}
         size = None if None in sizes else max(filter(None, sizes), default=None)
-        return Stop(self.definition.name, tuple(family.addresses_of(nodes)), size)
+        return Stop(self.definition.name, tuple(process_tree.addresses_of(nodes)), size)
 
     def inspect(self, effective: Effective | None = None) -> readiness.Readiness:
         """Whether the service answers where it is to listen, and what; or a node of it with these options."""
@@ -158,9 +158,9 @@ class Running:
         for path in self._files_of(pid):
             if since is None or not procfs.is_later(path, since):
                 continue
-            before = family.backup_before(path, since)
-            was = family.effective_of(pid, kind, before) if before else None
-            now = family.effective_of(pid, kind)
+            before = process_tree.backup_before(path, since)
+            was = process_tree.effective_of(pid, kind, before) if before else None
+            now = process_tree.effective_of(pid, kind)
             if was is None or now is None:
                 yield path, None
                 continue

@@ -21,10 +21,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.certificates im
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, GossipError
-from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import parse_json, printable
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import members
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep, tls
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json, printable
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective

@@ -15,7 +15,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import ends
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import exit_reasons
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import write
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
@@ -66,7 +66,7 @@ def run(running: Running, pid: int) -> Readiness:
     seen = running.inspect()
     if FAILED in said or seen.problem or seen.outdated:
         raise ServiceError(
-            f"not reloaded: {ends.read(said).reason or seen.problem or seen.outdated}",
+            f"not reloaded: {exit_reasons.read(said).reason or seen.problem or seen.outdated}",
             where=running.definition.name,
             hint="It runs on with what it had. Correct its files, and reload it again",
         )

@@ -10,7 +10,7 @@ import re
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import (
     addresses,
     layers,
@@ -25,19 +25,19 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     FormatError,
     ServiceError,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import parse_json
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs, programs
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import RunningServer
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import (
     data,
-    family,
     foreign_unit,
     packaged,
     planned,
+    process_tree,
     readiness,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import read_if_exists
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
 if t.TYPE_CHECKING:
@@ -59,15 +59,15 @@ def servers(ip: str, elsewhere: list[str] | None = None) -> list[RunningServer]:
     found: dict[str, RunningServer] = {}
     for pid in sorted(procfs.all_pids()):
         others = planned.service_of(pid)
-        path = family.config_file(pid) or (others.unit if others else "")
+        path = process_tree.config_file(pid) or (others.unit if others else "")
         # A server may be several processes, of which the first was started by the service or by the manager.
-        if path and path not in found and not procfs.is_of_container(pid) and not family.only_looks(pid):
+        if path and path not in found and not procfs.is_of_container(pid) and not process_tree.only_looks(pid):
             effective = _started_with(pid, others) if others else None
             options = _of_others(others, effective) if others else _options(path)
-            if not family.is_manager(pid):
+            if not process_tree.is_manager(pid):
                 # From 25.0 on, where a node without the option Db has its data depends on which directories there are.
                 directory = data.used_by(pid)
-                on_command_line = None if others else family.effective_of(pid)
+                on_command_line = None if others else process_tree.effective_of(pid)
                 options = {
                     **({"Db": directory} if directory else {}),
                     **options,
@@ -138,13 +138,13 @@ def _text(path: str) -> str:
 def _server(
     pid: int, path: str, options: dict[str, t.Any], others: packaged.Service | None, effective: Effective | None
 ) -> RunningServer:
-    prefixes = families.traits(families.newest(families.KURRENT)).prefixes
+    prefixes = server_traits.traits(server_traits.newest(server_traits.KURRENT)).prefixes
     variables = {name: text for name, text in procfs.environment(pid).items() if name.startswith(prefixes)}
     shown, secrets = parted(options, instead=None)
     hidden = [*filter(is_secret_variable, variables)]
     owner = os.stat(f"/proc/{pid}")
     found: RunningServer = {
-        "kind": "manager" if family.is_manager(pid) else "database",
+        "kind": "manager" if process_tree.is_manager(pid) else "database",
         "name": others.unit.removesuffix(".service") if others else Path(path).stem,
         "config": path,
         "options": shown,
@@ -280,7 +280,7 @@ def _of_file(path: Path, pid: int) -> str:
     return found
 
 
-_LOGS = sorted({traits.log for traits in map(families.traits, families.SAMPLES)})
+_LOGS = sorted({traits.log for traits in map(server_traits.traits, server_traits.SAMPLES)})
 
 
 __all__ = ["printed", "servers", "stopped"]

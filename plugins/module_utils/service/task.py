@@ -12,7 +12,7 @@ from pathlib import Path
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, layers
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import OptionSet, option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, ServiceError
@@ -107,7 +107,7 @@ def _definition(params: t.Mapping[str, t.Any]) -> Definition:
     if executable and config:
         python = [find_python()] if executable.endswith(".pyz") else []
         argv = [*python, executable, "--config", config, *params["arguments"]]
-        if params["kind"] == "database" and families.traits(params["version"]).managers:
+        if params["kind"] == "database" and server_traits.traits(params["version"]).managers:
             environment = {"LD_LIBRARY_PATH": os.path.dirname(executable), **environment}
     return Definition(
         name=params["name"],
@@ -119,7 +119,7 @@ def _definition(params: t.Mapping[str, t.Any]) -> Definition:
         run_dir=Path(params["run_dir"]),
         writable=tuple(params["writable"]),
         timeout_s=params["timeout"],
-        traits=families.traits(params["version"]),
+        traits=server_traits.traits(params["version"]),
     )
 
 

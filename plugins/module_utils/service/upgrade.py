@@ -16,7 +16,7 @@ import typing as t
 from dataclasses import dataclass, field
 from pathlib import Path, PurePath
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, HostError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import readiness
@@ -205,7 +205,7 @@ class Upgrade(Change):
     """The service in another version, with the files of that.
 
     ``revive``: whether the previous version may run next to others of the new one. It does not if it would lose what a
-    master of the new version has written (``families.lost_on_return``): the other nodes have quorum, and it could
+    master of the new version has written (``lost_on_return``): the other nodes have quorum, and it could
     become master.
     """
 
@@ -250,7 +250,7 @@ class Upgrade(Change):
 
 def stays_stopped(start: str, end: str, permitted: Permission, *, revive: bool) -> tuple[bool, str]:
     """Whether a node that has failed in ``end`` must not run ``start`` again; and what else to tell the operator."""
-    lost = families.lost_on_return(start, end)
+    lost = server_traits.lost_on_return(start, end)
     if not revive or not lost:
         return not revive, ""
     master = permitted.master_version()

@@ -19,9 +19,9 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import DistributionError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic, gate, locations
-from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import parse_json
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.software import archive
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json
 
 MARKER = ".es_distribution.json"
 TEMPORARY = ".es_distribution-"

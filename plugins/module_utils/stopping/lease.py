@@ -16,8 +16,8 @@ from concurrent.futures import Future, ThreadPoolExecutor, as_completed, wait
 from dataclasses import dataclass, field
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, Problem, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import parse_json, printable
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import client
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json, printable
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint

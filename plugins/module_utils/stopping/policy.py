@@ -8,11 +8,11 @@ import contextlib
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, Problem, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import parse_json
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.sweep import Access, Request, Sweeper
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import conditions
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.lease import LeaseClient
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json
 
 SWEEP_TIMEOUT_S = 2.0
 OPTIONS = "/info/options"

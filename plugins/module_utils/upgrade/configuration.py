@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import later, layers
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers, renamed_options
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS, OptionSet, option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.translation import translated
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError
@@ -54,14 +54,14 @@ def _translated(options: OptionSet, before: OptionSet, server: ServicePlan) -> t
     yield from (f"the plan leaves {each.given} out: {each.why}" for each in changes if not each.name)
     for name in written:
         if not options.find(name) and name not in options.sections:
-            yield f"the server does not start with {name}; {later.meant(options, name)}"
+            yield f"the server does not start with {name}; {renamed_options.meant(options, name)}"
     if before.keyed and not _refusal(before.version, server):
         refusal = _refusal(options.version, t.cast("ServicePlan", {**server, "options": written}))
         if refusal and refusal.where:
             yield f"the server does not start with {refusal.where}: {refusal.problem}. {refusal.hint}"
     for option in before:
         if option.environment_name in server["environment"] and not options.find(option.name):
-            meant = later.meant(options, option.name)
+            meant = renamed_options.meant(options, option.name)
             yield f"the server does not start with the variable {option.environment_name}; {meant}"
 
 

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.identity import seen
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
@@ -99,7 +99,7 @@ def _modes(looks: Looks) -> dict[str, str]:
 
 
 def _has_tls(version: str) -> bool:
-    return families.traits(version).tls
+    return server_traits.traits(version).tls
 
 
 __all__ = ["as_it_runs", "changing", "hop", "problems"]

@@ -7,7 +7,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.certificates import checks
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import problem_lines
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts
@@ -118,7 +118,7 @@ def _certificates(gossip: ClusterFacts, plan: Plan) -> t.Iterator[tuple[str, str
 
     The files that the machines get are checked by es_certificates.
     """
-    if not families.traits(plan["version"]).key_usages:
+    if not server_traits.traits(plan["version"]).key_usages:
         return
     # No node of the previous version looks at usages, so what the new version's option permits is enough.
     servers = {server.label: server for server, _node in planned_servers(plan["hosts"])}

@@ -7,15 +7,15 @@ from __future__ import annotations
 import textwrap
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, UpgradeError, problem_lines
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import ADVICE
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts, MemberFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import join
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import licence
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.requested_version import read
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import planned_servers
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.version import read
 from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import grouped
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import configuration, matrix, routes
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.support import defects
@@ -95,7 +95,7 @@ def _unknown(silent: t.Sequence[MemberFacts]) -> Problem:
 def _hop_facts(hop: routes.Hop, plan: Plan) -> dict[str, t.Any]:
     windows = any(machine["platform"] == "windows" for machine in plan["hosts"].values())
     # A plan without managers may be of a version that has none; what runs before it may have some.
-    managers = plan["mode"] == "managers" or not families.traits(plan["version"]).managers
+    managers = plan["mode"] == "managers" or not server_traits.traits(plan["version"]).managers
     passed = [each for each in hop.crossings if (windows or not each.windows) and (managers or not each.managers)]
     passed = [crossing for crossing in passed if plan["cluster_size"] > 1 or not crossing.clusters]
     return {
@@ -129,7 +129,7 @@ def _head(route: routes.Route, members: t.Sequence[MemberFacts], gossip: Cluster
     supported_longer = matrix.long_term(route.target)
     if supported_longer:
         yield from _wrapped(f"{route.target} gets fixes for months only; {supported_longer} is a long-term release")
-    if plan["cluster_size"] > 1 and families.has(str(route.target), "26.0.0"):
+    if plan["cluster_size"] > 1 and server_traits.has(str(route.target), "26.0.0"):
         yield from _wrapped(licence.LAST_WITHOUT)
     if route.interrupted:
         yield "An upgrade was interrupted; hop 1 finishes it"

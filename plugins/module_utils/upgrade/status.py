@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.matrix import STOP_ALL
@@ -112,7 +112,7 @@ def _next(plan: Plan, hop: Facts, looks: t.Mapping[str, Facts], running: t.Seque
 
 
 def _has_managers(version: str) -> bool:
-    return families.traits(version).managers
+    return server_traits.traits(version).managers
 
 
 __all__ = ["begun", "left_out", "status", "stopped"]

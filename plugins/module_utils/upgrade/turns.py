@@ -12,8 +12,8 @@ from datetime import datetime
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import size
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.watch import Rejoined, Watched, lines
-from ansible_collections.eventstore.cluster.plugins.module_utils.overview import WIDTH, columns, shortened
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.tables import WIDTH, columns, shortened
 
 Facts = t.Mapping[str, t.Any]
 

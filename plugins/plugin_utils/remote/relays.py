@@ -22,9 +22,9 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import printable
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import relay
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.relay import Message
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import printable
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.limits import Job, TimeIsUp, patience
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.logins import Login
@@ -37,7 +37,16 @@ GRACE_S = 5.0
 
 _PACKAGE = relay.__name__.removesuffix(".http.relay")
 # Each after those that it imports.
-MODULES = ("errors", "foreign", "endpoint", "http.tls", "http.names", "http.client", "http.sweep", "http.relay")
+MODULES = (
+    "errors",
+    "untrusted_input",
+    "endpoint",
+    "http.tls",
+    "http.names",
+    "http.client",
+    "http.sweep",
+    "http.relay",
+)
 _LOADER = """
 import sys, types
 if sys.version_info < (3, 9):

@@ -18,7 +18,7 @@ from dataclasses import dataclass, field
 
 from ansible.errors import AnsibleError
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, HostError, WatchdogError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files.posix import left_alone, removed
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.upgrade import Disk
@@ -98,7 +98,9 @@ def replace(task: Task, files: t.Sequence[Desired]) -> list[dict[str, t.Any]]:
     contents = {each.path: each.text.replace("\n", "\r\n").encode() for each in changed}
     kept = write(host, contents, backup=task.params["backup"])
     version = task.params.get("version")
-    if not version or families.traits(version).managers:  # whose service has an account that may be short of rights
+    if (
+        not version or server_traits.traits(version).managers
+    ):  # whose service has an account that may be short of rights
         for path in kept:
             _warn_of_access(task, path)
     return [

@@ -14,7 +14,9 @@ import functools
 import ntpath
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families, peers, space
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits, space
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks import peers
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks.preflight import SOFTWARE_BYTES, space_note
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, watchdog
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import EPOCH, TRUNCATE, WRITER
@@ -24,7 +26,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members 
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import path_problem, same_path
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_use
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import InspectedMachine, servers, units
-from ansible_collections.eventstore.cluster.plugins.module_utils.preflight import SOFTWARE_BYTES, space_note
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, planned
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import last_version
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import (
@@ -48,7 +49,7 @@ TEMPORARY_DISK = "\\DATALOSS_WARNING_README.txt"
 
 
 def inspect(host: Host, machine: InspectedMachine) -> dict[str, t.Any]:
-    """As ``module_utils.preflight.inspect``: problems, notes, what is there and what runs."""
+    """As ``module_utils.checks.preflight.inspect``: problems, notes, what is there and what runs."""
     if machine["platform"] != "windows":
         raise HostError(
             "this machine is Windows, but its variables do not say so",
@@ -214,7 +215,7 @@ def _services(machine: InspectedMachine) -> Problems:
             "Set eventstore_service_provider: auto",
         )
     version = ntpath.basename(machine["software"]["home"])
-    traits = families.traits(version)
+    traits = server_traits.traits(version)
     if not machine["manager"] and traits.managers:
         yield Problem(
             "no-service",

@@ -16,7 +16,7 @@ import typing as t
 from dataclasses import replace
 from pathlib import PureWindowsPath
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint, is_any
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, HostError, ServiceError
@@ -56,7 +56,7 @@ def refuse_unsupported(params: Params) -> None:
     """ServiceError for a node that cannot be a service, or a manager that there is not; options are never ignored."""
     refuse_options(params, "arguments", "environment", "group", "replaces")
     version, is_node = params["version"], params["kind"] == "database"
-    traits = families.traits(version)
+    traits = server_traits.traits(version)
     if params["provider"] not in ("auto", "windows"):
         problem = f"provider is {params['provider']}, but this machine is Windows"
     elif params["user"] and params["user"] not in services.ACCOUNTS:
@@ -93,7 +93,7 @@ class WindowsService:
         self._timeout_s: float = params["timeout"]
         self._is_node = params["kind"] == "database"
         # A node ends with 0 to cut its log, which Windows takes for a wish.
-        self._again = families.traits(params["version"]).truncations if self._is_node else 0
+        self._again = server_traits.traits(params["version"]).truncations if self._is_node else 0
         self._result = states.Outcome()
         self._registration = Registration(host, self._server, params, self._result)
         self._is_new = False
@@ -407,7 +407,7 @@ class WindowsService:
                 staged.back()
             self._refuse_taken(in_use)
             line = self._registration.planned(self._previous_program if staged else self._program).line
-            self._again = families.traits(self._params["version"]).truncations if self._is_node else 0
+            self._again = server_traits.traits(self._params["version"]).truncations if self._is_node else 0
             self._start(self._server.files(required=True), Launch(line, account))
             permitted.wait_until_back(self._has_ended)
 

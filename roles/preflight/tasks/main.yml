@@ -3,6 +3,10 @@
 - name: Plan the cluster
   ansible.builtin.import_tasks: plan.yml
 
+- name: Find out whether the machines of later batches have data
+  ansible.builtin.include_tasks: later_batches.yml
+  when: ansible_play_hosts | difference(ansible_play_batch) | length > 0
+
 - name: Check the machines
   ansible.builtin.import_tasks: machines.yml
 

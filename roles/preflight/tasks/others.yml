@@ -8,7 +8,9 @@
   ansible.builtin.fail:
     msg: "Nothing was changed:\n{{ preflight_others | eventstore.cluster.es_problems }}"
   vars:
-    preflight_others: "{{ ansible_play_hosts | map('extract', hostvars, ['preflight_look', 'problems']) | flatten
+    preflight_looks: "{{ ansible_play_hosts | map('extract', hostvars, 'preflight_look') }}"
+    preflight_harmless: "{{ preflight_looks | selectattr('has_other_node', 'defined') | rejectattr('has_other_node') }}" # Windows does not tell
+    preflight_others: "{{ preflight_looks | reject('in', preflight_harmless) | map(attribute='problems') | flatten
       | selectattr('code', 'equalto', 'port-taken') }}"
   when: preflight_others | length > 0
   run_once: true

@@ -13,7 +13,7 @@ import typing as t
 import zipfile
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.plugin_utils import zipapp
 from lab import archive
 
@@ -43,7 +43,7 @@ def node(folder: Path, version: str) -> Path:
     built = archive.build(folder, version=version, python=sys.executable).path
     made = folder / f"node-{version}"
     with zipfile.ZipFile(built) as opened:
-        made.write_bytes(opened.read(f"{built.stem}/{families.traits(version).executable}"))
+        made.write_bytes(opened.read(f"{built.stem}/{server_traits.traits(version).executable}"))
     made.chmod(0o755)
     return made
 
@@ -57,7 +57,7 @@ def version_next_to(manager: Path) -> str:
 def windows_archive(folder: Path, version: str = VERSION) -> Path:
     """The file of the node says its version. From 20.6 on there is no manager."""
     path = folder / f"EventStore-Lab-Windows-v{version}.zip"
-    traits = families.traits(version)
+    traits = server_traits.traits(version)
     files = {traits.windows_executable: version.encode(), **({NAMES[1]: STAND_IN} if traits.managers else {})}
     with zipfile.ZipFile(path, "w") as made:
         for name, content in files.items():

@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, proof, store
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, store, verify
 from tests.integration.lab.modern_nodes import ModernNodes, build, until
 from tests.integration.lab.nodes import Nodes
 from tests.lab_site import append, curl, stored
@@ -26,10 +26,10 @@ USER = ("-u", "admin:changeit")
 def test_a_node_starts_with_a_backup_that_was_made_while_chunks_rolled_over(
     tmp_path: Path, run_module, monkeypatch, version: str
 ) -> None:
-    monkeypatch.setattr(proof, "READ_S", 1.0)
+    monkeypatch.setattr(verify, "READ_S", 1.0)
     monkeypatch.setenv("LAB_CHUNK_BYTES", str(CHUNK_BYTES))
     program = build(version, tmp_path / "software")
-    is_legacy = families.traits(version).managers
+    is_legacy = server_traits.traits(version).managers
     single: t.Any = Nodes(program, tmp_path, [IP], ClusterSize=1, GossipSeed=[]) if is_legacy else None
     single = single or ModernNodes(program, tmp_path, [IP])
     written: list[str] = []

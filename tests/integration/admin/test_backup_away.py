@@ -16,7 +16,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, store
-from ansible_collections.eventstore.cluster.plugins.module_utils.work import results
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations import results
 from es_manager import jobs
 
 pytestmark = pytest.mark.skipif(

@@ -13,7 +13,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.work import results, signals
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations import results, signals
 from es_manager import jobs
 from tests.integration.lab.modern_nodes import ModernNodes, build, until
 from tests.lab_site import append, curl

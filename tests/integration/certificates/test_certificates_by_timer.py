@@ -11,8 +11,8 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.work import results
-from ansible_collections.eventstore.cluster.plugins.module_utils.work.settings import certificate_files
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations import results
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations.settings import certificate_files
 from es_manager import jobs
 from tests.doubles.certificates import Pair, authority, leaf, rsa_key
 from tests.integration.lab.modern_nodes import ModernNodes, build, until

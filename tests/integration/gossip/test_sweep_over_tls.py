@@ -10,10 +10,10 @@ import typing as t
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.certificate import parse
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep, tls
+from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificate import parse
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.sweep import Access, Request, Sweeper
 from tests.doubles import certificates
 from tests.doubles.gossip.server import Act, ScriptedCluster

@@ -16,7 +16,7 @@ import pytest
 ROOT = Path(__file__).resolve().parents[3]
 STEPS = (
     "site; rolling_restart; stop; stop how=all; stop how=recover; patch; move_data; backup; restore; restore how=one; "
-    "clone; remove; replace; scale; upgrade; scavenge; move_master; credentials"
+    "clone; remove; replace; scale; upgrade; scavenge; move_leader; credentials"
 )
 
 pytestmark = pytest.mark.slow

@@ -35,6 +35,7 @@ TABLE = {
     for names, does in re.findall(r"^   \* - (``.*)\n     - (.*)", GUIDE, re.MULTILINE)
     for name in re.findall("``([a-z_]+)``", names)
 }
+UNLISTED = {"check_group", "backup_prove", "move_master"}  # the last two are former names
 REFUSED = sorted(name for name, does in TABLE.items() if does.startswith("Refused"))
 
 
@@ -49,7 +50,7 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> t.Iterator[Site]:
 
 
 def test_the_table_has_each_playbook() -> None:
-    assert sorted(TABLE) == sorted({path.stem for path in ROOT.glob("playbooks/*.yml")} - {"check_group"})
+    assert sorted(TABLE) == sorted({path.stem for path in ROOT.glob("playbooks/*.yml")} - UNLISTED)
 
 
 def test_site_makes_services_of_local_service_and_keeps_them_as_planned(site: Site) -> None:
@@ -166,7 +167,7 @@ def test_logs_are_fetched(site: Site) -> None:
 
 def test_the_leader_is_moved_and_the_nodes_are_restarted_with_their_new_file(site: Site) -> None:
     wanted = site.followers()[0]
-    site.works("move_master", "-e", f"move_master_to={wanted}")
+    site.works("move_leader", "-e", f"move_leader_to={wanted}")
     assert site.said("state")[wanted] == "leader"
     site.variables["eventstore_config_dir"] = "c:\\Other Config"
     site.works("site")

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.work import results
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations import results
 from es_manager import disks
 
 

@@ -15,9 +15,9 @@ from types import SimpleNamespace
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.families import traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import members
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import ClusterInfo, Member
+from ansible_collections.eventstore.cluster.plugins.module_utils.server_traits import traits
 from lab.node.modern.gossip import ModernMembership, render, render_between_nodes
 from lab.node.modern.node import ModernNode
 from lab.node.modern.series import series

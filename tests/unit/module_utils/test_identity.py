@@ -9,7 +9,7 @@ import struct
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
-from ansible_collections.eventstore.cluster.plugins.module_utils.summary import two_databases
+from ansible_collections.eventstore.cluster.plugins.module_utils.reports.summary import two_databases
 
 ONE, OTHER = "7f3c1f0e-7e53-4a8e-9a60-4bd8e0f4a1f2", "1d1ebd7c-12dc-412a-a5b2-aa387e00598c"
 HOSTS = ("a", "b", "c")

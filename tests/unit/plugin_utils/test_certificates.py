@@ -17,7 +17,7 @@ from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.certificates import laid
+from ansible_collections.eventstore.cluster.plugins.module_utils.certificates import installed
 from ansible_collections.eventstore.cluster.plugins.module_utils.certificates.checks import (
     DENIED,
     REFUSED,
@@ -198,7 +198,7 @@ def test_a_machine_finds_with_python_alone_what_stops_its_node(tmp_path):
             (folder / name).write_bytes(content)
         (folder / "node.crt").write_bytes(files.certificate or files.pair.certificate_pem)
         (folder / "node.key").write_bytes(files.pair.key_pem() if files.key is None else files.key)
-        found[fault] = laid.fault(str(folder), files.options.get("key_password"))
+        found[fault] = installed.fault(str(folder), files.options.get("key_password"))
     refused = {fault for fault, _files, *verdicts in faults() if REFUSED in verdicts}
     assert {fault for fault, why in found.items() if why} == refused - ONLY_THE_SERVERS_REFUSE | {"rsa-1024"}
     assert found["expired"].endswith("certificate has expired")

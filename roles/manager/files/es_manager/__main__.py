@@ -18,7 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import E
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import Member
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.membership import utc_now
 from es_manager import VERSION, check, exporter, logs, options, retention, rounds
-from es_manager.lasting import described, lasting, signalled, until_stopped
+from es_manager.background_tasks import described, lasting, signalled, until_stopped
 from es_manager.metrics import Metrics
 from es_manager.server import GossipServer
 from es_manager.state import State

@@ -15,15 +15,16 @@ import signal
 import sys
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import overview, space
+from ansible_collections.eventstore.cluster.plugins.module_utils import space
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin import projections
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.health import Health
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, GossipError
-from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import printable
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import machines, query, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import ADVICE, report
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep
+from ansible_collections.eventstore.cluster.plugins.module_utils.reports import overview
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import printable
 from es_manager import contacts
 
 if t.TYPE_CHECKING:

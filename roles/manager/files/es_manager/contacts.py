@@ -14,7 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import machines, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep, tls
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, family
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, process_tree
 from es_manager import options
 
 if t.TYPE_CHECKING:
@@ -64,7 +64,7 @@ def listed(manager: Effective) -> list[watchdog.Entry]:
 
 def _settings(path: str, kind: str, arguments: t.Sequence[str] = ()) -> Effective:
     options.read(path, "--config")  # says why it cannot be read
-    found = family.settings(arguments, path, {}, kind)
+    found = process_tree.settings(arguments, path, {}, kind)
     if found is None:
         raise ConfigError(f"{path} is no configuration with which a server starts", where="--config")
     return found

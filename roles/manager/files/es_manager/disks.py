@@ -10,7 +10,7 @@ import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import NOTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.work import results
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations import results
 
 DISK_PATIENCE_S = 0.01
 

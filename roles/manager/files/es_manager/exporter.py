@@ -12,7 +12,6 @@ import typing as t
 import uuid
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.certificate import read
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
@@ -20,9 +19,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import v
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import Member
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.membership import utc_now
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, family
+from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificate import read
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, process_tree
 from es_manager import check, contacts, options, output
-from es_manager.lasting import lasting, signalled, until_stopped
+from es_manager.background_tasks import lasting, signalled, until_stopped
 from es_manager.metrics import Metrics
 from es_manager.process import Node, Process, Running, find_running
 from es_manager.server import GossipServer
@@ -108,7 +108,7 @@ async def run(effective: Effective) -> None:
 def own_node(config: str, arguments: t.Sequence[str]) -> Node:
     """A node of this machine; its database is below a directory that is known, as the plan sets ``Db``."""
     node = Node(Path(config).stem, ("", *arguments), Path("/dev/null"))
-    settings = family.settings(arguments, config, {})
+    settings = process_tree.settings(arguments, config, {})
     if settings:
         entry = contacts.entry(settings, view.DATABASE)
         node.endpoint, node.server_name = Endpoint.parse(entry["address"]), entry["server_name"]

@@ -24,11 +24,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client im
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import choice, mounts, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import parse_json
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import facts
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import tls
-from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.lease import LeaseHeld
-from ansible_collections.eventstore.cluster.plugins.module_utils.work import (
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations import (
     backup,
     calendar,
     certificates,
@@ -38,6 +36,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.work import (
     signals,
     units,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.lease import LeaseHeld
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json
 
 if t.TYPE_CHECKING:
     import ssl

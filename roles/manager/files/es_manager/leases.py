@@ -7,8 +7,8 @@ import hmac
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import parse_json
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.lease import MAX_S, Lease, Request
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json
 
 MAX_OWNER = 200
 MAX_TOKEN = 64

@@ -20,8 +20,8 @@ from itertools import islice
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import LAST_BACKUP, LAST_SCAVENGE
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import membership
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations import results
 from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import quorum
-from ansible_collections.eventstore.cluster.plugins.module_utils.work import results
 from es_manager.disks import Disk, Disks
 
 if t.TYPE_CHECKING:
@@ -237,7 +237,7 @@ METRICS = (
     ),
     _disk(
         "eventstore_machine_last_proof_timestamp_seconds",
-        "Unix time at which the playbook backup_prove last started a node with a backup of this machine.",
+        "Unix time at which the playbook backup_verify last started a node with a backup of this machine.",
         lambda disk: disk.times.get(results.LAST_PROOF),
     ),
     _disk(

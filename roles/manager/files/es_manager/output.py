@@ -8,9 +8,9 @@ import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.foreign import parse_json, printable
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import ends
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import exit_reasons
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.readiness import SAYS_IT_EXITS
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json, printable
 
 TAIL_BYTES = 64 * 1024
 MAX_LINE = 300
@@ -32,7 +32,7 @@ def size(path: Path) -> int:
 def last_lines(path: Path, count: int = 5, *, since: int = 0) -> str:
     """The last lines of a node's output from the byte ``since`` on, as one line: of an exception its message."""
     try:
-        lines = ends.last_words("\n".join(_tail(path, since)), count)
+        lines = exit_reasons.last_words("\n".join(_tail(path, since)), count)
     except OSError as error:
         return f"not readable ({error})"
     return " | ".join(line[:MAX_LINE] for line in lines) or "none"

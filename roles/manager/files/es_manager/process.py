@@ -15,7 +15,7 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import family
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import process_tree
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
@@ -78,9 +78,9 @@ def find_running(command: t.Sequence[str]) -> Running | None:
     A wrapper such as run-node.sh that was killed leaves a node behind that has another command line.
     """
     exact = procfs.find(command)
-    config = family.chosen_file(command)
+    config = process_tree.chosen_file(command)
     found = []
-    for pid in {*exact, *(family.with_config([config]) if config else ())}:
+    for pid in {*exact, *(process_tree.with_config([config]) if config else ())}:
         started = procfs.start_time(pid)
         with contextlib.suppress(FileNotFoundError):
             if started is not None and (procfs.PROC / str(pid)).stat().st_uid == os.geteuid():

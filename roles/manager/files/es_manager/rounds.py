@@ -13,7 +13,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import G
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import discovery, members, membership
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import client
 from es_manager import logs
-from es_manager.lasting import described
+from es_manager.background_tasks import described
 
 if t.TYPE_CHECKING:
     from es_manager.trust import Trust

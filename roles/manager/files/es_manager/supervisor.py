@@ -26,7 +26,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import G
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import client
 from es_manager import conditions, output
-from es_manager.lasting import described, lasting
+from es_manager.background_tasks import described, lasting
 from es_manager.process import POLL_S, STOP_GRACE_S, AddressHeldError, Node, Process, Running, find_running, look_for
 
 if t.TYPE_CHECKING:

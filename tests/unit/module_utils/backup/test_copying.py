@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, proof
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, verify
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.store import Backup, Store, load
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from tests.doubles.database import TABLE, Database
@@ -218,7 +218,7 @@ def test_a_backup_can_be_proved_where_the_disk_has_no_links(source: Database, st
         raise PermissionError
 
     monkeypatch.setattr(os, "link", refuse)
-    proof.fill(store.path / ".proof", new, (os.getuid(), os.getgid()))
+    verify.fill(store.path / ".proof", new, (os.getuid(), os.getgid()))
     copying.require_sound(Backup(**{**vars(new), "path": store.path / ".proof"}))
 
 

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, restoring
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup.aside import put_aside
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import put_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.store import Backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from tests.doubles.database import TABLE, Database, back_up

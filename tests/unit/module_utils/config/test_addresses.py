@@ -6,9 +6,9 @@ from __future__ import annotations
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.doubts import client_doubt
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import effective
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.suspicious_values import client_doubt
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint, is_any
 
 OWN, ANY, LOOPBACK = "10.9.0.5", "0.0.0.0", "127.0.0.1"

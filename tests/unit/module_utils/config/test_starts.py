@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import DEFAULT, Refused
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
@@ -82,7 +82,7 @@ def test_starts(row):
 def test_ends(row):
     with pytest.raises(ConfigError) as refused:
         predicted(row)
-    traits, is_option = families.traits(row["version"]), isinstance(refused.value, Refused)
+    traits, is_option = server_traits.traits(row["version"]), isinstance(refused.value, Refused)
     assert (traits.refused_option if is_option else traits.unreadable_file) == row["exit"]
     assert refused.value.where
     if "options" in row:

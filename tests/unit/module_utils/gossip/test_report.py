@@ -7,10 +7,10 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import (
     findings,
-    majority,
-    neighbours,
     report,
-    silence,
+    rules_membership,
+    rules_quorum,
+    rules_reachability,
     view,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep
@@ -527,7 +527,7 @@ def test_texts_stay_short_in_a_large_cluster():
 def test_all_rules_are_in_the_table():
     named = {
         value
-        for module in (majority, neighbours, silence)
+        for module in (rules_quorum, rules_membership, rules_reachability)
         for value in vars(module).values()
         if getattr(value, "__annotations__", {}).get("return") == "Findings"
     }

@@ -5,10 +5,10 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import overview
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin import nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ClusterView
+from ansible_collections.eventstore.cluster.plugins.module_utils.reports import overview
 from tests.doubles.gossip.answers import AWAY, FROZEN, REFUSED, judge, node, problem
 
 

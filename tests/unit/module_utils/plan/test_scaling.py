@@ -8,8 +8,8 @@ from dataclasses import replace
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan import steps as scaling
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.steps import Voter
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan import scaling
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.scaling import Voter
 from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import quorum
 
 

@@ -18,9 +18,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan impor
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import MachinePlan
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import (
     data,
-    family,
     packaged,
     planned,
+    process_tree,
     readiness,
     running,
     systemd,
@@ -73,7 +73,7 @@ def package(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Package:
     monkeypatch.setattr(systemd, "show", made.show)
     monkeypatch.setattr(packaged, "package_of", lambda _path: "eventstoredb-ee")
     monkeypatch.setattr(packaged, "nodes", lambda: iter(()))
-    monkeypatch.setattr(family, "DEFAULT_FILES", {"eventstored": [str(made.config)], "kurrentd": ["/absent"]})
+    monkeypatch.setattr(process_tree, "DEFAULT_FILES", {"eventstored": [str(made.config)], "kurrentd": ["/absent"]})
     return made
 
 

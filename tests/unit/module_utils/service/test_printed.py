@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import whatif
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import family, running
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import process_tree, running
 
 DUMPS = Path(__file__).parents[1] / "config/whatif"
 
@@ -64,7 +64,7 @@ def test_the_files_of_the_log_have_the_list_where_the_journal_has_not(tmp_path: 
 def test_what_one_version_refuses_another_one_starts_with() -> None:
     """26.1.0 refuses a MaxAppendSize below MaxAppendEventSize, which 24.10 does not have."""
     arguments = ["--insecure", "--stream-info-cache-capacity", "50000", "--max-append-size", "2097152"]
-    effective = family.settings(arguments, None, {})
+    effective = process_tree.settings(arguments, None, {})
     assert effective is not None
     assert effective.value("MaxAppendSize") == 2097152
 

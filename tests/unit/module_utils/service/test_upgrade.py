@@ -7,7 +7,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
@@ -77,7 +77,7 @@ def upgrade(log, monkeypatch):
                 raise ServiceError(back)
             return {"state": problem()}
 
-        monkeypatch.setattr(families, "lost_on_return", lambda _start, _end: lost)
+        monkeypatch.setattr(server_traits, "lost_on_return", lambda _start, _end: lost)
         permitted = SimpleNamespace(
             wait_until_back=wait_until_back, keep=lambda: log.append("keep"), master_version=lambda: master
         )

@@ -8,7 +8,7 @@ import pathlib
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import preflight
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks import preflight
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import Definition

@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import families
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import UpgradeError
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.matrix import (
     CROSSINGS,
@@ -330,7 +330,7 @@ def test_what_cannot_be_undone(running, target, doors):
     ],
 )
 def test_what_a_failed_machine_would_lose_on_its_way_back(start, end, is_lost):
-    assert ("begin at event 0 again" in families.lost_on_return(start, end)) == is_lost
+    assert ("begin at event 0 again" in server_traits.lost_on_return(start, end)) == is_lost
 
 
 def test_a_full_stop_to_4_0_passes_both_doors():

@@ -1,0 +1,297 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Starts a node alone with a backup, and looks whether it has all of it.
+
+The node works in a separate directory: files that it only reads are links to those of the backup. It listens on
+127.0.0.1, is a cluster of one, and knows no other node.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import signal
+import socket
+import subprocess
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import contents, copying
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.store import (
+    DIRECTORY,
+    FAILED,
+    VERIFIED,
+    Backup,
+    Store,
+    used,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, document, isolated
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import WRITER
+from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import Target
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
+from ansible_collections.eventstore.cluster.plugins.module_utils.http.sweep import Access, Request, Result, Sweeper
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json, printable
+from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
+
+if t.TYPE_CHECKING:
+    import ssl
+
+SCRATCH = ".proof"
+ANSWER_S = 5.0
+READ_S = 15.0  # the index is built while the node already leads
+STOP_S = 60.0
+OUTPUT_BYTES = 1000
+# A good backup was seen not to start at the first time, on a busy machine (3.4.0 and 4.1.4).
+ATTEMPTS = 2
+_LEADS = ("master", "leader")
+# Sections and options without which a node cannot open chunks that it has encrypted.
+_READS_WITH = ("transform", "encryptionatrest", "licensing")
+_CERTIFICATES = ("Certificate", "TrustedRoot")
+# Up to 4.1 everyone may read; nodes of 20.6 and later run with Insecure here. Others know no such variable.
+_OPEN = {"EVENTSTORE_DISABLE_FIRST_LEVEL_HTTP_AUTHORIZATION": "true"}
+
+
+# The options of the modules that start one.
+ARGUMENTS: dict[str, dict[str, t.Any]] = {
+    "path": {"type": "path", "default": DIRECTORY},
+    "executable": {"type": "path", "required": True},
+    "version": {"type": "str", "required": True},
+    "timeout": {"type": "int", "default": 900},
+}
+
+
+class Software(t.NamedTuple):
+    """The installed node, and the options with which it runs in the cluster."""
+
+    executable: str
+    version: str
+    options: t.Mapping[str, t.Any] = {}
+
+
+class Faulty(ServiceError):
+    """The backup has failed its verification; other errors say that it could not be verified."""
+
+
+class Failed(Faulty):
+    """The node did not start with the backup, or has less than that."""
+
+
+def prove(backup: Backup, software: Software, timeout_s: float) -> str:
+    """ServiceError unless a node that is started with the backup has all of it.
+
+    Gives why the event of the backup could not be read, which says nothing against the backup.
+    """
+    backups = Store.around(backup.path)
+    with used(backup.path):
+        copying.require_sound(backup)
+        try:
+            copying.require_whole(backup)
+        except ServiceError:
+            backups.note_failure(backup.name)
+            raise
+        try:
+            unread = _start_node(backup, software, timeout_s)
+        except Faulty:
+            backups.note_failure(backup.name)
+            raise
+        backups.note(backup.name, VERIFIED)
+        backups.forget(backup.name, FAILED)
+    return unread
+
+
+def _start_node(backup: Backup, software: Software, timeout_s: float) -> str:
+    scratch, before = backup.path.parent / SCRATCH, _stamps(backup)
+    with alone(scratch):
+        for attempt in range(1, ATTEMPTS + 1):
+            clear(scratch)
+            written = (backup.path / copying.DB / WRITER).stat()
+            fill(scratch, backup, (written.st_uid, written.st_gid))
+            try:
+                unread = _run(scratch, backup, software, timeout_s)
+                break
+            except Failed:
+                if attempt == ATTEMPTS:
+                    raise
+    if _stamps(backup) != before:
+        raise Faulty("the node has changed files of the backup", where=str(backup.path), hint="Make a new backup")
+    return unread
+
+
+def _stamps(backup: Backup) -> list[tuple[int, int]]:
+    """The sizes and times of the files."""
+    found = (os.stat(backup.path / name) for name in backup.files)
+    return [(each.st_size, each.st_mtime_ns) for each in found]
+
+
+@contextlib.contextmanager
+def alone(scratch: Path) -> t.Iterator[None]:
+    """No other run works in the directory, which is removed at the end."""
+    with copying.locked(scratch.parent, "another backup is being proved"):
+        try:
+            yield
+        finally:
+            clear(scratch)
+
+
+def clear(scratch: Path) -> None:
+    """Remove what is left; DistributionError where the node of a killed run still works there."""
+    gate.remove_scratch(scratch)
+
+
+def fill(scratch: Path, backup: Backup, owner: tuple[int, int]) -> None:
+    """What the node can change, or its account cannot read, is copied; that account owns the directories."""
+    written = f"{copying.DB}/{contents.log(backup.path / copying.DB, backup.position)[-1].name}"
+    for folder in (scratch, *(scratch / name for name in (copying.DB, copying.INDEX, "log"))):
+        folder.mkdir(0o700)
+        if os.geteuid() == 0:
+            with contextlib.suppress(PermissionError):  # as in copying.copy_file
+                os.chown(folder, *owner)
+    for name, file in backup.files.items():
+        is_read = name.startswith(f"{copying.DB}/chunk-") or contents.tables(name)
+        source = backup.path / name
+        with contextlib.suppress(OSError):  # also where the file system has no links
+            if is_read and name != written and source.stat().st_uid == owner[0]:
+                os.link(source, scratch / name)
+                continue
+        copying.copy_file(source, scratch / name, file.used)
+        with contextlib.suppress(PermissionError):
+            os.chown(scratch / name, *owner)
+
+
+def _run(scratch: Path, backup: Backup, software: Software, timeout_s: float) -> str:
+    with leading(scratch, backup, software, timeout_s) as node:
+        unread = _require_event(node.address, backup)
+    reached = contents.positions(scratch / copying.DB)[WRITER]
+    if reached < backup.position:
+        raise Failed(
+            f"the log of a node that was started with the backup goes up to {reached}, that of the backup to "
+            f"{backup.position}",
+            where=backup.name,
+            hint="Do not use this backup",
+        )
+    return unread
+
+
+@contextlib.contextmanager
+def leading(
+    scratch: Path,
+    backup: Backup,
+    software: Software,
+    timeout_s: float,
+    tls: ssl.SSLContext | None = None,
+    server_name: str = "",
+) -> t.Iterator[Target]:
+    """A node that leads with the files in ``scratch``, and is stopped at the end; Failed if it does not start.
+
+    ``tls``: it has the certificates of ``software.options``, and with them users from 20.6 on.
+    """
+    given = software.options.items()
+    access = {name: value for name, value in given if tls and name.startswith(_CERTIFICATES)} or {"Insecure": True}
+    options = {
+        **isolated.alone(software.version, iter(_free_ports()), access),
+        **{name: value for name, value in given if name.lower() in _READS_WITH},
+        **{"Db": str(scratch / copying.DB), "Index": str(scratch / copying.INDEX), "Log": str(scratch / "log")},
+    }
+    if option_set("database", software.version).find("ChunkSize"):  # some do not start with chunks of another size
+        options["ChunkSize"] = contents.log(scratch / copying.DB, backup.position)[0].size
+    config = scratch / "node.yaml"
+    config.write_text(document.to_text(options))
+    config.chmod(0o644)
+    node = Target(Endpoint(isolated.LOOPBACK, options[addresses.http_ports(options)[-1]]), server_name=server_name)
+    owner, is_root = scratch.stat(), os.geteuid() == 0
+    with open(scratch / "output", "w+b") as output:
+        # timeout ends the node also where this process is killed.
+        limit = ["timeout", "--kill-after=30", f"{timeout_s + STOP_S:g}"]
+        process = programs.Program(
+            [*limit, software.executable, "--config", str(config)],
+            cwd=os.path.dirname(software.executable),
+            env={
+                "PATH": os.environ.get("PATH", os.defpath),
+                "HOME": str(scratch),
+                "LANG": "C.UTF-8",
+                **(_OPEN if server_traits.traits(software.version).managers else {}),
+            },
+            stdin=subprocess.DEVNULL,
+            stdout=output,
+            stderr=output,
+            start_new_session=True,
+            user=owner.st_uid if is_root else None,
+            group=owner.st_gid if is_root else None,
+            extra_groups=[] if is_root else None,
+        )
+        try:
+            waited = wait_until(
+                lambda: process.poll() is not None or _leads(node, tls), bool, timeout_s=timeout_s, longest_pause_s=0.5
+            )
+            if process.poll() is not None or not waited.ok:
+                output.seek(-min(OUTPUT_BYTES, output.seek(0, os.SEEK_END)), os.SEEK_END)
+                said = printable(output.read().decode("utf-8", "replace"), OUTPUT_BYTES)
+                ended = "it did not lead" if process.returncode is None else f"it ended with code {process.returncode}"
+                raise Failed(
+                    f"a node of {software.version} does not start with the backup: {ended}. It said: {said}",
+                    where=backup.name,
+                    hint="Make and prove a new one. An encrypted log needs options, and a slow start a longer timeout",
+                )
+            yield node
+        finally:
+            _stop(process)
+
+
+def _ask(request: Request, tls: ssl.SSLContext | None = None) -> Result:
+    with Sweeper(Access(tls)) as sweeper:
+        return sweeper.sweep([request], timeout_s=ANSWER_S)[0]
+
+
+def _leads(node: Target, tls: ssl.SSLContext | None) -> bool:
+    answer = _ask(Request(node.address, "/info", node.server_name), tls)
+    with contextlib.suppress(FormatError, KeyError, TypeError):
+        return not answer.error and parse_json(answer.body)["state"] in _LEADS
+    return False
+
+
+def _require_event(at: Endpoint, backup: Backup) -> str:
+    """Read the event that was written right before the backup, if one was; ServiceError if the node does not have it.
+
+    Gives why the node does not say whether it has it: a refusal, or an error.
+    """
+    if not backup.event:
+        return ""
+    path, _blank, known = backup.event.partition(" ")
+
+    def read() -> Result | None:
+        answer = _ask(Request(at, path))
+        return None if known.encode() in answer.body else answer
+
+    last = wait_until(read, lambda answer: answer is None, timeout_s=READ_S).last
+    if last and last.status in (200, 404, 410):
+        raise Faulty(
+            f"the node started, but has not the event {path}, which was acknowledged before the backup: "
+            f"{last.text or 'another event is there'}",
+            where=backup.name,
+            hint="Do not use this backup",
+        )
+    return f"the event {path} could not be read: {last.text}" if last else ""
+
+
+def _stop(process: programs.Program) -> None:
+    """End the node and all that it has started."""
+    for number in (signal.SIGTERM, signal.SIGKILL):
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(process.pid, number)
+        if wait_until(lambda: process.poll() is not None and not procfs.group(process.pid), bool, timeout_s=STOP_S).ok:
+            return
+
+
+def _free_ports() -> list[int]:
+    """As many ports of this machine as a node needs, on which nothing listens."""
+    with contextlib.ExitStack() as held:
+        taken = [held.enter_context(socket.create_server((isolated.LOOPBACK, 0))) for _port in range(4)]
+        return [each.getsockname()[1] for each in taken]
+
+
+__all__ = ["SCRATCH", "Software", "alone", "clear", "fill", "leading", "prove"]

@@ -1,0 +1,134 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""What nodes from 20.6 on, which are programs of .NET, need of their machine. Looks only.
+
+Without it they do not start, or are silent, and their own message does not name the reason.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import pwd
+import re
+import resource
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import keyed
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, programs
+from ansible_collections.eventstore.cluster.plugins.module_utils.paths import is_within
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import InspectedMachine
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import systemd
+
+Problems = t.Iterator[Problem]
+
+# .NET has 320 to 380 files open before a node does anything, and with 256 it does not start (23.10.6, 24.10.4).
+LEAST_FILES = 512
+
+
+def problems(machine: InspectedMachine, last_versions: t.Mapping[str, str]) -> Problems:
+    """None for nodes up to 5.x. ``last_versions``: service -> the version that it ran last."""
+    if server_traits.traits(version(machine)).managers:
+        return
+    yield from _closed_directories(machine)
+    yield from _inherited(machine)
+    yield from keyed.other_options(option_set("database", version(machine)), machine["software"]["home"])
+    if version(machine) not in last_versions.values():  # that one has started here before
+        yield from _files(machine)
+        yield from _home(machine)
+
+
+def version(machine: InspectedMachine) -> str:
+    """The planned one."""
+    return os.path.basename(machine["software"]["home"])
+
+
+def home_for(machine: InspectedMachine) -> str:
+    """The home of an account that is made: its services can write there, as those of a later version may need to."""
+    return str(machine["nodes"][0]["log"])
+
+
+def account(machine: InspectedMachine) -> pwd.struct_passwd | None:
+    """That of the services, if it exists already."""
+    with contextlib.suppress(KeyError):
+        return pwd.getpwnam(machine["user"]) if machine["user"] else None
+    return None
+
+
+def _closed_directories(machine: InspectedMachine) -> Problems:
+    """Directories that the services' account does not get to: a node that cannot write its log says nothing."""
+    if os.geteuid() != 0 or not machine["user"]:
+        return
+    found = account(machine)
+    groups = os.getgrouplist(found.pw_name, found.pw_gid) if found else []
+    for path in machine["directories"]:
+        above = filter(os.path.isdir, map(str, reversed(Path(path).parents)))
+        closed = next((each for each in above if not _may_enter(each, found, groups)), None)
+        if closed:
+            yield Problem(
+                "closed-directory",
+                f"{machine['user']} may not enter {closed}, and is to write to {path}",
+                f"chmod o+x {closed}, or plan another directory",
+            )
+
+
+def _may_enter(directory: str, account: pwd.struct_passwd | None, groups: t.Container[int]) -> bool:
+    with contextlib.suppress(OSError):
+        if os.getxattr(directory, "system.posix_acl_access"):  # more than the mode decides
+            return True
+    status, uid = os.stat(directory), account.pw_uid if account else None
+    bit = 0o100 if status.st_uid == uid else 0o010 if status.st_gid in groups else 0o001
+    return uid == 0 or bool(status.st_mode & bit)
+
+
+def _files(machine: InspectedMachine) -> Problems:
+    files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    if not systemd.runs(machine["provider"]) and files != resource.RLIM_INFINITY and files < LEAST_FILES:
+        yield Problem(
+            "few-files",
+            f"a process may open {files} files on this machine, and a node does not start with less than {LEAST_FILES}",
+            "Raise nofile in /etc/security/limits.conf",
+        )
+
+
+def _home(machine: InspectedMachine) -> Problems:
+    found = account(machine)
+    if found and server_traits.traits(version(machine)).lock_in_home and not _is_writable(machine, found):
+        name, home = found.pw_name, found.pw_dir
+        yield Problem(
+            "no-home",
+            f"the home of {name}, {home}, is no directory to which its services can write, and .NET keeps the lock of "
+            "the database there",
+            f"sudo usermod --home {home_for(machine)} {name}; while processes of {name} run, change its line with sudo "
+            "vipw",
+        )
+
+
+def _is_writable(machine: InspectedMachine, account: pwd.struct_passwd) -> bool:
+    """Whether the services can write to the account's home."""
+    home = account.pw_dir
+    if any(is_within(home, directory) for directory in machine["directories"]) or accounts.open_home(account.pw_name):
+        return True
+    return not systemd.runs(machine["provider"]) and os.path.isdir(home) and os.stat(home).st_uid == account.pw_uid
+
+
+def _inherited(machine: InspectedMachine) -> Problems:
+    """Variables that systemd gives to every service: from 21.6 on a node ends with one that it does not know."""
+    traits = server_traits.traits(version(machine))
+    if traits.reader == server_traits.RAGS or not systemd.runs(machine["provider"]) or not systemd.BOOTED.is_dir():
+        return
+    for name in re.findall(r"(?m)^([A-Za-z0-9_]+)=", programs.said("systemctl", "show-environment")):
+        if name.upper().startswith(traits.prefixes):
+            yield Problem(
+                "inherited-variable",
+                f"systemd gives {name} to every service, and a node takes each such variable for an option",
+                f"sudo systemctl unset-environment {name}, and remove it from DefaultEnvironment in "
+                "/etc/systemd/system.conf",
+            )
+
+
+__all__ = ["account", "home_for", "problems", "version"]

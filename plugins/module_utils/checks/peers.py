@@ -1,0 +1,189 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Whether the servers of a machine can listen there, reach the others, and find them by the cluster's DNS name."""
+
+from __future__ import annotations
+
+import errno
+import socket
+import typing as t
+from concurrent import futures
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
+from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.discovery import compare_records, resolve
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs, programs
+from ansible_collections.eventstore.cluster.plugins.module_utils.http import names
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import InspectedMachine, servers
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import grouped
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import planned
+
+Addresses = t.Mapping[str, t.Union[str, names.Unresolved]]
+# A lost packet is sent again after 1 s.
+CONNECT_TIMEOUT_S = 2.5
+MAX_THREADS = 64
+CONNECTED, REFUSED = "", "refused"
+# Below this port a server needs a right that no service gets.
+UNPRIVILEGED = Path("/proc/sys/net/ipv4/ip_unprivileged_port_start")
+
+
+def listening_problems(machine: InspectedMachine) -> t.Iterator[Problem]:
+    endpoints = [Endpoint.parse(text) for service in servers(machine) for text in service["listen"]]
+    refusals = {endpoint: procfs.refusal(endpoint) for endpoint in endpoints}
+    for ip in dict.fromkeys(each.host for each, error in refusals.items() if error == errno.EADDRNOTAVAIL):
+        own = programs.said("hostname", "-I").split()
+        yield Problem(
+            "address-absent",
+            f"{ip} is not an address of this machine, which has {', '.join(own) or 'others'}",
+            "Fix eventstore_int_ip or eventstore_ext_ip, or enable the interface",
+        )
+    lowest = int(UNPRIVILEGED.read_text())
+    for endpoint, error in refusals.items():
+        is_privileged = machine["user"] and endpoint.port < lowest
+        if error not in (0, errno.EADDRINUSE, errno.EADDRNOTAVAIL) or (is_privileged and not error):
+            yield Problem(
+                "port-refused",
+                f"the account {machine['user'] or accounts.own().pw_name} is not permitted to listen on {endpoint}",
+                f"Use a port above {lowest - 1}",
+            )
+    taken = [endpoint for endpoint, error in refusals.items() if error == errno.EADDRINUSE]
+    held = grouped((_holder(machine, pid), str(endpoint)) for endpoint, pid in zip(taken, procfs.holders(taken)))
+    for (holder, hint), ports in held.items():
+        if holder:
+            yield Problem("port-taken", f"{holder} already listens on {', '.join(ports)}", hint)
+
+
+def has_other_node(machine: InspectedMachine) -> bool:
+    """Tell whether a node that the planned services do not run, or an unseen process, has one of their ports."""
+    endpoints = [Endpoint.parse(text) for service in servers(machine) for text in service["listen"]]
+    taken = [endpoint for endpoint in endpoints if procfs.refusal(endpoint) == errno.EADDRINUSE]
+    for pid in procfs.holders(taken):
+        if pid is None or (not _is_ours(machine, procfs.command_line(pid)) and planned.holder(pid)):
+            return True
+    return False
+
+
+def _holder(machine: InspectedMachine, pid: int | None) -> tuple[str, str]:
+    """Which other program listens there, and what to do; empty if one of the planned services does."""
+    if pid is None:
+        return procfs.describe(pid), "Run the playbook with --become, which sees whether it is one of the services"
+    if _is_ours(machine, procfs.command_line(pid)):
+        return "", ""
+    return planned.holder(pid) or (procfs.describe(pid), f"Stop process {pid}, or plan another port")
+
+
+def _is_ours(machine: InspectedMachine, command: t.Sequence[str]) -> bool:
+    """Whether a process uses a planned configuration file, or a program below ``software.root``, of any version."""
+    configs = {service["config"] for service in servers(machine)}
+    root = machine["software"]["root"].rstrip("/") + "/"
+    return any(word.partition("=")[2] in configs or word in configs or word.startswith(root) for word in command)
+
+
+def dns_problems(machine: InspectedMachine, resolve: t.Callable[..., t.Sequence[str]]) -> t.Iterator[Problem]:
+    """``resolve``: asks for the addresses of a name, as the function of that name does."""
+    dns = machine["dns"]
+    if not dns:
+        return
+    name, expected = dns["name"], dns["addresses"]
+    try:
+        found = resolve(name, nameservers=dns["nameservers"])
+    except EventStoreError as error:
+        hint = f"{error.hint}. To do without a DNS name, set eventstore_discovery: seeds"
+        yield Problem("dns-unresolved", error.problem, hint, error.where)
+        return
+    own = {Endpoint.parse(text).host for service in servers(machine) for text in service["listen"]}
+    missing, extra = compare_records(found, expected)
+    for ip in missing:
+        whose = "this machine" if ip in own else "a machine of the plan"
+        yield Problem("dns-missing", f"DNS name {name} has no record for {ip}, {whose}", f"Add: {name} A {ip}")
+    for ip in extra:
+        yield Problem(
+            "dns-extra",
+            f"DNS name {name} has a record for {ip}, which is not a planned machine",
+            f"Remove: {name} A {ip}; or put the machine into the inventory",
+        )
+
+
+def _peers(machine: InspectedMachine) -> dict[Endpoint, str]:
+    """Where the other machines must be reached, from 20.6 on perhaps by name, and which machine that is."""
+    return {Endpoint.parse(text, names=True): host for host, reached in machine["peers"].items() for text in reached}
+
+
+def resolved(machine: InspectedMachine) -> Addresses:
+    """The addresses of those that are given by name."""
+    return names.addresses({each.host for each in _peers(machine)}, CONNECT_TIMEOUT_S)
+
+
+def unresolved(machine: InspectedMachine, resolved: Addresses) -> t.Iterator[Problem]:
+    whose = {endpoint.host: host for endpoint, host in _peers(machine).items()}
+    for name, host in whose.items():
+        found = resolved[name]
+        if isinstance(found, names.Unresolved):
+            yield Problem(
+                "name-unresolved",
+                f"{name}, by which nodes find {host}, has no address on this machine: {found.text}",
+                "Add the name to the DNS that this machine asks, or to its /etc/hosts; or fix "
+                "eventstore_advertise_host",
+            )
+
+
+def unreachable(machine: InspectedMachine, resolved: Addresses, *, runs: bool) -> t.Iterator[dict[str, t.Any]]:
+    """Problems with a ``host`` that cannot be reached. A refusal, too, comes from it: no one need listen there yet.
+
+    A node warns of a broken network, with a stack trace, where someone connects to its port for replication and says
+    nothing. So that port is left out between machines whose nodes run, of which gossip tells more (``runs``: here).
+    """
+    whose, left_out = _peers(machine), _replication_ports(machine) if runs else set()
+    there = {
+        endpoint: Endpoint(ip, endpoint.port) for endpoint in whose if isinstance(ip := resolved[endpoint.host], str)
+    }
+    reasons_at = _connect(address for address in there.values() if address.port not in left_out)
+    running = {whose[endpoint] for endpoint, address in there.items() if reasons_at.get(address) == CONNECTED}
+    others = [address for each, address in there.items() if address not in reasons_at and whose[each] not in running]
+    reasons_at.update(_connect(others))
+    failed = grouped(
+        (whose[endpoint], (str(endpoint), reasons_at[address]))
+        for endpoint, address in there.items()
+        if reasons_at.get(address, CONNECTED) not in (CONNECTED, REFUSED)
+    )
+    for host, found in failed.items():
+        places, reasons = zip(*found)
+        why = " and ".join(dict.fromkeys(reasons))
+        problem = Problem(
+            "peer-unreachable",
+            f"{', '.join(places)} of {host} cannot be reached from this machine: {why}",
+            f"Open these ports to this machine in the firewall of {host} or of the network; the play changes no "
+            "firewall",
+        )
+        yield {"host": host, **problem.facts()}
+
+
+def _replication_ports(machine: InspectedMachine) -> set[int]:
+    """Of the nodes here, which the other machines have too unless an operator has given them others."""
+    options = [node["options"] for node in machine["nodes"]]
+    names = {name for each in options for name in {*addresses.between_nodes(each)} - {*addresses.http_ports(each)}}
+    return {int(each[name]) for each in options for name in names if each.get(name)}
+
+
+def _connect(endpoints: t.Iterable[Endpoint]) -> dict[Endpoint, str]:
+    """Connect to all at once: endpoint -> CONNECTED, REFUSED by the machine itself, or why there was no answer."""
+    wanted = list(endpoints)
+    with futures.ThreadPoolExecutor(MAX_THREADS) as pool:
+        return dict(zip(wanted, pool.map(_try, wanted)))
+
+
+def _try(endpoint: Endpoint) -> str:
+    try:
+        socket.create_connection(endpoint, CONNECT_TIMEOUT_S).close()
+    except ConnectionRefusedError:
+        return REFUSED
+    except socket.timeout:
+        return f"no answer within {CONNECT_TIMEOUT_S} s"
+    except OSError as error:
+        return str(error.strerror)
+    return CONNECTED
+
+
+__all__ = ["dns_problems", "has_other_node", "listening_problems", "resolve", "resolved", "unreachable", "unresolved"]

@@ -1,0 +1,455 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Whether one machine can run its part of the plan. Looks only: nothing is written, started or stopped."""
+
+from __future__ import annotations
+
+import contextlib
+import grp
+import os
+import resource
+import shutil
+import stat
+import time
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import database, server_traits, space, versions
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks import dotnet, peers
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, watchdog
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, Problem, TopologyError
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_use
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import InspectedMachine, NodePlan, servers
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import grouped
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import (
+    data,
+    history,
+    holds,
+    planned,
+    process_tree,
+    start_failures,
+    systemd,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.software import vendor
+from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import last_version
+
+Problems = t.Iterator[Problem]
+SOFTWARE_BYTES = space.CHUNK_BYTES
+# KurrentDB#1405: a production cluster went down at the usual limit of 1024.
+FEW_FILES = 4096
+# What lies next to the data and is no node's: left by mkfs, or by this collection for root alone.
+_NOT_THE_NODES = ("lost+found", database.COPY, database.ASIDE)
+
+
+def inspect(machine: InspectedMachine, *, controller_time: float | None = None) -> dict[str, t.Any]:
+    """Run all checks: ``problems`` and ``notes`` of the machine, its accounts, software, running and last versions."""
+    now = time.time()
+    absent = sorted(InspectedMachine.__required_keys__ - set(machine))
+    if absent:
+        raise TopologyError(
+            f"the plan of the machine lacks {', '.join(absent)}",
+            where="plan",
+            hint="Set plan to hosts[inventory_hostname] of the plan, plus dns and provider of the whole plan",
+        )
+    if machine["platform"] != "linux":
+        raise TopologyError(
+            "this machine is not Windows, but its variables say so",
+            where="ansible_connection, ansible_shell_type",
+            hint="Remove these variables from the inventory, so that the machine's files and paths are planned for "
+            "Linux",
+        )
+    resolved = peers.resolved(machine)
+    running = {service["config"]: process_tree.with_config([service["config"]]) for service in servers(machine)}
+    installed = os.access(_executable(machine), os.X_OK) and os.path.isfile(_executable(machine))
+    absent_user, absent_group = _absent_accounts(machine)
+    last_versions = last_version.last_versions(machine)
+    account = list(_account(machine, absent_user, absent_group))
+    tight, nodes = list(_tight_disks(machine)), list(inspect_nodes(machine))
+    problems = [
+        *_clock(machine, now, controller_time),
+        *_provider(machine),
+        *_find_misread_paths(machine),
+        *account,
+        *_foreign_data(machine),
+        *_software(machine, installed=installed),
+        *peers.listening_problems(machine),
+        *([] if account else _directories(machine)),  # root can write to all of them
+        *dotnet.problems(machine, last_versions),
+        *_space(machine, installed=installed),
+        *_files(machine),
+        *peers.dns_problems(machine, peers.resolve),
+        *peers.unresolved(machine, resolved),
+        *_last_version(machine, last_versions),
+        *([] if machine.get("start_empty") else [*_data(machine), *planned.problems(machine)]),
+    ]
+    return {
+        "problems": [problem.facts() for problem in problems],
+        "notes": [*map(space_note, tight), *_notes(machine)],
+        "full_disks": [problem.facts() for problem in tight if problem.code == space.FULL],
+        "unreached_peers": list(peers.unreachable(machine, resolved, runs=any(node["running"] for node in nodes))),
+        "absent_user": absent_user,
+        "absent_group": absent_group,
+        "absent_home": dotnet.home_for(machine) if absent_user else None,
+        "software_installed": installed,
+        "running": [
+            {"service": service["service"], "config": service["config"], "pid": pid}
+            for service in servers(machine)
+            for pid in running[service["config"]]
+        ],
+        "nodes": nodes,
+        "others": planned.of_nodes(machine),
+        "has_other_node": any(problem.code == "port-taken" for problem in problems) and peers.has_other_node(machine),
+        "stop_all_needed": _changes_together(machine, running),
+        "last_versions": last_versions,
+        "full_stop_mark": str(last_version.full_stop_mark(machine)),
+        "full_stop_begun": last_version.full_stop_mark(machine).is_file(),
+    }
+
+
+def _executable(machine: InspectedMachine) -> str:
+    return os.path.join(machine["software"]["home"], machine["software"]["executable"])
+
+
+def _clock(machine: InspectedMachine, now: float, controller_time: float | None) -> Problems:
+    skew = now - controller_time if controller_time is not None else 0.0
+    option = option_set("database", dotnet.version(machine)).find("GossipAllowedDifferenceMs")
+    allowed_s = t.cast("t.Any", option).default // 1000
+    if abs(skew) > allowed_s:
+        yield Problem(
+            "clock-skew",
+            f"the clock is {abs(skew):.0f} s {'ahead of' if skew > 0 else 'behind'} the controller's and clocks must "
+            f"agree within {allowed_s} s",
+            "Enable time synchronisation (chrony, systemd-timesyncd) on both",
+        )
+
+
+def _provider(machine: InspectedMachine) -> Problems:
+    if machine["provider"] == "systemd" and not systemd.BOOTED.is_dir():
+        yield Problem(
+            "no-systemd",
+            "eventstore_service_provider is systemd, but this machine was not booted with systemd",
+            "Set eventstore_service_provider: process, or auto",
+        )
+    if machine["provider"] == "windows":
+        yield Problem(
+            "not-windows",
+            "eventstore_service_provider is windows, but this machine is not Windows",
+            "Set eventstore_service_provider: auto",
+        )
+
+
+def _find_misread_paths(machine: InspectedMachine) -> Problems:
+    """Yield the planned paths that would not be taken as they are written."""
+    paths = [machine["software"]["root"], machine["config_dir"], machine["run_dir"], *machine["directories"]]
+    for path in dict.fromkeys(paths):
+        if os.path.expandvars(path) != path:
+            text = f"Ansible would read the directory {path} as {os.path.expandvars(path)}, and the server as it is"
+            yield Problem("path-misread", text, "Plan a directory without a $ in its name")
+    problem = systemd.find_path_problem(_executable(machine)) if systemd.runs(machine["provider"]) else ""
+    if problem and not machine["manager"]:
+        yield Problem("path-misread", problem, "Set eventstore_root to a directory without this character")
+
+
+def _absent_accounts(machine: InspectedMachine) -> tuple[str | None, str | None]:
+    """The user and the group that have to be created before services can run under them; None: not needed."""
+    if not servers(machine):  # it leaves the cluster
+        return None, None
+    absent_user = None if dotnet.account(machine) else machine["user"]
+    group = machine["group"] or absent_user
+    with contextlib.suppress(KeyError):
+        return absent_user, None if not group or grp.getgrnam(group) else group
+    return absent_user, group
+
+
+def _account(machine: InspectedMachine, absent_user: str | None, absent_group: str | None) -> Problems:
+    if os.geteuid() == 0:
+        return
+    user = machine["user"]
+    if absent_user or absent_group:
+        yield Problem(
+            "no-account",
+            f"this machine has no {'user ' + absent_user if absent_user else f'group {absent_group}'}, and the account "
+            f"{accounts.own().pw_name} cannot create it",
+            "Run the playbook with --become, or set eventstore_user and eventstore_group to existing ones",
+        )
+    elif user and _uid(machine) != os.geteuid():
+        yield Problem(
+            "not-root",
+            f"services of {user} cannot be started by the account {accounts.own().pw_name}",
+            f"Run the playbook with --become, or set eventstore_user: {accounts.own().pw_name}",
+        )
+
+
+def _uid(machine: InspectedMachine) -> int | None:
+    account = dotnet.account(machine)
+    return account.pw_uid if account else None
+
+
+def _foreign_data(machine: InspectedMachine) -> Problems:
+    """Files that the services could not write, because another account owns them."""
+    user = machine["user"]
+    if not user:
+        return
+    uid = _uid(machine)
+    data = {path for node in machine["nodes"] for path in node["data"]}
+    for directory in dict.fromkeys(path for service in servers(machine) for path in service["directories"]):
+        names = [name for name in _names(directory) if not name.startswith(_NOT_THE_NODES)]
+        if names and directory in data and os.stat(directory).st_uid == uid:  # what else lies there disturbs no node
+            names = [name for name in names if _is_the_nodes(name)]
+        yield from _foreign(directory, names, machine, uid)
+    if machine["manager"]:  # in run_dir the manager owns only its state file; the provider owns the other files
+        directory = os.path.join(machine["run_dir"], machine["manager"]["service"])
+        yield from _foreign(directory, _names(directory), machine, uid)
+
+
+def _is_the_nodes(name: str) -> bool:
+    files = (database.LOG_FILE, database.INDEX_FILE)
+    return database.is_known_directory(name) or any(pattern.fullmatch(name) for pattern in files)
+
+
+def _names(directory: str) -> list[str]:
+    try:
+        return sorted(os.listdir(directory))
+    except OSError:  # not there, or no directory: _directories tells
+        return []
+
+
+def _foreign(directory: str, names: t.Sequence[str], machine: InspectedMachine, uid: int | None) -> Problems:
+    foreign = []
+    for path in (os.path.join(directory, name) for name in names):
+        with contextlib.suppress(FileNotFoundError):  # a running node has its own going and coming
+            owner = os.lstat(path).st_uid
+            if owner != uid and path not in machine["directories"]:
+                foreign.append((path, owner))
+    if not foreign:
+        return
+    (path, owner), user = foreign[0], machine["user"]
+    name = accounts.user_name(owner)
+    belong = f"and {len(foreign) - 1} more belong" if len(foreign) > 1 else "belongs"
+    hint = f"chown {user}: {path}" if len(foreign) == 1 else f"When no service uses it, chown -R {user}: {directory}"
+    if owner != 0 and os.stat(directory).st_uid == owner:  # the services ran under that account
+        hint += f"; or set eventstore_user: {name}"
+    yield Problem("foreign-data", f"{path} {belong} to {name}, but eventstore_user is {user}", hint)
+
+
+def _software(machine: InspectedMachine, *, installed: bool) -> Problems:
+    software = machine["software"]
+    if not installed and software["package"] and not vendor.program():
+        yield Problem(
+            "no-repositories",
+            "eventstore_archive is package, and this machine has neither apt-get nor dnf",
+            "Give the vendor's Debian package as a file or an address: it is unpacked on any distribution",
+        )
+    if not installed and not software["archive"] and not software["package"]:
+        yield Problem(
+            "no-software",
+            f"the program {_executable(machine)} does not exist, and eventstore_archive is not set",
+            "Set eventstore_archive and eventstore_archive_checksum, or install the software there",
+        )
+
+
+def _existing(path: str) -> str:
+    """The path, or the nearest directory above it that is there."""
+    while not os.path.lexists(path) and os.path.dirname(path) != path:
+        path = os.path.dirname(path)
+    return path
+
+
+def _directories(machine: InspectedMachine) -> Problems:
+    for path in dict.fromkeys(
+        [machine["software"]["root"], machine["config_dir"], *machine["directories"], machine["run_dir"]]
+    ):
+        existing = _existing(path)
+        if not os.path.isdir(existing):
+            yield Problem(
+                "not-a-directory",
+                f"{path} must be a directory, but {existing} is not a directory",
+                f"Move {existing} away, or plan another directory",
+            )
+        elif os.statvfs(existing).f_flag & os.ST_RDONLY:
+            yield Problem(
+                "read-only",
+                f"{existing} is mounted read-only",
+                "Look into dmesg: the kernel mounts a disk so after errors. Repair the disk, and mount it again",
+            )
+        elif not os.access(existing, os.W_OK | os.X_OK):
+            what = "write to" if existing == path else f"make {path} in"
+            yield Problem(
+                "not-writable",
+                f"the account {accounts.own().pw_name} is not permitted to {what} {existing}",
+                "Run the playbook with --become, or plan another directory",
+            )
+
+
+def _last_version(machine: InspectedMachine, last_versions: t.Mapping[str, str]) -> Problems:
+    """A node that is started in a version that may not follow the one it ran last can spoil its data."""
+    version = dotnet.version(machine)
+    yield from last_version.problems(last_versions, version)
+    if not last_versions:
+        for path in last_version.waiting(machine):
+            yield Problem(
+                versions.OTHER_VERSION,
+                f"{path} belongs to an interrupted upgrade, and the last version is not known",
+                "Run the interrupted playbook again, rolling_upgrade or full_stop_upgrade. If you know that the data "
+                f"have version {version}: -e preflight_last_version={version}",
+            )
+
+
+def _data(machine: InspectedMachine) -> Problems:
+    """Nodes that would start without their data: the directory was changed, emptied or is not mounted."""
+    for node in machine["nodes"]:
+        try:
+            place = planned.place(node)
+            used = data.used_for(node["config"], procfs.all_pids())
+            before = data.place(["--config", node["config"]], {})
+            found = data.losses(place, [*used, before.db if before else None])
+            if before and not found:
+                found = planned.index_left_behind(place, before)
+        except EventStoreError as error:
+            yield error.as_problem("data-unreadable")
+            continue
+        yield from found
+
+
+def _disks(paths: t.Iterable[str]) -> t.Iterator[tuple[str, int, int]]:
+    """Of each disk one of the paths, or the nearest directory above it, the free bytes, and how many are there."""
+    places = grouped((os.stat(place).st_dev, place) for place in map(_existing, paths))
+    for found in places.values():
+        yield found[0], shutil.disk_usage(found[0]).free, len(found)
+
+
+def _space(machine: InspectedMachine, *, installed: bool) -> Problems:
+    """Disks without room for the software, which takes as much as a chunk, and for the first chunk of a new node."""
+    new = [str(node["options"]["Db"]) for node in machine["nodes"] if not _has_data(node)]
+    for place, free, count in _disks(new if installed else [*new, machine["software"]["root"]]):
+        if free < count * space.CHUNK_BYTES:
+            yield Problem(
+                space.FULL,
+                f"the disk of {place} has {free // space.MIB} MiB left, but {count * space.CHUNK_BYTES // space.MIB} "
+                "MiB are needed for the first chunk of each new database and for the software",
+                "Free space, or plan another directory",
+            )
+
+
+def _has_data(node: NodePlan) -> bool:
+    return any(map(database.CHUNK.match, _names(str(node["options"]["Db"]))))
+
+
+def _tight_disks(machine: InspectedMachine) -> Problems:
+    """Disks on which databases soon cannot grow. No reason to leave anything undone on this machine or the others."""
+    for place, free, count in _disks(str(node["options"]["Db"]) for node in machine["nodes"] if _has_data(node)):
+        found = space.problem(free, place, count)
+        if found:
+            yield found
+
+
+def space_note(tight: Problem) -> str:
+    """A disk that is full, or nearly, as advice for a play that goes on."""
+    left_out = ". Until then playbook rolling_restart leaves this machine out" if tight.code == space.FULL else ""
+    return f"{tight.text}. {tight.hint}{left_out}"
+
+
+def _files(machine: InspectedMachine) -> Problems:
+    """Existing files that are unreadable or damaged; they are never overwritten."""
+    keyed = server_traits.traits(dotnet.version(machine)).reader != server_traits.RAGS
+    for service in servers(machine):
+        yield from _file(service["config"], lambda text, path: document.read(text, where=path, keyed=keyed))
+    if machine["manager"]:
+        yield from _file(machine["manager"]["watchdog"]["path"], lambda text, path: watchdog.parse(text, where=path))
+
+
+def _file(path: str, read: t.Callable[[str, str], object]) -> Problems:
+    damaged = f"Fix the file, or move it away: mv {path} {path}.damaged"
+    try:
+        text = Path(path).read_text(encoding="utf-8")
+        if not document.is_blank(text):
+            read(text, path)
+    except (FileNotFoundError, NotADirectoryError):
+        return
+    except OSError as error:
+        hint = "Run the playbook with --become, or fix the file"
+        yield Problem("file-unreadable", f"cannot be read: {error.strerror}", hint, path)
+    except UnicodeDecodeError as error:
+        yield Problem("file-damaged", f"expected UTF-8, found {error.reason} at byte {error.start}", damaged, path)
+    except EventStoreError as error:
+        yield Problem("file-damaged", str(error), damaged)
+
+
+def _notes(machine: InspectedMachine) -> t.Iterator[str]:
+    files = resource.getrlimit(resource.RLIMIT_NOFILE)[0]
+    if machine["provider"] == "process" and files < FEW_FILES:
+        yield (
+            f"a process may open {files} files on this machine, and a busy node needs more: raise nofile in limits.conf"
+        )
+    for node in machine["nodes"]:
+        key = str(node["options"].get("CertificatePrivateKeyFile", ""))
+        with contextlib.suppress(OSError):
+            if os.stat(key).st_mode & stat.S_IROTH:
+                yield f"every user of this machine can read {key}, and so has all rights on every node: chmod o-r {key}"
+    yield from machine["notes"]
+
+
+def inspect_nodes(machine: InspectedMachine) -> t.Iterator[dict[str, t.Any]]:
+    """Of each planned node whether it runs, or why not, the ClusterSize of its process, or of its file, and its TLS."""
+    running = {node["name"]: process_tree.with_config([node["config"]]) for node in machine["nodes"]}
+    reasons = start_failures.reasons(machine, [name for name, pids in running.items() if not pids])
+    for node in machine["nodes"]:
+        pids = running[node["name"]]
+        sizes = [size for size in map(process_tree.cluster_size_of, pids) if size]
+        text = _text(node["config"])
+        size = max(sizes) if sizes else in_use.cluster_size(text)
+        yield {
+            "name": node["name"],
+            "running": bool(pids),
+            **({"reason": reasons[node["name"]]} if node["name"] in reasons else {}),
+            "cluster_size": size,
+            "insecure": in_use.insecure(text),
+            **_read_operations(node),
+            **_inspect_data(node, is_running=bool(pids), is_given_up=bool(machine.get("start_empty"))),
+        }
+
+
+def _read_operations(node: NodePlan) -> dict[str, t.Any]:
+    with contextlib.suppress(EventStoreError):  # _files says so
+        hold, restore = holds.read(node["config"]), history.read_unfinished(node["config"])
+        return {**({"hold": hold._asdict()} if hold else {}), **({"restore": restore} if restore else {})}
+    return {}
+
+
+def _inspect_data(node: NodePlan, *, is_running: bool, is_given_up: bool) -> dict[str, t.Any]:
+    """Whether a node has data, of which database, and up to where. ``is_given_up``: it may be any."""
+    with contextlib.suppress(EventStoreError):  # _data says so
+        place = planned.place(node)
+        if place.in_memory:
+            return {"has_data": is_running}
+        # While data move, the planned directory has only a part of them.
+        directory = (data.noted(node["config"]) if data.losses(place) else None) or place.db
+        found = None if is_given_up else data.find(directory)
+        known = {"database": found.identity, "log_end": found.log_end} if found else {}
+        if found and found.log_end:
+            known["history"] = history.read_history(node["config"], directory)
+        return {"has_data": data.has_data(place), **known}
+    return {"has_data": None}
+
+
+def _changes_together(machine: InspectedMachine, running: t.Mapping[str, t.Sequence[int]]) -> list[str]:
+    """Options of running servers that the plan changes, and that all servers have to change at the same time."""
+    version = dotnet.version(machine)
+    found: set[str] = set()
+    for service in servers(machine):
+        if running[service["config"]]:
+            options = option_set("manager" if service is machine["manager"] else "database", version)
+            found |= {*in_use.changes_together(_text(service["config"]), service["options"], options)}
+    return sorted(found)
+
+
+def _text(path: str) -> str | None:
+    try:
+        return Path(path).read_text("utf-8-sig")
+    except (OSError, UnicodeDecodeError):  # _files says so
+        return None
+
+
+__all__ = ["inspect", "inspect_nodes"]

@@ -1,0 +1,88 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Options of other versions: what this one calls them, and what to say of those that it does not have."""
+
+from __future__ import annotations
+
+import difflib
+import functools
+import re
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import Option, OptionSet, flat, table
+
+# What 20.6 renamed; the second ones have the opposite value too. What 23.10 renamed is in ``nodes``.
+_RENAMED = {
+    "ExtHttpPort": "HttpPort",
+    "ExtHttpPortAdvertiseAs": "HttpPortAdvertiseAs",
+    "ExtIpAdvertiseAs": "ExtHostAdvertiseAs",
+    "IntIpAdvertiseAs": "IntHostAdvertiseAs",
+}
+_OPPOSITE = {"AdminOnExt": "DisableAdminUi", "GossipOnExt": "DisableGossipOnHttp", "StatsOnExt": "DisableStatsOnHttp"}
+
+# TCP for clients, the switch first. From 24.x on it is a plugin, which ends the server where there is no licence.
+CLIENT_TCP = (
+    *("EnableExternalTcp", "DisableExternalTcpTls", "AdvertiseTcpPortToClientAs"),
+    *("ExtTcpPort", "ExtTcpPortAdvertiseAs", "ExtTcpHeartbeatInterval", "ExtTcpHeartbeatTimeout"),
+    *("NodeTcpPort", "NodeTcpPortAdvertiseAs", "NodeHeartbeatInterval", "NodeHeartbeatTimeout"),
+)
+
+_INSTEAD = {
+    "IntHttpPort": "there is one HTTP port",
+    "IntHttpPortAdvertiseAs": "there is one HTTP port",
+    "UseInternalSsl": "write Insecure, the other way round",
+    "CertificatePrivateKeyFile": "CertificateFile contains the key too (PKCS #12)",
+    "CertificatePrivateKeyPassword": "up to 5.x, write CertificatePassword",
+    **dict.fromkeys(CLIENT_TCP, "from 24.x on TCP for clients needs a licence, and is set in the section TcpPlugin"),
+}
+
+
+def present(options: OptionSet, name: str) -> tuple[Option | None, bool]:
+    """This version's option for a name of any version, and whether it takes the opposite value."""
+    for old, new in _OPPOSITE.items():
+        option = options.find({flat(old): new, flat(new): old}.get(flat(name), ""))
+        if option:
+            return option, True
+    there = [option for each in _names().get(flat(name), (name,)) if (option := options.find(each))]
+    certain = [option for option in there if not options.doubt(option)]
+    return next(iter([*certain, *there]), None), False
+
+
+@functools.cache
+def _names() -> dict[str, tuple[str, ...]]:
+    """Each name, as of ``flat`` -> all names of the same option, the newest first."""
+    found = {}
+    for old in table("database"):
+        if old.renamed:
+            group = (old.renamed, old.name, *(legacy for legacy, new in _RENAMED.items() if new == old.name))
+            found.update({flat(each): group for each in group})
+    return found
+
+
+def meant(options: OptionSet, name: str, spell: t.Callable[[Option], str] = lambda option: option.name) -> str:
+    """A hint for a name that this version has no option for, in any spelling; "" if there is none."""
+    name = re.sub("[-_ ]", "", name)
+    option, is_opposite = present(options, name)
+    if option:
+        return f"write {spell(option)}{', with the opposite value' if is_opposite else ''}"
+    other_kind = "manager" if options.kind == "database" else "database"
+    if options.traits.managers and _find(table(other_kind), name):
+        return f"it is one of a {other_kind} node"
+    known = _find(table("database")[:: -1 if options.traits.managers else 1], name)  # those up to 5.x are the last
+    if not known:
+        close = difflib.get_close_matches(flat(name), [flat(each.name) for each in options], 1)
+        nearest = options.find(close[0]) if close else None
+        return f"did you mean {spell(nearest)}?" if nearest else ""
+    when = f"it was removed after {known.until}"
+    if not server_traits.has(options.version, known.since):
+        patches = "".join(f", in {each.rpartition('.')[0]} from {each} on" for each in known.earlier)
+        when = f"it is available from {known.since} on{patches}"
+    return f"{when}{f'; {_INSTEAD[known.name]}' if known.name in _INSTEAD else ''}"
+
+
+def _find(options: t.Iterable[Option], name: str) -> Option | None:
+    return next((option for option in options if flat(option.name) == flat(name)), None)
+
+
+__all__ = ["CLIENT_TCP", "meant", "present"]

@@ -1,0 +1,93 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""What a server takes without a word, and no operator can have meant."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, checks, layers
+from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import is_any
+
+
+def doubts(effective: layers.Effective) -> list[str]:
+    """One sentence each, with the option and where its value comes from."""
+    return [f"{name} ({effective[name].source}): {why}" if name else why for name, why in _doubts(effective)]
+
+
+def _doubts(effective: layers.Effective) -> t.Iterator[tuple[str, str]]:
+    """Name of an option, or none, and what is doubtful."""
+    value, version = effective.value, effective.options.version
+    given = {name: setting.option for name, setting in effective.items() if setting.source != layers.DEFAULT}
+    yield from ((name, doubt) for name, option in given.items() if (doubt := effective.options.doubt(option)))
+    if server_traits.is_known(version) is None:
+        yield "", f"nothing is known of the options of {version}, so those of {server_traits.RELEASES[-1]} are taken"
+    problem = checks.dns_name_problem(value("ClusterDns")) if value("DiscoverViaDns") else ""
+    if problem:
+        yield "ClusterDns", problem
+    if not effective.options.traits.managers:
+        for name, option in given.items():
+            if option.deprecated and server_traits.has(version, option.deprecated):
+                until = f"; later versions than {option.until} do not start with it" if option.until else ""
+                yield name, f"{f'the old name of {option.renamed}' if option.renamed else 'deprecated'}{until}"
+    elif "ClusterSize" in effective:
+        yield from _http_doubts(effective, value("ClusterSize") == 1)
+    else:
+        for name in ("IntIp", "ExtIp"):
+            if is_any(value(name)):
+                yield name, f"a manager advertises {addresses.ANY_IP}, which other servers cannot reach"
+
+
+def _http_doubts(effective: layers.Effective, is_alone: bool) -> t.Iterator[tuple[str, str]]:
+    for side in addresses.SIDES if not (effective.value("AddInterfacePrefixes") or is_alone) else ():
+        if is_any(addresses.advertised(effective.by_name, f"{side}HttpPort").host):
+            yield (
+                f"{side}Ip",
+                f"with AddInterfacePrefixes false the node gives {addresses.ANY_IP} to the others, which cannot reach "
+                f"it; set {side}IpAdvertiseAs",
+            )
+    for side, word in addresses.SIDES.items():
+        doubt = prefix_doubt(effective.by_name, side)
+        if doubt and (side == "Ext" or not is_alone):
+            yield f"{side}HttpPrefixes", f"the {word} HTTP server {doubt}"
+
+
+def prefix_doubt(options: addresses.Options, side: str) -> str:
+    """Why the others, or the collection, do not get through to the HTTP server of a side; "" if they do."""
+    given, others = addresses.prefixes(options, side), addresses.advertised(options, f"{side}HttpPort")
+    port = options[f"{side}HttpPort"]
+    if not given:
+        other = "Ext" if side == "Int" else "Int"
+        why = f"where {other}Ip is {addresses.ANY_IP} the server adds a prefix for that side only"
+        why = why if options.get("AddInterfacePrefixes", True) else "AddInterfacePrefixes is false"
+        return f"has no prefix, so it does not listen: {side}HttpPrefixes is empty, and {why}"
+    if port not in {each.port for each in addresses.http_listeners(options, side)} and not options.get(
+        f"{side}HttpPortAdvertiseAs"
+    ):
+        shown = ", ".join(given)
+        return f"does not listen on {side}HttpPort {port}, which other servers query: its prefixes are {shown}"
+    host = others.host if side == "Int" else addresses.asked(options, f"{side}HttpPort").host
+    if not is_any(host) and not addresses.answers_to(options, side, host):
+        return f"answers 400 Invalid host to {host}, at which it is queried: its prefixes are {', '.join(given)}"
+    return ""
+
+
+def client_doubt(options: addresses.Options) -> str:
+    """Why HTTP clients do not get through at the advertised address; "" if they do. Over TCP they do."""
+    others = addresses.advertised(options, "ExtHttpPort")
+    if is_any(others.host) or addresses.answers_to(options, "Ext", others.host):
+        return ""
+    return (
+        f"HTTP clients that use the advertised {others} get 400 Invalid host, because no prefix matches: set "
+        f"{any_prefixes(options)}"
+    )
+
+
+def any_prefixes(options: addresses.Options) -> str:
+    """Options with which both sides answer to every name; an IP next to * on one port is an address in use on Linux."""
+    each = (f"{side}HttpPrefixes: ['http://*:{options[f'{side}HttpPort']}/']" for side in addresses.SIDES)
+    return f"{', '.join(each)} and AddInterfacePrefixes: false"
+
+
+__all__ = ["any_prefixes", "client_doubt", "doubts", "prefix_doubt"]

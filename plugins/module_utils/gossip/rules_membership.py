@@ -1,0 +1,237 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Problems in what servers know of each other: seeds not reached, members that are missing, dead or surplus."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import members
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.findings import Findings, life, titles
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import MANAGER
+from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificate import mention
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import joined
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
+    from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ClusterView, ServerView, View
+
+
+def forgotten_nodes(cluster: ClusterView) -> Findings:
+    """Who asks all planned nodes sees the silent ones; gossip alone has forgotten them after 30 minutes."""
+    known = sum(1 for node in cluster.nodes if not node.member or node.member.is_voting)
+    if known < cluster.cluster_size:
+        yield Problem(
+            "node-forgotten",
+            f"only {known} of {cluster.cluster_size} nodes are known: the others are down for more than 30 minutes, or "
+            "were never started",
+            "Start the missing nodes. The playbook eventstore.cluster.status names them",
+        )
+
+
+def dead_managers(cluster: ClusterView) -> Findings:
+    """Dead managers that were not asked; those that were asked and are silent have separate problems."""
+    for text, node in _bereft(cluster).values():
+        yield Problem(
+            "dead-manager",
+            text,
+            f"Start the manager on {node.place}, unless it is starting now: without it, a crashed node is not "
+            "restarted. If you have removed this manager, wait: a dead member is dropped after 30 minutes",
+        )
+
+
+def _bereft(cluster: ClusterView) -> dict[Endpoint, tuple[str, ServerView]]:
+    """Dead managers whose machine's database node runs -> (text of the problem, that node)."""
+    served = {node.key.host for node in cluster.managers if node.is_alive}
+    alone = {node.key.host: node for node in cluster.nodes if node.is_alive and node.key.host not in served}
+    found = {}
+    for manager in cluster.managers:
+        if not manager.target and manager.key.host in alone:
+            node = alone[manager.key.host]
+            told = titles(view for view, _member in manager.seen)
+            text = f"the manager {manager.key} is dead in the gossip of {told}, and {node.name} runs without it"
+            found[manager.key] = (text, node)
+    for seed in cluster.seeds:  # after 30 minutes it is forgotten, and a node that was restarted has never known it
+        if seed.host in alone and cluster.node_at(seed) is None and _is_managers(cluster, seed):
+            node = alone[seed.host]
+            found[seed] = (f"{node.name} did not reach {seed}, the manager of its machine", node)
+    return found
+
+
+def _is_managers(cluster: ClusterView, seed: Endpoint) -> bool:
+    """Whether a seed is a manager: it has the managers' port, or is its nodes' only seed and no other machine's."""
+    if any(node.key.port == seed.port for node in cluster.managers):
+        return True
+    views = _views(cluster, [seed])
+    seeds = {member.key.host for view in views for member in view.listed if member.is_unresolved_seed}
+    return seeds | {view.own.key.host for view in views if view.own} == {seed.host}
+
+
+def unresolved_seeds(cluster: ClusterView) -> Findings:
+    """Seeds where a server of this cluster should be; of one that is silent or dead other problems tell."""
+    bereft = _bereft(cluster)
+    asked = [seed for seed in cluster.seeds if seed not in bereft and not cluster.is_spare(seed)]
+    known = {seed: cluster.node_at(seed) for seed in asked}
+    seeds = [
+        seed
+        for seed, server in known.items()
+        if server is None or server.own or (server.is_alive and not server.target)
+    ]
+    if not seeds:
+        return
+    there = [server.key for server in cluster.servers if server.key.host in {seed.host for seed in seeds}]
+    is_port = there and {seed.port for seed in seeds}.isdisjoint(server.key.port for server in cluster.servers)
+    which = f"these machines have {joined(map(str, there))}" if there else "no given endpoint has these addresses"
+    told, places = _listing(cluster, seeds)
+    yield Problem(
+        "gossip-port" if is_port else "unresolved-seed",
+        f"{told} did not reach {joined(map(str, seeds))} yet, given as seeds; {which}",
+        f"If a manager or a node should be there, start it, and check the network to it from {places}. If not, correct "
+        "GossipSeed on these machines, or ClusterGossipPort and the records of ClusterDns",
+    )
+
+
+def unreached_seeds(cluster: ClusterView) -> Findings:
+    """Seeds that do no harm, as no server of this cluster can be there."""
+    seeds = list(filter(cluster.is_spare, cluster.seeds))
+    if seeds:
+        told, places = _listing(cluster, seeds)
+        yield Problem(
+            "unreached-seed",
+            f"{told} did not reach {joined(map(str, seeds))}, given as seeds, and no node has these addresses",
+            f"Nothing, if nodes will be started there. If not, on {places} correct GossipSeed, or the records of "
+            "ClusterDns",
+        )
+
+
+def _listing(cluster: ClusterView, seeds: t.Sequence[Endpoint]) -> tuple[str, str]:
+    """The servers that list one of these as a seed not reached, and their machines."""
+    views = _views(cluster, seeds)
+    return titles(views), joined(dict.fromkeys(view.target.place for view in views))
+
+
+def _views(cluster: ClusterView, seeds: t.Sequence[Endpoint]) -> list[View]:
+    return [
+        view
+        for view in cluster.trusted
+        if any(member.is_unresolved_seed and member.key in seeds for member in view.listed)
+    ]
+
+
+def missing_member(cluster: ClusterView) -> Findings:
+    if cluster.never_formed:
+        return
+    others = [view for view in cluster.trusted if view.target.kind != MANAGER]
+    for node in [*cluster.asked, *cluster.managers]:
+        is_listed = node.seen or node.key in cluster.seeds
+        if node.view not in cluster.trusted or is_listed or all(view is node.view for view in others):
+            continue
+        if node in cluster.managers:
+            hint = f"the node on the same machine must have {node.key} in GossipSeed"
+        else:
+            reach = f"that other servers can reach {node.key}"
+            hint = f"check its GossipSeed, or ClusterDns and ClusterGossipPort, and {reach}"
+        yield Problem(
+            "missing-member",
+            f"{node.label} answers, but no other node lists it: it is not in the cluster, or has just started",
+            f"If it persists, on {node.place}: {hint}",
+        )
+
+
+def cut_off(cluster: ClusterView) -> Findings:
+    for node in cluster.servers:
+        blind = titles(view for view, member in node.seen if not member.is_alive)
+        if not blind or node.view not in cluster.trusted:
+            continue
+        if _is_dead_to_peers(cluster, node):
+            # As it dials the others itself, it follows although they cannot reach it (23.10.6, 24.10.4: a SAN without
+            # its address; a certificate that the others do not trust, when connections are 10 minutes old).
+            yield Problem(
+                "dead-to-peers",
+                f"{node.label} says that it is {node.state}, but is dead in the gossip of {blind}: they cannot reach "
+                f"it at {node.key}{mention(node.view.answer.certificate) if node.view else ''}",
+                f"It lacks votes in the next election. Check that its certificate carries {node.key.host}, has not "
+                "ended, and is signed by an authority in the others' TrustedRootCertificatesPath; then the network and "
+                "firewalls to there",
+            )
+        else:
+            yield Problem(
+                "cut-off",
+                f"{node.label} answers, but is dead in the gossip of {blind}",
+                f"If it persists, check the network and firewalls from there to the internal address {node.key} on "
+                f"{node.place}, HTTP and TCP",
+            )
+
+
+def _is_dead_to_peers(cluster: ClusterView, node: ServerView) -> bool:
+    """It follows or leads in its own word, and all others gossip it as dead, and it sees some of them alive."""
+    if not (cluster.is_modern and node.view and node.own and node.own.is_alive and node.own.is_in_sync):
+        return False
+    own = node.own.instance_id
+    others = [member for member in node.view.listed if member.instance_id != own and not member.is_unresolved_seed]
+    return any(member.is_alive for member in others) and not node.is_seen_alive
+
+
+def surplus_node(cluster: ClusterView) -> Findings:
+    """The leader ends it as soon as it has joined, with exit code 0, and it comes back if it is supervised."""
+    for node in _surplus(cluster):
+        yield Problem(
+            "surplus-node",
+            f"{node.label} is a member ({life(node)}), but the leader has the {cluster.cluster_size} nodes of its "
+            "ClusterSize already: it tells the node to end, with exit code 0, each time that it joins",
+            f"Stop the node on {node.place} for good, or make it a ReadOnlyReplica, or give all nodes a ClusterSize "
+            "that counts it, the leader last",
+        )
+
+
+def _surplus(cluster: ClusterView) -> list[ServerView]:
+    """Voters that want to join, or wanted to a moment ago, where no node is missing."""
+    if not cluster.is_modern or not cluster.has_quorum or len(cluster.in_sync) < cluster.cluster_size:
+        return []
+    wants = members.JOINING | members.STOPPING
+    found = [(node, node.member) for node in cluster.nodes if node.member and node.member.is_voting]
+    return [node for node, member in found if member.state in wants and cluster.is_recent(member)]
+
+
+def unexpected_member(cluster: ClusterView) -> Findings:
+    are_all_given = len(cluster.asked) >= cluster.cluster_size
+    bereft = _bereft(cluster)
+    managers = [node for node in cluster.managers if node.key not in bereft]
+    if not any(node.target for node in cluster.managers):
+        managers = [node for node in managers if not node.is_alive]  # who asks no manager expects none
+    surplus = _surplus(cluster) if are_all_given else []
+    for node in [*cluster.nodes, *managers]:
+        if node.target or node in surplus:
+            continue
+        if not are_all_given and node in cluster.nodes:
+            yield Problem(
+                "not-asked",
+                f"{node.label} is a member ({life(node)}), but was not queried",
+                "Add it to endpoints: only nodes that answer themselves count for the quorum",
+            )
+        elif node.is_alive:
+            yield Problem(
+                "unexpected-member",
+                f"{node.label} is a member ({life(node)}), but no given endpoint has this address",
+                "Add it to endpoints if it belongs to the cluster. If not, two clusters share a seed or a DNS "
+                f"name: fix GossipSeed or ClusterDns on {node.key.host}",
+            )
+        else:
+            yield Problem(
+                "old-member",
+                f"{node.label} is still listed ({life(node)}), but no given endpoint has this address",
+                "If you have removed this machine, wait: a dead member is dropped after 30 minutes",
+            )
+
+
+__all__ = [
+    "cut_off",
+    "dead_managers",
+    "forgotten_nodes",
+    "missing_member",
+    "surplus_node",
+    "unexpected_member",
+    "unreached_seeds",
+    "unresolved_seeds",
+]

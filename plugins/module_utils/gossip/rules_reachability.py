@@ -1,0 +1,343 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Problems of a server with whoever asks it: it does not answer for itself, or with what others cannot use."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import is_any
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import members
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.findings import (
+    ASK_AGAIN,
+    Doubt,
+    Findings,
+    life,
+    titles,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import (
+    MANAGER,
+    NOT_GOSSIP,
+    lets_gossip_hang,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep, tls
+from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificate import ENDS_SOON_S, mention, read
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import grouped, joined
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
+    from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ClusterView, ServerView, View
+
+DAY_S = 24 * 3600
+ENDS_NOW_S = 7 * DAY_S
+
+
+def own_cluster(cluster: ClusterView) -> Findings:
+    if cluster.single:
+        return
+    for node in cluster.asked:
+        # Of one with ClusterSize 1 the others hear nothing: they list its address as a seed, or what it was before.
+        if not _hides_gossip(node) or node.state not in members.MASTERS or node.is_seen_alive:
+            continue
+        yield Doubt(
+            (node.key,),
+            Problem(
+                "cluster-size-one",
+                f"{node.label} reports {node.state} in /info, but never answers /gossip: it runs as a separate "
+                f"cluster{_seen(cluster, node)}",
+                # With its own data it returned as the later master, and the other nodes ended (molecule/faults).
+                f"On {node.place} stop the node and set ClusterSize: {cluster.cluster_size} in its configuration. If "
+                "the other nodes form the cluster, move its data directory away before the start: writes to this node "
+                "alone are not in the cluster, and could replace those of the cluster",
+            ),
+            _silent_in_gossip(cluster, node),
+        )
+
+
+def _hides_gossip(node: ServerView) -> bool:
+    """It answers /info, and /gossip hangs."""
+    return bool(node.view and node.view.state and not node.own and lets_gossip_hang(node.view))
+
+
+def _silent_in_gossip(cluster: ClusterView, node: ServerView) -> Problem:
+    why = node.view.text if node.view else ""
+    return Problem(
+        "no-answer",
+        f"{node.label} answers /info (it is {node.state}), but not /gossip: {why}{_seen(cluster, node)}",
+        f"The node is slow, or was frozen until now. {ASK_AGAIN}. If it persists, check the load of {node.place} "
+        "and the node's log",
+    )
+
+
+def silent_master(cluster: ClusterView) -> Findings:
+    if cluster.master:
+        return  # the others have elected one, and have not all heard of it yet
+    for node in cluster.asked:
+        views = _seen_as_master(node)
+        if not views or not node.view or node.own:
+            continue
+        text = f"{node.label} is a live master in the gossip of {titles(views)}, but does not answer: {node.view.text}"
+        followers = [each.name for each in cluster.asked if each.own and each.own.state in members.SLAVES]
+        if not _is_stuck(node.view):
+            yield Problem("master-silent", text, _fault(cluster, node, node.view).hint)
+        elif followers:
+            yield Problem(
+                "master-silent",
+                f"{text}. {joined(followers)} still follow it",
+                f"The process hangs, is frozen or is slow. {ASK_AGAIN}, and check the load of {node.place}",
+            )
+        else:
+            yield Doubt(
+                (node.key,),
+                Problem(
+                    "master-silent",
+                    f"{text}. Writes are not acknowledged, and there may be no election while the others see it alive",
+                    f"The process hangs or is frozen, or its network is cut. On {node.place} check the process. If "
+                    "it does not recover, kill it, so that the others elect a new master"
+                    + (". Option WatchdogSilenceLimit lets the built-in manager do so" if cluster.managers else ""),
+                ),
+                Problem("master-silent", text, f"The process hangs or is frozen. {ASK_AGAIN}"),
+            )
+
+
+def _is_stuck(view: View) -> bool:
+    """The kernel accepts connections, and the process does not answer."""
+    return view.error == sweep.TIMEOUT and not view.answer.is_unreached
+
+
+def _seen_as_master(node: ServerView) -> list[View]:
+    return [view for view, member in node.seen if member.is_master and member.is_alive]
+
+
+def no_answer(cluster: ClusterView) -> Findings:
+    for node in [*cluster.asked, *cluster.managers]:
+        view = node.view
+        if view is None or view.gossip or node is cluster.master or (_seen_as_master(node) and not cluster.master):
+            continue
+        if not _hides_gossip(node):
+            yield _fault(cluster, node, view)
+            continue
+        silent = _silent_in_gossip(cluster, node)
+        if node.is_seen_alive or node.state not in members.MASTERS | members.SEEKING:
+            yield silent
+        elif node.state in members.SEEKING:
+            # Who follows a cluster has found its seeds; and others see only who gossips.
+            problem = Problem(
+                "gossip-not-ready",
+                f"{node.label} answers /info (it is {node.state}), but not /gossip: {view.text}{_seen(cluster, node)}",
+                f"The node has not resolved its seeds yet. On {node.place}, if DiscoverViaDns is on, check that "
+                "ClusterDns resolves, and search the node's log for 'Error while retrieving cluster members'",
+            )
+            yield Doubt((node.key,), problem, silent)
+
+
+def wildcard(cluster: ClusterView) -> Findings:
+    """A node with IntIp 0.0.0.0 and AddInterfacePrefixes false gives that to the others (Program.cs)."""
+    for view in cluster.views:
+        if view.gossip and is_any(view.gossip.server.host):
+            yield Problem(
+                "wildcard-address",
+                f"{view.target.label} advertises {view.gossip.server}, which no other machine can reach",
+                f"On {view.target.place} set IntIp to the machine's address, or IntIpAdvertiseAs to the address at "
+                "which other servers reach it",
+            )
+
+
+def impostor(cluster: ClusterView) -> Findings:
+    for view in cluster.impostors:
+        server = view.gossip.server if view.gossip else None
+        if server is None or is_any(server.host):
+            continue
+        yield Problem(
+            "not-itself",
+            f"the server at {view.target.label} advertises {server}, {_whose(cluster, view, server)}; its answer is "
+            "ignored",
+            "Check address and internal of this endpoint, and that there is no proxy, port forwarding or second "
+            "machine with the same address. With *AdvertiseAs options, internal is the advertised address",
+        )
+
+
+def _whose(cluster: ClusterView, view: View, server: Endpoint) -> str:
+    """Why the address that a server gives as its own is wrong, as the end of a sentence."""
+    if not view.own:
+        return "but lists no such member"
+    others = [each for each in cluster.views if each is not view]
+    for other in others:
+        if server in (other.target.address, other.target.internal):
+            return f"which is the address of {other.target.label}"
+    for other in others:
+        if other.gossip and other.gossip.server == server:
+            return f"like {other.target.label}"
+    return f"but is expected at {view.target.internal}"
+
+
+def certificates_end(cluster: ClusterView) -> Findings:
+    """The servers say so in their log alone, once a day."""
+    for view in cluster.views:
+        certificate = read(view.answer.certificate)
+        left_s = certificate.ends - view.answer.time if certificate else ENDS_SOON_S
+        if view.error in {*tls.MISTRUSTED, tls.HANDSHAKE} or left_s >= ENDS_SOON_S:
+            continue
+        days = f"{left_s / DAY_S:.1f} days left"
+        if left_s < ENDS_NOW_S:
+            yield Problem(
+                "certificate-ends",
+                f"{view.target.label} has only {days}: the {certificate}",
+                "Give the node a new certificate and reload it now: once it expires, clients refuse it, and a restart "
+                "fails",
+            )
+        else:
+            yield Problem(
+                "certificate-ends-soon",
+                f"{view.target.label} has {days}: the {certificate}",
+                "Give the node a new certificate and reload it",
+            )
+
+
+def _no_answer(hint: str) -> Problem:
+    return Problem("no-answer", "{label} does not answer: {why}", hint)
+
+
+_STRANGER = _no_answer("Something other than a {kind}, or a proxy, answers on {address}: check address and port")
+_FAULTS = {
+    sweep.UNRESOLVED: Problem(
+        "name-unresolved",
+        "{label} cannot be asked: {why}",
+        "Correct the name, its DNS records, or /etc/hosts on the machine that asks; or give the address",
+    ),
+    sweep.IS_TLS: Problem(
+        "tls-expected",
+        "{label} does not answer: {why}",
+        "Give tls with the authority (ca) that signed the nodes' certificates",
+    ),
+    tls.PLAIN_HTTP: Problem(
+        "plain-http",
+        "{label} cannot be asked: {why}",
+        "The node runs with Insecure: true, or the port is not the node's: leave tls out for a cluster without TLS; "
+        "nodes with and without TLS form no cluster",
+    ),
+    tls.UNTRUSTED: Problem(
+        "certificate-untrusted",
+        "{label} is not trusted, its certificate is signed by an authority that is not in ca: {why}",
+        "Give as ca the authority that signed this certificate; if it is the one that all nodes trust, give {place} a "
+        "certificate that it has signed, and reload",
+    ),
+    tls.WRONG_NAME: Problem(
+        "certificate-name",
+        "{label} is not trusted, its certificate is for another name: {why}",
+        "Ask it at an address or name that the certificate carries, or give that one as server_name. If the nodes dial "
+        "it so, give {place} a certificate that carries it: without, they see the node as dead",
+    ),
+    tls.EXPIRED: Problem(
+        "certificate-expired",
+        "{label} is not trusted, its certificate has ended: {why}",
+        "If the certificate has ended, give {place} a new one and reload: connections between nodes live on, but a "
+        "restart fails. If it has not, the authority's has, or the clock of the machine that asks is wrong",
+    ),
+    tls.NOT_YET_VALID: Problem(
+        "certificate-not-yet-valid",
+        "{label} is not trusted, its certificate has not begun: {why}",
+        "Check the clocks of {place} and of the machine that asks; if they are right, give the node a certificate that "
+        "is valid now",
+    ),
+    tls.HANDSHAKE: Problem(
+        "tls-handshake",
+        "{label} cannot be asked: {why}",
+        "A key of 1024 bits or a SHA-1 signature is accepted at the start, but every connection then fails: give "
+        "{place} another certificate, and reload by SIGHUP or restart. If that is not it, check what listens at "
+        "{address}",
+    ),
+    sweep.REFUSED: _no_answer(
+        "Nothing is listening on {address}. Check on {place} that the {kind} is running, and that {options} match. If "
+        "it does not start, check its log"
+    ),
+    sweep.UNREACHABLE: _no_answer(
+        "There is no route to {ip} from the machine that asks: check address and network, and that {place} is up"
+    ),
+    sweep.CLOSED: _no_answer(
+        "Check the {kind}'s log on {place}: it is stopping, or a proxy or firewall closes connections"
+    ),
+    sweep.TIMEOUT: _no_answer("{place} is down, or a firewall drops packets to {address}"),
+    **dict.fromkeys((sweep.NOT_HTTP, sweep.TOO_LONG, NOT_GOSSIP), _STRANGER),
+}
+_STUCK = _no_answer(
+    "The {kind} is slow, hangs or is frozen: check its process on {place}, and restart it if this persists"
+)
+_USER_REFUSED = Problem(
+    "user-refused",
+    "{label} refuses gossip to this user: {why}",
+    "This node shows its gossip only to logged-in users: give user and password, of one of the group $ops or $admins. "
+    "If they are given, they are wrong",
+)
+_GOSSIP_OFF = Problem(
+    "gossip-off",
+    "{label} has gossip over HTTP switched off: {why}",
+    "On {place} set DisableGossipOnHttp: false: without /gossip its state in the cluster is unknown",
+)
+SILENT_CODES = frozenset(fault.code for fault in [*_FAULTS.values(), _USER_REFUSED, _GOSSIP_OFF])
+# 23.10 ends once, 24.10 and 26.1 twice, the first end of 26.1 now and then with 1.
+_TRUNCATES = ". After an election a node may have to truncate its log: it ends once or twice before a start that joins"
+# These programs serve HTTP for database nodes up to 5.0: Windows' own, and Mono's. They answer 404 where none is.
+_HTTP_SERVERS = ("Microsoft-HTTPAPI", "Mono-HTTPAPI")
+
+
+def _of_status(cluster: ClusterView, view: View) -> Problem:
+    """By the HTTP status. Only a server that answers /info is known to be a node: strangers give any status."""
+    answer = view.answer
+    runs_http = answer.status != 404 and answer.server.startswith(_HTTP_SERVERS)
+    if answer.status == 401:
+        return _USER_REFUSED
+    if view.state and answer.status == 404:
+        if cluster.is_modern or answer.certificate:
+            return _GOSSIP_OFF
+        # Up to 5.x it may be the other port of two.
+        return _no_answer(
+            "On {place} set GossipOnExt: true, or use the internal HTTP address as the endpoint's address"
+        )
+    if runs_http and answer.status == 400:
+        return _no_answer(
+            "The server does not accept this address, or is stopping: query an address of its HTTP prefixes"
+        )
+    return _no_answer("Check the {kind}'s log on {place}") if view.state or runs_http else _STRANGER
+
+
+def _fault(cluster: ClusterView, node: ServerView, view: View) -> Problem:
+    """Why a server does not answer for itself, and the remedy."""
+    if view.error == sweep.STATUS:
+        found = _of_status(cluster, view)
+    else:
+        found = _STUCK if _is_stuck(view) else _FAULTS[view.error]
+    address = view.target.address
+    hint = found.hint.format(
+        place=node.place,
+        kind="manager" if view.target.kind == MANAGER else "database node",
+        address=address,
+        ip=address.host,
+        options=view.target.options or ("NodeIp and NodePort" if cluster.is_modern else "ExtIp and ExtHttpPort"),
+    )
+    if view.error == sweep.REFUSED and cluster.is_modern and any(cluster.is_recent(each) for _view, each in node.seen):
+        hint += _TRUNCATES
+    text = found.text.format(label=node.label, why=view.text)
+    return Problem(found.code, f"{text}{mention(view.answer.certificate)}{_seen(cluster, node)}", hint)
+
+
+def _seen(cluster: ClusterView, node: ServerView) -> str:
+    """How the other nodes list this one, to be added to a sentence."""
+    if not node.seen:
+        return ". No other node lists it" if any(view.target != node.target for view in cluster.trusted) else ""
+    words = grouped((life(member), view.target.title) for view, member in node.seen)
+    if len(words) == 1 and len(node.seen) > 1:
+        return f". All others that answer list it as {next(iter(words))}"
+    return ". Others list it as " + "; as ".join(f"{word}, by {joined(names)}" for word, names in words.items())
+
+
+__all__ = [
+    "SILENT_CODES",
+    "certificates_end",
+    "impostor",
+    "no_answer",
+    "own_cluster",
+    "silent_master",
+    "wildcard",
+]

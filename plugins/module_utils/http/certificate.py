@@ -1,0 +1,218 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""What a certificate says of itself, read from its DER form: to tell why it is not trusted, and when it ends.
+
+Python gives the fields of a trusted certificate only, and managed hosts have no library that reads the others. Nothing
+is verified here: that is OpenSSL's work. The layout is that of RFC 5280, section 4.1.
+"""
+
+from __future__ import annotations
+
+import base64
+import binascii
+import contextlib
+import ipaddress
+import re
+import typing as t
+from datetime import datetime, timezone
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
+from ansible_collections.eventstore.cluster.plugins.module_utils.http import tls
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import printable
+
+# From 30 days on the servers warn, in their log alone; see CertificateExpiryMonitor of 20.10 to 26.1.
+ENDS_SOON_S = 30 * 24 * 3600
+MAX_BYTES = 64 * 1024
+MAX_NAMES = 100
+MAX_TEXT = 253
+
+_BLOCK = re.compile("-----BEGIN CERTIFICATE-----([^-]*)-----END CERTIFICATE-----\n?")
+_SEQUENCE, _BIT_STRING, _OCTETS, _UTC_TIME, _LONG_TIME = 0x30, 0x03, 0x04, 0x17, 0x18
+_VERSION, _EXTENSIONS, _DNS_NAME, _IP_ADDRESS = 0xA0, 0xA3, 0x82, 0x87
+_ALTERNATIVE_NAMES = b"\x55\x1d\x11"  # 2.5.29.17
+_KEY_USAGE, _PURPOSES = b"\x55\x1d\x0f", b"\x55\x1d\x25"  # 2.5.29.15, 2.5.29.37
+_ATTRIBUTES = {b"\x55\x04\x03": "CN", b"\x55\x04\x06": "C", b"\x55\x04\x0a": "O", b"\x55\x04\x0b": "OU"}
+# What a certificate may be used for, in the words of RFC 5280: bits of the key usage, and extended key usages.
+_BITS = {0x80: "digitalSignature", 0x20: "keyEncipherment", 0x08: "keyAgreement"}
+_PURPOSE = b"\x2b\x06\x01\x05\x05\x07\x03"  # 1.3.6.1.5.5.7.3
+_KNOWN_PURPOSES = {_PURPOSE + b"\x01": "serverAuth", _PURPOSE + b"\x02": "clientAuth"}
+_ENCODINGS = {0x0C: "utf-8", 0x1E: "utf-16-be"}  # the other kinds of text are ASCII, or close to it
+
+
+class CertificateFacts(t.TypedDict):
+    """A certificate as modules return it."""
+
+    subject: str
+    names: list[str]
+    not_before: str
+    not_after: str
+    thumbprint: str
+    usages: list[str]
+
+
+class Certificate(t.NamedTuple):
+    """``names``: DNS names and addresses that it stands for; ``begins``, ``ends``: seconds since 1970.
+
+    ``thumbprint``: as the servers log it, the SHA-1 of the whole in capitals. ``usages``: those of a node that it is
+    for; without extended key usages, it is for any.
+    """
+
+    subject: str
+    names: tuple[str, ...]
+    begins: int
+    ends: int
+    thumbprint: str = ""
+    usages: tuple[str, ...] = ()
+
+    def facts(self) -> CertificateFacts:
+        return {
+            "subject": self.subject,
+            "names": list(self.names),
+            "not_before": _text_of(self.begins),
+            "not_after": _text_of(self.ends),
+            "thumbprint": self.thumbprint,
+            "usages": list(self.usages),
+        }
+
+    def __str__(self) -> str:
+        names = f", for {', '.join(self.names[:10])}" if self.names else ", without alternative names"
+        times = f"from {_text_of(self.begins)} to {_text_of(self.ends)}"
+        return f"certificate {self.subject or 'without a subject'}{names}, {times}"
+
+
+class _Element(t.NamedTuple):
+    tag: int
+    content: bytes
+
+
+def parse(der: bytes) -> Certificate:
+    """Read one certificate; FormatError if it is none."""
+    if len(der) > MAX_BYTES:
+        raise FormatError(f"a certificate of {len(der)} bytes, more than {MAX_BYTES}")
+    whole = _one(der, _SEQUENCE)
+    signed = _elements(_elements(whole)[0].content)
+    fields = signed[1:] if signed and signed[0].tag == _VERSION else signed
+    if len(fields) < 6:
+        raise FormatError(f"a certificate of {len(fields)} fields")
+    _serial, _algorithm, _issuer, validity, subject, _key, *rest = fields
+    times = _elements(validity.content)
+    if len(times) != 2:
+        raise FormatError("a certificate without two times")
+    begins, ends = map(_seconds, times)
+    extensions = dict(_extensions(rest))
+    names = tuple(_names(extensions)) if _ALTERNATIVE_NAMES in extensions else ()
+    return Certificate(_subject(subject.content), names, begins, ends, tls.thumbprint(der), tuple(_usages(extensions)))
+
+
+def read(der: bytes) -> Certificate | None:
+    """The one that a server has shown; None where it has shown none that can be read."""
+    with contextlib.suppress(FormatError):
+        return parse(der)
+    return None
+
+
+def mention(der: bytes) -> str:
+    """What a server has shown, to be added to a sentence; empty without a certificate."""
+    found = read(der)
+    return f"; it shows the {found}" if found else ""
+
+
+def in_pem(text: str) -> dict[str, Certificate]:
+    """The certificates of a text by their own texts, in their order; all other text is ignored."""
+    try:
+        return {found[0]: parse(base64.b64decode(found[1])) for found in _BLOCK.finditer(text)}
+    except binascii.Error as error:
+        raise FormatError(f"a certificate that is not base64: {error}") from None
+
+
+def _one(data: bytes, tag: int) -> bytes:
+    """The content of the first element, which has to be of this kind."""
+    found = _elements(data)
+    if not found or found[0].tag != tag:
+        raise FormatError(f"not DER: expected an element of kind {tag:#x}")
+    return found[0].content
+
+
+def _elements(data: bytes) -> list[_Element]:
+    """The elements side by side in ``data``, not what is inside them; FormatError if they do not fill it."""
+    found, position = [], 0
+    while position < len(data):
+        if position + 2 > len(data):
+            raise FormatError("not DER: it is cut off")
+        tag, length = data[position], data[position + 1]
+        position += 2
+        if length & 0x80:
+            size = length & 0x7F
+            if not 1 <= size <= 3:  # more would be longer than MAX_BYTES, none is BER
+                raise FormatError("not DER: the length of an element")
+            length = int.from_bytes(data[position : position + size], "big")
+            position += size
+        if position + length > len(data):
+            raise FormatError("not DER: an element is longer than what is around it")
+        found.append(_Element(tag, data[position : position + length]))
+        position += length
+    if not found:
+        raise FormatError("not DER: expected an element, got nothing")
+    return found
+
+
+def _seconds(time: _Element) -> int:
+    text = time.content.decode("ascii", "replace")
+    if time.tag == _UTC_TIME:
+        text = ("20" if text[:2] < "50" else "19") + text
+    elif time.tag != _LONG_TIME:
+        raise FormatError("a certificate's time that is none")
+    try:
+        return int(datetime.strptime(f"{text}+0000", "%Y%m%d%H%M%SZ%z").timestamp())
+    except ValueError:
+        raise FormatError(f"a certificate's time is {printable(text, 20)!r}") from None
+
+
+def _subject(content: bytes) -> str:
+    """``CN=eventstoredb-node, O=…``; attributes of no interest are left out."""
+    texts = []
+    for relative in _elements(content) if content else ():
+        for pair in _elements(relative.content):
+            kind, value, *_rest = [*_elements(pair.content), _Element(0, b"")]
+            if kind.content in _ATTRIBUTES:
+                text = value.content.decode(_ENCODINGS.get(value.tag, "latin-1"), "replace")
+                texts.append(f"{_ATTRIBUTES[kind.content]}={printable(text, MAX_TEXT)}")
+    return ", ".join(texts[:MAX_NAMES])
+
+
+def _extensions(rest: t.Iterable[_Element]) -> t.Iterator[tuple[bytes, bytes]]:
+    """The kind of each extension, and its value."""
+    for part in rest:
+        if part.tag != _EXTENSIONS:
+            continue
+        for extension in _elements(_one(part.content, _SEQUENCE)):
+            kind, *values = _elements(extension.content)
+            if values and values[-1].tag == _OCTETS:
+                yield kind.content, values[-1].content
+
+
+def _usages(extensions: t.Mapping[bytes, bytes]) -> t.Iterator[str]:
+    if _KEY_USAGE in extensions:
+        _unused, *octets = _one(extensions[_KEY_USAGE], _BIT_STRING) or b"\0"
+        yield from (name for bit, name in _BITS.items() if octets and octets[0] & bit)
+    if _PURPOSES not in extensions:
+        yield from _KNOWN_PURPOSES.values()
+        return
+    found = {each.content for each in _elements(_one(extensions[_PURPOSES], _SEQUENCE))}
+    yield from (name for purpose, name in _KNOWN_PURPOSES.items() if purpose in found)
+
+
+def _names(extensions: t.Mapping[bytes, bytes]) -> t.Iterator[str]:
+    """The alternative names, as far as they are DNS names and addresses."""
+    for name in _elements(_one(extensions[_ALTERNATIVE_NAMES], _SEQUENCE))[:MAX_NAMES]:
+        if name.tag == _DNS_NAME:
+            yield printable(name.content.decode("ascii", "replace"), MAX_TEXT)
+        elif name.tag == _IP_ADDRESS and len(name.content) in (4, 16):
+            yield str(ipaddress.ip_address(name.content))
+
+
+def _text_of(seconds: int) -> str:
+    return datetime.fromtimestamp(seconds, timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
+
+
+__all__ = ["ENDS_SOON_S", "Certificate", "CertificateFacts", "in_pem", "mention", "parse", "read"]

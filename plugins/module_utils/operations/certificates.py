@@ -1,0 +1,90 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Lets a node load the new certificate that a program on its machine has written, if the other nodes accept it."""
+
+from __future__ import annotations
+
+import os
+import tempfile
+import time
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.certificates import loading, sets, trial
+from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep, tls
+from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificate import Certificate, in_pem, read
+from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
+
+ANSWER_S = 5.0
+RELOAD_S = 30.0
+# Of another node: it says nothing of the new certificate, and that node needs a new one itself.
+_EXPIRED = "certificate has expired"
+
+
+class Files(t.TypedDict):
+    """The options of a node that name its files."""
+
+    certificate: str
+    key: str
+    authorities: str
+    password: str | None
+
+
+def load(name: str, files: Files, endpoints: t.Sequence[t.Any], reload: t.Callable[[], None]) -> str:
+    """Reload the node if it serves another certificate than its file has; ServiceError if that would harm it."""
+    address = next(str(each["address"]) for each in endpoints if each["name"] == name)
+    wanted = next(iter(in_pem(Path(files["certificate"]).read_text("ascii", "replace")).values()), None)
+    if wanted is None:
+        raise ServiceError("holds no certificate in PEM form", where=files["certificate"], hint="Nothing was loaded")
+    served = _served(address)
+    if served is None:
+        raise ServiceError("the node shows no certificate", where=name, hint="Nothing was loaded. Check that it runs")
+    fault = loading.fault(files["certificate"], files["key"], files["authorities"], files["password"])
+    if served.thumbprint == wanted.thumbprint:
+        if fault:  # a renewal has written the key or the CA alone, or none has come in time
+            raise ServiceError(
+                f"the node runs, and could not start again: {fault}",
+                where=name,
+                hint="Correct the files before its next restart",
+            )
+        return f"nothing new, {int((served.ends - time.time()) // 86400)} days left"
+    refusals = {} if fault else _refusals(files, [each for each in endpoints if each["name"] != name])
+    why = fault or "; ".join(f"{other} {why}" for other, why in refusals.items() if why and _EXPIRED not in why)
+    if why:
+        raise ServiceError(
+            f"the new certificate was not loaded: {why}",
+            where=name,
+            hint="The node runs on with the present one. Correct the files before its next restart",
+        )
+    reload()
+    if not wait_until(
+        lambda: _served(address),
+        lambda now: now is not None and now.thumbprint == wanted.thumbprint,
+        timeout_s=RELOAD_S,
+    ).ok:
+        raise ServiceError(
+            f"still serves another certificate than {files['certificate']}, {RELOAD_S:g} s after a reload",
+            where=name,
+            hint="Read the log of the node",
+        )
+    return f"loaded the {wanted}"
+
+
+def _served(address: str) -> Certificate | None:
+    request = sweep.Request(Endpoint.parse(address, names=True), "/info")
+    with sweep.Sweeper(sweep.Access(tls.looking())) as sweeper:
+        return read(sweeper.sweep([request], timeout_s=ANSWER_S)[0].certificate)
+
+
+def _refusals(files: Files, others: t.Sequence[t.Any]) -> dict[str, str]:
+    """Why the nodes that run would not take this one for a node with the new certificate."""
+    with tempfile.TemporaryDirectory() as directory:
+        names = {sets.BUNDLE: files["certificate"], sets.KEY: files["key"], sets.FOLDER: files["authorities"]}
+        for name, path in names.items():
+            os.symlink(path, os.path.join(directory, name))
+        return trial.refusals(directory, directory, others, files["password"])
+
+
+__all__ = ["Files", "load"]

@@ -1,0 +1,105 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Makes of a backup one with which another cluster may start: no password of the first cluster works in it.
+
+A node is started alone with the backup, where only its machine can reach it, and its users are changed. What it leaves
+is a backup of the other cluster, whose nodes never have the former passwords.
+"""
+
+from __future__ import annotations
+
+import time
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin import canary
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.users import DISABLED, PRESENT, Users, Wanted
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, store, verify
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, GossipError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json
+from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
+
+if t.TYPE_CHECKING:
+    import ssl
+
+    from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import Target
+
+NODE = "clone"  # in the names of these backups
+
+
+class Access(t.NamedTuple):
+    """How the users are changed. ``password``: that of ``admin`` in the backup; ``users``: as they shall be."""
+
+    admin: Wanted
+    password: str
+    users: t.Sequence[Wanted]
+    tls: ssl.SSLContext | None
+    server_name: str
+
+
+def make(
+    source: store.Backup, backups: store.Store, software: verify.Software, access: Access | None, timeout_s: float
+) -> tuple[store.Backup, list[str]]:
+    """The new backup in ``backups``, and what was changed. ``access``: None where nodes have no users."""
+    began = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
+    new = store.Backup(cluster=backups.path.name, node=NODE, version=software.version, time=began)
+    db = Path(software.options["Db"])
+    if not db.is_dir():
+        raise ServiceError(
+            "there is no such directory", where=str(db), hint="Run playbook eventstore.cluster.site first"
+        )
+    backups.create()
+    copying.require_whole(source)
+    copying.require_sound(source)
+    backups.clear()
+    for each in backups.all():
+        if each.node == NODE:  # of a run that was killed
+            backups.remove(each)
+    scratch = backups.path / verify.SCRATCH
+    with verify.alone(scratch):
+        verify.clear(scratch)
+        copying.require_space(backups.path, source.size)
+        verify.fill(scratch, source, store.account(db))
+        tls, name = (access.tls, access.server_name) if access else (None, "")
+        with verify.leading(scratch, source, software, timeout_s, tls, name) as node:
+            changes = replace_users(node, access) if access else []
+        copying.fill(backups, new, str(scratch / copying.DB), str(scratch / copying.INDEX), source, lambda: None)
+    return new, changes
+
+
+def replace_users(node: Target, access: Access) -> list[str]:
+    """Give the users their passwords, and disable those that get none; the changes in words."""
+    there = Users([node], access.tls, access.admin.name, access.password)
+
+    def log_in() -> GossipError | None:
+        try:
+            there.log_in()
+        except GossipError as error:  # at first a node knows no user
+            return error
+        return None
+
+    refused = wait_until(log_in, lambda error: error is None, timeout_s=verify.READ_S).last
+    if refused:
+        raise GossipError(
+            f"{refused.problem}. Nothing was cloned", hint=f"Set clone_password to that of {access.admin.name} in it"
+        )
+    there.bring([access.admin], check=False)
+    admin = Admin(access.tls, access.admin.name, access.admin.password or "")
+    canary.fly([node], admin)  # what the node reads is as new as its log: it lists all users
+    kept = [each for each in access.users if each.password or each.state != PRESENT]
+    known = {access.admin.name, *(each.name for each in kept)}
+    others = [Wanted(name, state=DISABLED) for name in _names(admin, node) if name not in known]
+    return t.cast("list[str]", there.bring([*kept, *others], check=False)["changes"])
+
+
+def _names(admin: Admin, node: Target) -> list[str]:
+    """The logins of all users."""
+    answer = admin.get([node], "/users/")[0]
+    try:
+        return [str(each["loginName"]) for each in parse_json(answer.body)["data"]]
+    except (FormatError, KeyError, TypeError):
+        raise GossipError(f"GET /users/: {answer.text or 'it lists no users'}", where=node.label) from None
+
+
+__all__ = ["Access", "make", "replace_users"]

@@ -1,0 +1,104 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""How the last run of each timer has ended, next to the data of a node: the manager and the exporter read it there."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import re
+import time
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import contents, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import LAST_BACKUP, NOTES
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations.units import JOBS
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json, printable
+
+RESULT = f"{NOTES}run-"
+# The name of the backup that was last taken away; the file has the time at which that was done.
+LAST_SENT = f"{NOTES}sent"
+# The name of the backup with which a node was last started as a proof.
+LAST_PROOF = f"{NOTES}proof"
+# The name of the backup that has failed the last verification; a verification that succeeds removes it.
+FAILED_PROOF = f"{NOTES}proof-failed"
+MAX_TEXT = 500
+INTERRUPTED = "interrupted"
+_FAILED = re.compile(rb'^eventstore_machine_job_failed\{[^}]*\bjob="([a-z]+)",reason="([a-z0-9-]+)"\} 1$', re.MULTILINE)
+
+
+def note(data: str, job: str, code: str, text: str) -> None:
+    """Keep the result of a run next to the data of a node. ``code``: why it was refused or has failed, else empty."""
+    _write(data, {"job": job, "code": code, "text": printable(text, MAX_TEXT)})
+
+
+def note_start(data: str, job: str) -> None:
+    """Note that a job runs, so that a power cut is seen afterwards. The result of the run before stays."""
+    _write(data, {"job": job, "code": "", "text": "", **results(data).get(job, {}), "running": True})
+
+
+def _write(data: str, result: t.Mapping[str, t.Any]) -> None:
+    now = time.time()
+    store.note(data, RESULT + result["job"], json.dumps({**result, "time": now, "boot": procfs.boot_id()}) + "\n", now)
+
+
+def is_of_earlier_boot(result: t.Mapping[str, t.Any]) -> bool:
+    """Return whether the machine has booted since a result was noted."""
+    return bool(result.get("boot") != procfs.boot_id())
+
+
+def results(data: str | Path) -> dict[str, dict[str, t.Any]]:
+    """Job -> what was noted of its last run; nothing of a job that never ran."""
+    found = {}
+    for job in JOBS:
+        with contextlib.suppress(OSError, FormatError):
+            said = parse_json(Path(data, RESULT + job).read_bytes())
+            if isinstance(said, dict) and isinstance(said.get("code"), str):
+                if said.get("running") and is_of_earlier_boot(said):
+                    said.update(code=INTERRUPTED, text="the machine went down during the run", running=False)
+                found[job] = said
+    return found
+
+
+def read_last(data: str) -> dict[str, dict[str, t.Any]]:
+    """Return the name and the age in seconds of the last backup of a node, of its last copy and verification."""
+    found = {}
+    notes = {"backup": LAST_BACKUP, "sent": LAST_SENT, "verified": LAST_PROOF, "failed": FAILED_PROOF}
+    for kind, name in notes.items():
+        with contextlib.suppress(FileNotFoundError), contents.opened(Path(data, name)) as stream:
+            backup = printable(stream.read(MAX_TEXT).decode("utf-8", "replace").strip())
+            found[kind] = {"name": backup, "age": time.time() - os.fstat(stream.fileno()).st_mtime}
+    return found
+
+
+def problem(job: str, reason: str, host: str, prefix: str) -> Problem:
+    """Return the problem of a job whose last run has failed."""
+    return Problem(
+        "job-failed",
+        f"the last run of the job {job} was refused or failed: {reason}",
+        f"Read its log on this machine: journalctl -u {prefix}-{job}",
+        host,
+    )
+
+
+def problems(metrics: bytes, host: str, prefix: str) -> list[Problem]:
+    """The jobs whose last run has failed, by what the manager or the exporter of a machine serves as metrics."""
+    failed = {job.decode(): reason.decode() for job, reason in _FAILED.findall(metrics)}
+    return [problem(job, reason, host, prefix) for job, reason in failed.items()]
+
+
+__all__ = [
+    "LAST_PROOF",
+    "LAST_SENT",
+    "is_of_earlier_boot",
+    "note",
+    "note_start",
+    "problem",
+    "problems",
+    "read_last",
+    "results",
+]

@@ -1,0 +1,95 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""What the jobs of a machine's timers need to know, from the plan and the inventory's variables."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.store import DIRECTORY
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations import units
+from ansible_collections.eventstore.cluster.plugins.module_utils.paths import join
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.operations.certificates import Files
+    from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import MachinePlan, Options, Plan
+
+Variables = t.Mapping[str, t.Any]
+
+KEEP = 7
+SCHEDULES = {
+    units.BACKUP: "eventstore_backup_schedule",
+    units.SCAVENGE: "eventstore_scavenge_schedule",
+    units.CERTIFICATES: "eventstore_certificates_schedule",
+}
+_OTHERS = ("backup_dir", "backup_keep", "backup_send", "admin_user", "admin_password")
+# The variables that are read here.
+VARIABLES = (*SCHEDULES.values(), *(f"eventstore_{name}" for name in _OTHERS))
+
+
+def schedules(variables: Variables) -> dict[str, str]:
+    """When each job runs; a job that another one starts has no time."""
+    found = {job: str(variables[name]) for job, name in SCHEDULES.items() if variables.get(name)}
+    return {**found, **({units.SEND: ""} if units.BACKUP in found and variables.get("eventstore_backup_send") else {})}
+
+
+def program(machine: MachinePlan) -> str:
+    """The built-in manager, which is installed for the timers alone where there is neither manager nor exporter."""
+    server = machine["manager"] or machine["exporter"]
+    return server["program"] if server else join(machine["software"]["root"], "es-manager.pyz")
+
+
+def prefix(machine: MachinePlan) -> str:
+    """The first part of the names of the machine's units, which no node's unit has."""
+    if machine["manager"]:
+        return f"{machine['manager']['service']}-job"
+    node = machine["nodes"][0]
+    return f"{node['service'][: -len(node['name'])]}job"
+
+
+def settings(plan: Plan, host: str, variables: Variables, peers: t.Iterable[str] | None = None) -> dict[str, t.Any]:
+    """What es_manager/jobs.py reads. ``peers``: the machines with the same backup schedule, by default all."""
+    machine = plan["hosts"][host]
+    return {
+        "units": prefix(machine),
+        "cluster": {
+            "name": plan["cluster_name"],
+            "endpoints": plan["endpoints"],
+            "cluster_size": plan["cluster_size"],
+            # As the nodes of this machine trust them; the plan's own are the controller's.
+            "tls": plan["tls"] and {"ca": machine["nodes"][0]["options"]["TrustedRootCertificatesPath"]},
+        },
+        "nodes": [
+            {
+                "name": f"{host}/{node['name']}",
+                "data": node["options"]["Db"],
+                "index": node["options"].get("Index"),
+                "log": node["log"],
+                "service": node["service"],
+                "certificate": certificate_files(node["options"]) if plan["tls"] else None,
+            }
+            for node in machine["nodes"]
+        ],
+        "peers": sorted({host, *(plan["hosts"] if peers is None else peers)}),
+        "schedules": schedules(variables),
+        "path": variables.get("eventstore_backup_dir") or DIRECTORY,
+        "keep": int(variables.get("eventstore_backup_keep") or KEEP),
+        "send": variables.get("eventstore_backup_send"),
+        "user": variables.get("eventstore_admin_user") or "admin",
+        "password": variables.get("eventstore_admin_password"),
+    }
+
+
+def certificate_files(options: Options) -> Files | None:
+    """None where the node has its certificate from somewhere else, as from a file with both."""
+    if not options.get("CertificateFile") or not options.get("CertificatePrivateKeyFile"):
+        return None
+    return {
+        "certificate": options["CertificateFile"],
+        "key": options["CertificatePrivateKeyFile"],
+        "authorities": options.get("TrustedRootCertificatesPath", "/etc/ssl/certs"),
+        "password": options.get("CertificatePrivateKeyPassword"),
+    }
+
+
+__all__ = ["SCHEDULES", "VARIABLES", "certificate_files", "prefix", "program", "schedules", "settings"]

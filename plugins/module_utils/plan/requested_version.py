@@ -1,0 +1,130 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""``eventstore_version``: as people write it, and whether what it says may be deployed."""
+
+from __future__ import annotations
+
+import re
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.releases import SERIES
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
+
+NAME = "eventstore_version"
+# What was deployed where nobody said a version, and still is on machines that have run it.
+UNSAID = server_traits.SAMPLES[0]
+_STATIONS = {series.newest for series in SERIES if series.is_station}
+
+# As the tag of a release, as apt and rpm print it, and as a server says it.
+_WRITTEN = re.compile(r"(?:oss-)?v?(\d+\.\d+\.\d+)(?:\.\d+)?(-[A-Za-z][0-9A-Za-z.]*)?(?:-\d[0-9A-Za-z._]*)?", re.ASCII)
+
+
+def read(given: t.Any) -> t.Any:
+    """The release that somebody means with ``26.1.0``, ``v26.1.0`` or ``24.10.14-1``; anything else as it is."""
+    match = _WRITTEN.fullmatch(given.strip()) if isinstance(given, str) else None
+    return f"{match[1]}{match[2] or ''}" if match else given
+
+
+def problems(machines: t.Mapping[str, t.Mapping[str, t.Any]], modern: t.Collection[str]) -> t.Iterator[Problem]:
+    """Why no version can be read. All other variables are read by it, so nothing else is to be said then.
+
+    ``modern``: the variables that only later versions have.
+    """
+    for host, variables in machines.items():
+        given = read(variables.get(NAME))
+        later = next((name for name in modern if variables.get(name) is not None), "")
+        if given is None:
+            if later:
+                yield Problem("no-version", f"{NAME} is not set, and {later} is for 20.6 and later", _example(""), host)
+        elif not isinstance(given, str) or not re.fullmatch(r"\d+\.\d+\.\d+(-[0-9A-Za-z.]+)?", given):
+            text = "is empty" if given == "" else f"is {given!r}, and a release has three numbers"
+            yield Problem("wrong-value", f"{NAME} {text}", _example(given), host)
+        elif not server_traits.is_supported(given):
+            text = f"{NAME} is {given}, of which nothing is known: there are {server_traits.RANGE}"
+            yield Problem("wrong-value", text, _example(""), host)
+        elif server_traits.is_known(given) is False:
+            text = f"{NAME} is {given}, and there is no series {series_of(given)}"
+            yield Problem("wrong-value", text, _example(given), host)
+
+
+def series_of(version: str) -> str:
+    """``24.10`` of ``24.10.14``."""
+    return ".".join(version.split(".")[:2])
+
+
+def _example(given: object) -> str:
+    """The right form, with a release that is near to what was written."""
+    text = str(given).strip().removeprefix("v")
+    meant = [each for each in server_traits.RELEASES if isinstance(given, float) and float(series_of(each)) == given]
+    near = meant or [each for each in server_traits.RELEASES if each.startswith(f"{text}.")]
+    near = near or [each for each in server_traits.RELEASES if each.startswith(f"{text.partition('.')[0]}.")]
+    # A long-term release where there is the choice: the newest one can need a licence.
+    release = max(near or server_traits.RELEASES, key=lambda newest: (newest in _STATIONS, server_traits.parse(newest)))
+    is_cut = meant and series_of(release) != text
+    why = f". YAML reads {series_of(release)} as the number {given}" if is_cut else ""
+    return f"Write {'all three numbers' if text else 'it'}, such as {NAME}: {release}{why}"
+
+
+def note(version: str, *, said: bool) -> str:
+    """What to say of a plan that holds only for a cluster that runs already; empty if it holds for a new one."""
+    if not said:
+        return f"{NAME} is not set, so {UNSAID} is taken, as for clusters that were deployed without it"
+    if server_traits.is_known(version) is None:
+        return f"Nothing is known of {series_of(version)}, so {version} is taken for {server_traits.RELEASES[-1]}"
+    return ""
+
+
+def missing(plan: Plan, gossip: t.Mapping[str, t.Any]) -> Problem | None:
+    """That the inventory has no version, where the nodes that run cannot be of the one that is taken then."""
+    versions = {str(member["es_version"]) for member in gossip["members"]}
+    others = sorted(
+        each for each in versions if server_traits.is_supported(each) and not server_traits.traits(each).managers
+    )
+    is_tls = any(problem["code"] == "tls-expected" for problem in gossip["problems"])
+    if plan["version_said"] or not (others or is_tls):
+        return None
+    if others:
+        said = ".".join(others[0].split(".")[:3])
+        return Problem("no-version", f"{NAME} is not set, and the nodes run {said}", f"Set {NAME}: {said}")
+    text = f"{NAME} is not set, and the nodes speak TLS, as they do from 20.6 on"
+    hint = f"Set {NAME}, and eventstore_certificates to a folder with their authority's certificate in ca/ca.crt"
+    return Problem("quorum-unknown", text, f"{hint}. Playbook eventstore.cluster.adopt writes both")
+
+
+def refusal(
+    plan: Plan, gossip: t.Mapping[str, t.Any], looks: t.Mapping[str, t.Mapping[str, t.Any]], accepted: str = ""
+) -> Problem | None:
+    """Why the plan's version is not deployed on new machines; those that have run a version tell it themselves.
+
+    ``looks``: machine -> the result of es_preflight. ``accepted``: a version that the operator has typed.
+    """
+    answers = any(member.get("es_version") for member in gossip["members"])
+    if answers or any(look.get("last_versions") for look in looks.values()):
+        return None
+    version = plan["version"]
+    if not plan["version_said"] and not _may_be_default(plan):
+        return Problem("no-version", f"{NAME} is not set, and no database node has run here", _example(""))
+    if server_traits.is_known(version) is None and accepted != version:
+        newest = server_traits.RELEASES[-1]
+        text = f"{NAME} is {version}, and this collection knows nothing later than {newest}"
+        hint = (
+            f"Upgrade the collection. To deploy {version} as if it was {newest}, type it: -e upgrade_accept={version}"
+        )
+        return Problem("unknown-series", text, hint)
+    return None
+
+
+def _may_be_default(plan: Plan) -> bool:
+    """Whether each machine has an archive whose name has no other version. Its content is checked before it is used."""
+    for machine in plan["hosts"].values():
+        name = re.split(r"[/\\]", machine["software"]["archive"] or "")[-1]
+        if not name or set(re.findall(r"\d+\.\d+\.\d+", name)) - {UNSAID}:
+            return False
+    return True
+
+
+__all__ = ["NAME", "UNSAID", "missing", "note", "problems", "read", "refusal"]

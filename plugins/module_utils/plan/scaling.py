@@ -1,0 +1,350 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""The next safe step of a cluster that grows or shrinks, from what its machines and its nodes say now.
+
+It is chosen from what runs now, so that an interrupted play continues where it was. No step makes two masters possible
+(``quorum``), and of the steps that are left the one that disturbs writes least comes first. This gives the orders in
+which clusters were grown and shrunk under writes (measured on 3.4.0, 4.1.4, 23.10.6, 24.10.4).
+"""
+
+from __future__ import annotations
+
+import collections
+import typing as t
+from dataclasses import dataclass, replace
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.sizes import Nodes, SeenNode
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan, PlannedEndpoint, voters
+from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import (
+    common_nodes,
+    quorum,
+    two_masters_possible,
+)
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import GossipFacts
+
+# A node that started 8 s after an election led to two more, and an acknowledged event was lost (measured on 4.1.4).
+CALM_S = 30
+HOP = 2  # nodes: the orders that were measured change the ClusterSize by so many
+RESTART, START, STOP, HAND_OVER = "restart", "start", "stop", "hand-over"
+
+# What a step does to writes, the least first.
+_WRITES = (
+    "writes go on",
+    "writes go on, but until the next steps are done, the cluster can lose no node",
+    "writes pause for an election",
+    "writes stop until the node is back",
+)
+_NOTHING, _NO_SPARE, _ELECTION, _OUTAGE = range(len(_WRITES))
+OUTAGE = _WRITES[_OUTAGE]
+
+
+@dataclass(frozen=True)
+class Voter:
+    """A voting node. ``size``: the ClusterSize with which it runs, 0 if it does not; ``planned``: 0 if it has to go."""
+
+    name: str
+    size: int
+    planned: int
+    is_master: bool = False
+
+
+@dataclass(frozen=True)
+class Step:
+    """What to do with a node; for a hand-over, ``names`` has all that may lead then.
+
+    ``writes``: what it means for them, in words. ``after``: the state that it leads to.
+    """
+
+    action: str
+    names: tuple[str, ...]
+    writes: str
+    after: tuple[Voter, ...]
+
+
+def safest_step(voters: t.Sequence[Voter], *, resigns: bool) -> Step | None:
+    """The next step; None if there is none, because all is as planned, or because no safe one is left.
+
+    ``resigns``: the nodes are of 20.6 or later: a master can hand over, and ends each voting node for which its own
+    ClusterSize has no place. Up to 5.x such a node stays a clone.
+    """
+    steps = [step for step in _steps(tuple(voters), resigns) if _is_safe(voters, step[1])]
+    return min(steps, key=lambda step: step[0])[1] if steps else None
+
+
+def impossible(voters: t.Sequence[Voter]) -> Problem | None:
+    """Why no sequence of steps leads there without an outage; None if one does."""
+    sizes = {size for voter in voters for size in (voter.size, voter.planned) if size}
+    if min(sizes) == 1 < max(sizes):
+        return Problem(
+            "single-node",
+            "a single node cannot become a cluster, or a cluster a single node, while writes go on: the first node "
+            "with the other ClusterSize would have no master with data next to it",
+            "Make a backup, stop all nodes, and restore the backup on each planned machine",
+        )
+    if max(sizes) - min(sizes) > HOP:
+        text = f"the ClusterSize would change from {min(sizes)} to {max(sizes)}, by more than {HOP} nodes"
+        return Problem("two-hops", text, f"Add or remove {HOP} nodes, run the playbook, and then go on")
+    return None
+
+
+def _is_safe(before: t.Iterable[Voter], step: Step) -> bool:
+    """Whether two masters are impossible after the step; or where they are possible already, no nearer."""
+    common = _common(step.after)
+    return common > 0 or (step.action != START and common >= _common(before))
+
+
+def _common(voters: t.Iterable[Voter]) -> int:
+    return common_nodes(voter.size for voter in voters if voter.size)
+
+
+def _steps(voters: tuple[Voter, ...], resigns: bool) -> t.Iterator[tuple[tuple[int, int], Step]]:
+    """All steps, each with what it costs, and then the order among equal ones."""
+    running = [voter for voter in voters if voter.size]
+    master = next((voter for voter in running if voter.is_master), None)
+    if master is None:
+        return  # nothing is changed in a cluster without a master
+    for voter in voters:
+        if voter.size == voter.planned:
+            continue
+        after = tuple(replace(each, size=each.planned) if each is voter else each for each in voters)
+        if voter is master:  # any other node can win the election; what is left then is chosen from who has won it
+            heir = next((each for each in running if each is not master), None)
+            after = tuple(replace(each, is_master=bool(heir and each.name == heir.name)) for each in after)
+        if not voter.size:
+            if not resigns or master.size > len(running):
+                yield (_NOTHING, 0), _step(START, voter, _NOTHING, after)
+        else:
+            cost = _without(voter, master, running)
+            if not voter.planned and len(running) - 1 <= quorum(master.size):
+                cost = max(cost, _NO_SPARE)
+            yield (cost, 1 + voter.is_master), _step(RESTART if voter.planned else STOP, voter, cost, after)
+    # A master of a smaller size would end the nodes for which it has no place.
+    heirs = [voter for voter in running if voter.size == voter.planned and voter.size >= len(running)]
+    if resigns and heirs and master.size != master.planned:
+        after = tuple(replace(each, is_master=each is heirs[0]) for each in voters)
+        names = tuple(heir.name for heir in heirs)
+        yield (_ELECTION, 0), Step(HAND_OVER, names, _WRITES[_ELECTION], after)
+
+
+def _step(action: str, voter: Voter, cost: int, after: tuple[Voter, ...]) -> Step:
+    return Step(action, (voter.name,), _WRITES[cost], after)
+
+
+def _without(voter: Voter, master: Voter, running: t.Sequence[Voter]) -> int:
+    """What it means for writes that a node is down."""
+    others = [each for each in running if each is not voter]
+    if voter is not master:
+        return _NOTHING if len(others) >= quorum(master.size) else _OUTAGE
+    # Whichever of them is elected, it needs its own majority.
+    return _ELECTION if all(len(others) >= quorum(each.size) for each in others) else _OUTAGE
+
+
+def problems(plan: Plan, gossip: GossipFacts, nodes: Nodes, *, lost: str = "", confirmed: str = "") -> list[Problem]:
+    """Why the next step must not be taken now.
+
+    ``plan``: with the nodes of the machines that leave. Typed by the operator: ``lost``, the addresses of dead nodes
+    that never return, with commas between them; ``confirmed``, the name of a cluster whose writes may stop.
+    """
+    left_out = plan["hosts"].keys() - {name.partition("/")[0] for name in nodes}
+    if left_out:
+        text = f"the ClusterSize with which the nodes of {', '.join(sorted(left_out))} run is not known"
+        return [Problem("cluster-size-unknown", text, "Run the playbook again without --limit")]
+    voters = _voters(plan, gossip, nodes)
+    if not any(voter.size for voter in voters):
+        return [Problem("nothing-runs", "no node runs, so there is no cluster to change", "Run playbook site")]
+    refusal = impossible(voters) or _together(plan, voters)
+    if refusal:
+        return [refusal]
+    away = [voter.name for voter in voters if voter.size and voter.name not in _following(gossip, voters)]
+    # With a file of the former ClusterSize, a node that is down is no new one.
+    sizes = {voter.name: nodes[voter.name]["cluster_size"] for voter in voters if voter.planned and not voter.size}
+    away += [name for name, size in sizes.items() if size not in (None, plan["cluster_size"])]
+    if away or not gossip["agreed"] or not gossip["master"]:
+        what = f"{', '.join(sorted(away))} not in sync" if away else "the nodes do not agree on one master"
+        text = f"the size of a cluster changes only while all its nodes follow one master: {what}"
+        return [Problem("not-healthy", text, "Run playbook status, correct what it shows, and run this playbook again")]
+    way = list(_way(plan, voters))
+    return [*_confirmation(plan, voters, way, confirmed), *_returning(plan, gossip, way, lost.split(","))]
+
+
+def _together(plan: Plan, voters: t.Sequence[Voter]) -> Problem | None:
+    """Nodes that cannot change their ClusterSize one after the other: they have files and a manager in common."""
+    hosts = collections.Counter(voter.name.partition("/")[0] for voter in voters if voter.size)
+    host, count = hosts.most_common(1)[0]
+    if count == 1 or all(voter.size in (0, voter.planned) for voter in voters):
+        return None
+    text = f"the {count} voting nodes of {host} would get the new ClusterSize {plan['cluster_size']} together"
+    hint = "With an outage: playbook stop, site with -e quorum_until=quorum --limit to the machines with data, site"
+    return Problem("nodes-together", text, hint)
+
+
+def _following(gossip: GossipFacts, voters: t.Sequence[Voter]) -> set[str]:
+    """The nodes that follow the master. Up to 5.x those for which its ClusterSize has no place stay clones, which are
+    promoted within a second when another one goes (measured on 3.4.0 and 4.1.4).
+    """
+    in_sync = {member["name"] for member in gossip["members"] if member["in_sync"]}
+    if len(in_sync) < next((voter.size for voter in voters if voter.is_master), 0):
+        return in_sync
+    return in_sync | {member["name"] for member in gossip["members"] if member["state"] == "Clone"}
+
+
+def _confirmation(plan: Plan, now: t.Sequence[Voter], way: t.Sequence[Step], confirmed: str) -> t.Iterator[Problem]:
+    before = [now, *(step.after for step in way)]
+    lines = [
+        _line(step, plan["cluster_size"]) for voters, step in zip(before, way) if _is_unchecked(plan, voters, step)
+    ]
+    if lines and confirmed != plan["cluster_name"]:
+        text = f"the cluster can lose no other node during these steps: {'; '.join(lines)}"
+        hint = f"Choose a quiet time, and type the name of the cluster: -e stop_cluster={plan['cluster_name']}"
+        yield Problem("writes-stop", text, hint)
+
+
+def _is_unchecked(plan: Plan, voters: t.Sequence[Voter], step: Step) -> bool:
+    """Whether es_service, which counts by the ClusterSize of the node that it stops, would refuse the step.
+
+    Nodes from 20.6 on tell it theirs. Up to 5.x they do not, and the last node with the larger one is refused, too.
+    """
+    if step.writes == OUTAGE:
+        return True
+    if step.action not in (RESTART, STOP) or not server_traits.traits(plan["version"]).managers:
+        return False
+    running = {voter.name: voter.size for voter in voters if voter.size}
+    return len(running) - 1 < quorum(running[step.names[0]])
+
+
+def successors(plan: Plan, gossip: GossipFacts, nodes: t.Mapping[str, t.Any]) -> t.Iterator[Problem]:
+    """Why new nodes must not start where no steps are planned: a node that one of them replaces may return."""
+    voting = {name: nodes[name] for name in voters(plan) if name in nodes}
+    new = [name for name, node in voting.items() if not node["running"] and node.get("has_data") is False]
+    sizes = [_size(plan, node) for node in voting.values() if node["running"]]
+    return _may_return(plan, gossip, new, [*sizes, *(plan["cluster_size"] for _name in new)])
+
+
+def _returning(plan: Plan, gossip: GossipFacts, way: t.Sequence[Step], lost: t.Sequence[str]) -> t.Iterator[Problem]:
+    for address in (each for each in lost if _strangers(gossip).get(each)):
+        text = f"the node at {address} was declared lost, but the others see it alive"
+        yield Problem("lost-node-runs", text, "Switch its machine off, or disable its service")
+    if way and way[0].action == START:
+        sizes = [voter.size for voter in way[0].after if voter.size]
+        yield from _may_return(plan, gossip, way[0].names, sizes, lost)
+
+
+def _strangers(gossip: GossipFacts) -> dict[str, bool]:
+    """The addresses of voting nodes that are not planned, and whether they are alive."""
+    return {
+        member["internal"].rpartition(":")[0]: member["is_alive"]
+        for member in gossip["members"]
+        if not member["asked"] and "ReadOnly" not in member["state"]
+    }
+
+
+def _may_return(
+    plan: Plan, gossip: GossipFacts, new: t.Sequence[str], sizes: t.Sequence[int], lost: t.Sequence[str] = ()
+) -> t.Iterator[Problem]:
+    """Nodes that are not planned and may return next to the new one in their place (83 events lost on 3.4.0)."""
+    dead = [address for address, is_alive in _strangers(gossip).items() if not is_alive and address not in lost]
+    if new and dead and two_masters_possible([*sizes, *(plan["cluster_size"] for _address in dead)]):
+        yield Problem(
+            "may-return",
+            f"with {', '.join(new)}, two masters become possible if the dead node at {' or '.join(dead)} returns",
+            "If it cannot, as its data are lost or its service is disabled for good, run playbook "
+            f"eventstore.cluster.replace with -e replace_lost={','.join([*filter(None, lost), *dead])}",
+        )
+
+
+def next_step(plan: Plan, gossip: GossipFacts, nodes: Nodes) -> dict[str, t.Any]:
+    """The next step of a cluster without ``problems``; filter es_steps says what is in it."""
+    now = _voters(plan, gossip, nodes)
+    steps = [*_of_replicas(plan, nodes, now), *_way(plan, now)]
+    running = {name for name, node in nodes.items() if node["running"]}
+    in_use = {name.partition("/")[0] for name in running}
+    step = steps[0] if steps else Step("", ("",), "", now)
+    host, _slash, node = step.names[0].partition("/")
+    starts, stops = (set(step.names) if step.action == action else set() for action in (START, STOP))
+    joins_with_election = bool(starts) and server_traits.traits(plan["version"]).managers
+    return {
+        "action": step.action,
+        "host": host,
+        "services": _services(plan, host, node),
+        "way": [_line(each, plan["cluster_size"]) for each in steps],
+        "hands_over": any(each.action == HAND_OVER for each in steps),
+        "calm": CALM_S if joins_with_election else 0,
+        "unchecked": _is_unchecked(plan, now, step),
+        "plan": _of_running(plan, running, now),
+        "after": _of_running(plan, (running | starts) - stops, step.after),
+        "left": [host for host, machine in plan["hosts"].items() if machine["leaving"] and host not in in_use],
+    }
+
+
+def _services(plan: Plan, host: str, node: str) -> list[str]:
+    machine = plan["hosts"].get(host)
+    if machine and machine["manager"]:
+        return [machine["manager"]["service"]]
+    return [each["service"] for each in machine["nodes"] if each["name"] == node] if machine else []
+
+
+def _planned(plan: Plan, name: str) -> int:
+    return 0 if plan["hosts"][name.partition("/")[0]]["leaving"] else plan["cluster_size"]
+
+
+def _size(plan: Plan, node: SeenNode) -> int:
+    return (node["cluster_size"] or plan["cluster_size"]) if node["running"] else 0
+
+
+def _voters(plan: Plan, gossip: GossipFacts, nodes: Nodes) -> tuple[Voter, ...]:
+    master = gossip["master"]["name"] if gossip["master"] else ""
+    return tuple(
+        Voter(name, _size(plan, nodes[name]), _planned(plan, name), name == master)
+        for name in voters(plan)
+        if name in nodes
+    )
+
+
+def _of_replicas(plan: Plan, nodes: Nodes, now: tuple[Voter, ...]) -> t.Iterator[Step]:
+    """Replicas have no vote, so that they come and go in any order."""
+    for name, node in nodes.items():
+        size, planned = _size(plan, node), _planned(plan, name)
+        if size != planned and name not in voters(plan):
+            action = START if not size else RESTART if planned else STOP
+            yield Step(action, (name,), "writes go on", now)
+
+
+def _way(plan: Plan, now: tuple[Voter, ...]) -> t.Iterator[Step]:
+    resigns = not server_traits.traits(plan["version"]).managers
+    step = safest_step(now, resigns=resigns)
+    while step:
+        yield step
+        step = safest_step(step.after, resigns=resigns)
+
+
+_LINES = {
+    RESTART: "restart {names} with ClusterSize {size}",
+    START: "start {names}, which copies all data",
+    STOP: "stop {names} for good",
+    HAND_OVER: "make {names} master",
+}
+
+
+def _line(step: Step, size: int) -> str:
+    return f"{_LINES[step.action].format(names=' or '.join(step.names), size=size)}: {step.writes}"
+
+
+def _of_running(plan: Plan, running: t.Container[str], voters: t.Sequence[Voter]) -> Plan:
+    """The plan of the nodes that run, and of their managers; not that of the planned cluster."""
+    sizes = {voter.name: voter.size for voter in voters if voter.size}
+    hosts = {name.partition("/")[0] for name in sizes}
+    endpoints: list[PlannedEndpoint] = [
+        {**endpoint, "cluster_size": sizes.get(endpoint["name"], 0)}
+        for endpoint in plan["endpoints"]
+        if endpoint["name"] in running or (endpoint["kind"] == "manager" and endpoint["host"] in hosts)
+    ]
+    size = min(next((voter.size for voter in voters if voter.is_master), len(sizes)), len(sizes))
+    made: Plan = {**plan, "endpoints": endpoints, "cluster_size": size}
+    return {**made, "cluster": {**plan["cluster"], "endpoints": endpoints, "cluster_size": size}}
+
+
+__all__ = ["Voter", "impossible", "next_step", "problems", "safest_step", "successors"]

@@ -1,0 +1,151 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""A cluster without quorum: which nodes have data and how far each log goes, which are missing, which to start first.
+
+A write that was acknowledged is on a majority of the nodes. So where a majority of them has its data, one of them has
+every such write, and servers elect the one that has come furthest. A node whose directory was emptied counts for the
+servers' majority and not for this one: that is how acknowledged writes are lost. Two new nodes made a new cluster, and
+a new one with an outdated one elected the latter; the newest node then cut its log (3.4.0, 5.0.11 and 26.1.0).
+"""
+
+from __future__ import annotations
+
+import base64
+import typing as t
+from dataclasses import dataclass
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import identity
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import EPOCH, TRUNCATE, WRITER, find_log_end
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan, roles, voters
+from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import quorum
+from ansible_collections.eventstore.cluster.plugins.module_utils.reports.overview import is_hidden
+from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.joining import refuse_empty
+
+# Machine -> node -> file -> its content in base64.
+Checkpoints = t.Mapping[str, t.Mapping[str, t.Mapping[str, str]]]
+
+Looks = t.Mapping[str, t.Mapping[str, t.Any]]  # machine -> what es_preflight returned
+
+
+@dataclass(frozen=True)
+class Position:
+    """How far the files of one node have come; ``epoch`` is -1 where there is none."""
+
+    name: str
+    host: str
+    epoch: int
+    writer: int
+
+    @property
+    def has_data(self) -> bool:
+        return self.writer > 0
+
+
+def new_nodes(gossip: t.Mapping[str, t.Any], plan: Plan, looks: Looks) -> Problem | None:
+    """Why the new nodes of a plan must not be started; None if they may be."""
+    nodes = identity.seen(looks)
+    has_data = {name: nodes[name].get("has_data") if name in nodes else None for name in roles(plan)}
+    voting = voters(plan)
+    empty = [name for name in voting if has_data[name] is False and not nodes[name]["running"]]
+    with_data = [name for name in voting if has_data[name]]
+    if not empty or gossip["has_quorum"] or len(with_data) >= plan["quorum_size"]:  # these elect first
+        return None
+    return refuse_empty(empty, has_data, plan["cluster_name"])
+
+
+def recover(gossip: ClusterFacts, plan: Plan, checkpoints: Checkpoints) -> dict[str, t.Any]:
+    """``lines`` that explain, ``order``: machines to start before there is quorum, ``last``: after; or ``problems``.
+
+    ``checkpoints``: of all machines that could be reached.
+    """
+    name = plan["cluster_name"]
+    answer: dict[str, t.Any] = {"lines": [], "order": [], "last": [], "problems": []}
+    if gossip["has_quorum"]:
+        return {**answer, "lines": [f"{name} has quorum; there is nothing to recover"]}
+    planned, size = voters(plan), max(plan["cluster_size"], gossip["cluster_size"])
+    needed = quorum(size)
+    every = []
+    for host, nodes in checkpoints.items():
+        every += [_read_position(host, node, files) for node, files in nodes.items()]
+    ranked = sorted(
+        (each for each in every if each.name in planned), key=lambda each: (-each.epoch, -each.writer, each.name)
+    )
+    full, empty = [each for each in ranked if each.has_data], [each for each in ranked if not each.has_data]
+    missing = [node for node in planned if node not in {each.name for each in ranked}]
+    states = {member["name"]: member["state"] for member in gossip["members"] if member["answers"]}
+    lines = [
+        f"{name} {'may have' if is_hidden(gossip) else 'has'} no quorum: {needed} of {size} nodes must be in sync",
+        *(_line(each, states, ranked[0]) for each in ranked),
+        *(f"{node}: MISSING, its machine is unreachable" for node in missing),
+    ]
+    if len(full) < needed:
+        others = [*(f"{node} (machine unreachable)" for node in missing), *(f"{each.name} (no data)" for each in empty)]
+        problem = Problem(
+            "writes-at-risk",
+            f"nothing was started: {len(full)} of {size} nodes have data, but a majority is needed, because the other "
+            f"nodes alone may have acknowledged a write: {', '.join(others)}",
+            _way_on(plan, full, missing, size),
+        )
+        return {**answer, "lines": lines, "problems": [problem.facts()]}
+    hosts = list(dict.fromkeys(each.host for each in full))
+    # Replicas have no part in the quorum.
+    last = list(dict.fromkeys(each.host for each in [*empty, *(each for each in every if each.name not in planned)]))
+    lines.append(
+        f"{len(full)} nodes have data, so one of them has every acknowledged write. Order: {', '.join(hosts)}"
+        + (f"; with quorum: {', '.join(last)}" if last else "")
+    )
+    running = [each for each in full if each.name in states]
+    if len(running) >= needed:
+        lines.append(
+            f"{len(running)} of them run and do not find each other; a start does not fix this. Run playbook "
+            "eventstore.cluster.status"
+        )
+    return {**answer, "lines": lines, "order": hosts, "last": last}
+
+
+def _read_position(host: str, node: str, files: t.Mapping[str, str]) -> Position:
+    """Read how far a log goes after the next start. An epoch in the part that is cut no longer counts."""
+    log_end = find_log_end(_number(files.get(WRITER, ""), 0), _number(files.get(TRUNCATE, ""), -1))
+    epoch = _number(files.get(EPOCH, ""), -1)
+    return Position(f"{host}/{node}", host, epoch if epoch <= log_end else -1, log_end)
+
+
+def _number(content: str, otherwise: int) -> int:
+    data = base64.b64decode(content)
+    return int.from_bytes(data, "little", signed=True) if len(data) == 8 else otherwise
+
+
+def _line(each: Position, states: t.Mapping[str, str], first: Position) -> str:
+    state = states.get(each.name, "does not answer")
+    if not each.has_data:
+        return f"{each.name}: {state}, NO DATA"
+    behind = f", {first.writer - each.writer} bytes less than {first.name}" if each.writer < first.writer else ""
+    return f"{each.name}: {state}, epoch at {each.epoch}, log up to {each.writer}{behind}"
+
+
+def _way_on(plan: Plan, full: t.Sequence[Position], missing: t.Sequence[str], size: int) -> str:
+    """What to do; where some nodes have data, never a new cluster without them."""
+    site = "playbook eventstore.cluster.site"
+    back = "Start these machines, or restore a backup on all machines"
+    if not full:
+        return back if missing else f"Restore a backup on all machines. To start a new cluster, run {site}"
+    # As many nodes as a majority has: each election needs all of them, so it is won by the one that has most.
+    hosts = list(dict.fromkeys(each.host for each in full))
+    for host in [name.partition("/")[0] for name in voters(plan)]:
+        hosts += [host] if host not in hosts and _voters_on(plan, hosts) < quorum(size) else []
+    if _voters_on(plan, hosts) != quorum(size):
+        return back
+    return (
+        f"{back}. If their data are lost for good, the other nodes can copy those of {full[0].name}: run {site} with "
+        f"--limit {','.join(hosts)} -e quorum_until=quorum -e new_cluster={plan['cluster_name']}, and then "
+        "without them"
+    )
+
+
+def _voters_on(plan: Plan, hosts: t.Collection[str]) -> int:
+    return sum(name.partition("/")[0] in hosts for name in voters(plan))
+
+
+__all__ = ["new_nodes", "recover"]

@@ -1,0 +1,149 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""The end of a play for its reader: advice, pending restarts, the turns of a roll; and why it fails."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import identity
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import reboots, version_problems
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, problem_lines
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan, voters
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import grouped
+from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns import REGISTERED, turns
+
+Facts = t.Mapping[str, t.Any]
+
+RESTART = "Playbook eventstore.cluster.rolling_restart does the pending restarts, one machine at a time."
+
+
+class Summary(t.TypedDict):
+    """``lines`` for the reader; ``failure``: why the play fails after them, empty if it does not."""
+
+    lines: list[str]
+    failure: str
+
+
+def summary(
+    gossip: Facts,
+    plan: Plan,
+    hosts: t.Sequence[str],
+    left: t.Sequence[str],
+    hostvars: t.Mapping[str, Facts],
+    *,
+    done: str,
+    check: bool,
+    not_met: str,
+    version: bool,
+) -> Summary:
+    """Of a play with these hosts, of which ``left`` have not failed: advice, pending restarts, turns and its outcome.
+
+    ``done``: what it has done, such as deployed; ``not_met``: why the cluster is not as it should be; ``version``:
+    whether nodes of another version are a failure.
+    """
+    looks = {host: hostvars[host].get("preflight_look", {}) for host in hosts}
+    results = {host: hostvars[host].get(REGISTERED) or {} for host in hosts}
+    advice = reboots({host: result.get("unattended_reboot", "") for host, result in results.items()})
+    pending = [
+        f"{host}: a restart of {each['item']} is pending: {'; '.join(each['restart_needed'])}"
+        for host, result in results.items()
+        for each in result.get("results", [])
+        if each.get("restart_needed")
+    ]
+    lines = note_lines({host: [*look.get("notes", []), *advice.get(host, [])] for host, look in looks.items()})
+    lines += [*pending, RESTART] if pending else []
+    lines += turns({host: {REGISTERED: result} for host, result in results.items()}, gossip["watched"])
+    for line in outcome(plan, done, hosts, left, check=check) if done else ():
+        # Where files were written and services started, and yet nothing works, only what is missing is told.
+        if gossip["has_quorum"] or not not_met or line.startswith("NOT "):
+            lines.append(line)
+    if done and not check and not not_met:
+        lines += _name_absent_nodes(gossip, left)
+    failure = ""
+    if not_met:
+        why = not_met.splitlines()[0]
+        failure = f"{plan['cluster_name']}: {why}. The problems and their remedies are listed above."
+    elif version and not check:
+        failure = "\n".join(problem_lines(version_problems(gossip, plan, started=True)))
+    return {"lines": lines, "failure": failure}
+
+
+def _name_absent_nodes(gossip: Facts, hosts: t.Container[str]) -> list[str]:
+    """Name the nodes of these machines that do not answer: a play that waits for quorum does not wait for them."""
+    absent = [member["name"] for member in gossip["members"] if member["host"] in hosts and not member["answers"]]
+    return [f"NOT joined: {', '.join(absent)}. The problems and their remedies are listed above."] if absent else []
+
+
+def note_lines(notes: t.Mapping[str, t.Sequence[str]]) -> list[str]:
+    """Advice about machines, each line once with the machines that it is about."""
+    hosts = grouped((line, host) for host, lines in notes.items() for line in lines)
+    return [f"- {', '.join(names)}: {line.rstrip('.')}." for line, names in hosts.items()]
+
+
+def outcome(plan: Plan, done: str, hosts: t.Sequence[str], left: t.Sequence[str], *, check: bool) -> list[str]:
+    """What a playbook has done (``deployed``) of what it was to do: its hosts, and those that are left of them."""
+    name, machines = plan["cluster_name"], [host for host in plan["hosts"] if not plan["hosts"][host]["leaving"]]
+    missing = [host for host in machines if host in hosts and host not in left]
+    excluded = [host for host in machines if host not in hosts]
+    reached = ", ".join(host for host in machines if host in left)
+    lines = [
+        f"{name}: would be {done} on {reached} (check mode)" if check else f"{name}: {done} on {reached or 'none'}"
+    ]
+    if missing:
+        lines.append(
+            f"NOT {done} on {', '.join(missing)}: see the error above. Fix the cause and run the playbook again."
+        )
+    if excluded:
+        lines.append(f"NOT {done} on {', '.join(excluded)}: excluded by --limit")
+    return lines
+
+
+def two_databases(nodes: t.Mapping[str, t.Mapping[str, t.Any]], plan: Plan) -> Problem | None:
+    """Two databases under the name of one cluster, and how to keep either. ``nodes``: as es_preflight has seen them."""
+    found = _group_by_database(nodes)
+    if len(found) < 2:
+        return None
+    shown = []
+    for description, names in found.items():
+        logs = ", ".join(f"{name} (log up to {nodes[name]['log_end']})" for name in names)
+        history = identity.history_in(description)
+        is_restored = history not in (identity.ORIGINAL, identity.ANY_HISTORY)
+        shown.append(f"{logs}, with the history of the restore {history}" if is_restored else logs)
+    return Problem(
+        identity.TWO,
+        f"{len(found)} databases have the name {plan['cluster_name']}: one on {'; another on '.join(shown)}. A node "
+        "that joins nodes with another database deletes its own events",
+        "Keep the one with the events that clients need. "
+        + ". ".join(_way_to_keep(names, found, plan) for names in found.values()),
+    )
+
+
+def _group_by_database(nodes: t.Mapping[str, t.Mapping[str, t.Any]]) -> dict[str, list[str]]:
+    """Group the nodes that can join each other. One of which less is known goes with the first group that it fits."""
+    described = {name: found for name, node in nodes.items() if isinstance(found := identity.describe(node), str)}
+
+    def count_unknown(name: str) -> int:
+        return described[name].startswith("/") + (identity.history_in(described[name]) == identity.ANY_HISTORY)
+
+    group_of: dict[str, str] = {}
+    for name in sorted(described, key=count_unknown):
+        fitting = (group for group in group_of.values() if not identity.are_different(group, described[name]))
+        group_of[name] = next(fitting, described[name])
+    return grouped((group_of[name], name) for name in described)
+
+
+def _way_to_keep(names: t.Sequence[str], found: dict[str, list[str]], plan: Plan) -> str:
+    others = ",".join(
+        dict.fromkeys(name.partition("/")[0] for each in found.values() if each is not names for name in each)
+    )
+    keep, cluster = f"To keep that of {', '.join(names)}", plan["cluster_name"]
+    if len({*names} & {*voters(plan)}) >= plan["quorum_size"]:
+        return f"{keep}: playbook eventstore.cluster.start with -e start_empty={others}, which moves the others aside"
+    return (
+        f"{keep}: playbook eventstore.cluster.remove with --limit {others} -e stop_cluster={cluster} "
+        f"-e database_remove_data={cluster}, then playbook eventstore.cluster.recover"
+    )
+
+
+__all__ = ["Summary", "note_lines", "outcome", "summary", "two_databases"]

@@ -1,0 +1,293 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""What the processes of a service are, and which database nodes they make up: read from what runs.
+
+A task says what someone believes, and a wrong word there must not pass a node by the guard: what cannot be shown to be
+something else is a node.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import itertools
+import os
+import re
+import typing as t
+import zipfile
+from dataclasses import dataclass
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, document, layers
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS, option_set
+from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, EventStoreError
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import OptionSet
+
+# What the archive of the built-in manager has and nothing else.
+MANAGER_MODULE = "es_manager/__main__.py"
+_LOOKS = frozenset({"check"})  # as in ``python es-manager.pyz check``
+
+
+@dataclass(frozen=True)
+class Process:
+    """``held``: where it listens. ``named``: which addresses it advertises."""
+
+    pid: int
+    parent: int | None = None
+    is_manager: bool = False
+    held: frozenset[Endpoint] = frozenset()
+    named: frozenset[Endpoint] = frozenset()
+
+    @property
+    def known_as(self) -> frozenset[Endpoint]:
+        return self.held | self.named
+
+
+def inspect(pids: t.Sequence[int]) -> list[Process]:
+    """Describe the processes, without those that have ended: nodes up to 5.x run ``df`` all the time."""
+    held: dict[int, set[Endpoint]] = {}
+    for pid, endpoint in procfs.listening(pids):
+        held.setdefault(pid, set()).add(endpoint)
+    found = []
+    for pid in pids:
+        runs_manager, named = is_manager(pid), _named(pid)
+        parent = procfs.parent(pid)  # last, so that all that was read is of a process that ran
+        if parent is not None:
+            found.append(Process(pid, parent, runs_manager, frozenset(held.get(pid, ())), named))
+    return found
+
+
+def is_manager(pid: int) -> bool:
+    """Whether a Python runs the archive of the built-in manager, as ``python es-manager.pyz`` or by its first line."""
+    words = procfs.command_line(pid)
+    program = os.path.basename(procfs.program(pid) or (words[0] if words else ""))
+    return "python" in program and any(
+        _is_manager_archive(os.path.join(procfs.directory(pid), word)) for word in words[:2]
+    )
+
+
+def only_looks(pid: int) -> bool:
+    """Whether it is the built-in manager's archive with a command that runs no node, next to a server's file."""
+    return not _LOOKS.isdisjoint(procfs.command_line(pid)[2:3]) and is_manager(pid)
+
+
+def _is_manager_archive(path: str) -> bool:
+    try:
+        with zipfile.ZipFile(path) as archive:
+            return MANAGER_MODULE in archive.namelist()
+    except (OSError, ValueError, zipfile.BadZipFile):
+        return False
+
+
+def nodes(family: t.Iterable[Process]) -> list[Process]:
+    """The processes that are database nodes. Several can be one node, see ``addresses_of``, no matter what runs it.
+
+    What listens is one, and what has a node's options, unless that is a wrapper of such a process. What neither belongs
+    to these nor is a manager may be one, too.
+    """
+    others = {each.pid: each for each in family if not each.is_manager}
+    above = {pid: _ancestors(pid, others) for pid in others}
+    known = [pid for pid, each in others.items() if each.known_as]
+    wrappers = {over for pid in known for over in above[pid]}
+    related = wrappers.union(known)
+    return [
+        each
+        for pid, each in others.items()
+        if each.held or (pid not in wrappers and (each.named or related.isdisjoint(above[pid])))
+    ]
+
+
+def _ancestors(pid: int, others: t.Mapping[int, Process]) -> list[int]:
+    """The processes above it that are no managers, the nearest first."""
+    found: list[int] = []
+    over = others[pid].parent
+    while over is not None and over in others and over not in found:
+        found.append(over)
+        over = others[over].parent
+    return found
+
+
+def addresses_of(nodes: t.Iterable[Process]) -> list[frozenset[Endpoint]]:
+    """The addresses of each node: processes with one in common are one node."""
+    found: list[frozenset[Endpoint]] = []
+    for each in nodes:
+        same = [known for known in found if known & each.known_as]
+        found = [known for known in found if known not in same] + [each.known_as.union(*same)]
+    return found
+
+
+def cluster_size_of(pid: int) -> int | None:
+    """What a node counts with since its start; None if unknown, as when its file was written since."""
+    path, started = config_file(pid) or _unsaid_file(pid), procfs.started_at(pid)
+    if started is None or not procfs.is_visible(pid):
+        return None
+    source = Path(path) if path else None
+    if source and procfs.is_later(source, started):
+        source = backup_before(source, started)
+        if source is None:
+            return None
+    effective = effective_of(pid, source=source)
+    return effective.value("ClusterSize") if effective else None
+
+
+def backup_before(path: Path, started: float) -> Path | None:
+    """What stood in a file when a process was started, where the file was written later: the last backup from before.
+
+    es_config makes it; it has the time of the file that it was made from. One that was made before the start is of a
+    file that was replaced before the start: what the process has read is lost, where someone else has written since.
+    """
+    found = [each for each in path.parent.glob(f"{path.name}.*~") if not procfs.is_later(each, started)]
+    backups = [each for each in found if each.stat().st_ctime >= started]
+    return max(backups, key=lambda each: each.stat().st_mtime, default=None)
+
+
+def _named(pid: int) -> frozenset[Endpoint]:
+    """By options. A process without them, such as a shell, has none, and not those of a node by default."""
+    named = any(map(_VARIABLE.match, procfs.environment(pid)))
+    effective = effective_of(pid) if config_file(pid) or named else None
+    if effective is None:
+        return frozenset()
+    return addresses.known_as({name: setting.value for name, setting in effective.items()})
+
+
+def effective_of(pid: int, kind: str = "database", source: Path | None = None) -> Effective | None:
+    """What this process works with, started with its file or with ``source``; None if unknown."""
+    path = str(source) if source else config_file(pid)
+    return settings(_arguments(pid), path, procfs.environment(pid), kind)
+
+
+def settings(
+    arguments: t.Sequence[str],
+    path: str | None,
+    environment: t.Mapping[str, str],
+    kind: str = "database",
+    *,
+    program: str = "",
+) -> Effective | None:
+    """What a server started like this works with; None if unknown. ``program``: its name tells versions apart."""
+    try:
+        text = Path(path).read_text("utf-8-sig") if path else None
+        names = _names(text, path or "") if text else []
+    except (OSError, UnicodeDecodeError, EventStoreError):
+        return None
+    for options in _option_sets(kind, names, environment, arguments, os.path.basename(program)):
+        with contextlib.suppress(EventStoreError):  # what one version refuses, another one starts with
+            return layers.effective(
+                options.extended(name for name in names if not options.find(name)),
+                file=text,
+                file_name=path or "",
+                environment=environment,
+                arguments=arguments,
+            )
+    return None
+
+
+def _names(text: str, path: str) -> list[str]:
+    """The keys of a file that some version reads."""
+    try:
+        items = document.read(text, where=path).items
+    except ConfigError:
+        items = document.read(text, where=path, keyed=True).items
+    return [item.key for item in items]
+
+
+def _option_sets(
+    kind: str, names: t.Iterable[str], environment: t.Mapping[str, str], arguments: t.Iterable[str], executable: str
+) -> list[OptionSet]:
+    """The options among which a server finds most of what it was given; nothing says which version a process is."""
+    found = {name.lower() for name in names}
+    found |= {match[1].replace("_", "").lower() for match in map(_VARIABLE.match, environment) if match}
+    found |= {re.sub("[-_]", "", word.partition("=")[0]).lower() for word in arguments if word.startswith("-")}
+    newest = option_set(kind, VERSIONS[-1])  # it has all options of those before
+    if kind == "manager" or (not executable and all(map(newest.find, found))):
+        return [newest]
+    later = [each for each in reversed(server_traits.SAMPLES) if not server_traits.traits(each).managers]
+    sets = [newest, *(option_set(kind, each) for each in later)]
+    sets = [each for each in sets if each.traits.executable == executable] or sets
+    known = {options: sum(1 for name in found if options.find(name)) for options in sets}
+    return [options for options in known if known[options] == max(known.values())]
+
+
+_VARIABLE = re.compile(f"(?:{'|'.join(server_traits.traits(server_traits.SAMPLES[-1]).prefixes)})_*(.+)", re.IGNORECASE)
+
+
+_LAST, _BEFORE = (
+    server_traits.traits(server_traits.newest(family)) for family in (server_traits.KURRENT, server_traits.ESDB)
+)
+# Program of a node -> what it reads where nothing else is chosen, as by the vendor's packages: the first that exists.
+DEFAULT_FILES = {_BEFORE.executable: [_BEFORE.config], _LAST.executable: [_LAST.config, _BEFORE.config]}
+
+
+def config_file(pid: int) -> str | None:
+    """The file that the command line of a process chooses, for any program; of a node also one that is not there."""
+    words = procfs.command_line(pid)
+    is_node = any(os.path.basename(word) in DEFAULT_FILES for word in words[:2])
+    path = chosen_file(words) or (_unsaid_file(pid) if is_node else None)
+    return os.path.realpath(os.path.join(procfs.directory(pid), path)) if path else None
+
+
+def _unsaid_file(pid: int) -> str | None:
+    """What a node reads whose command line chooses no file."""
+    environment = procfs.environment(pid)
+    chosen = next(filter(None, (environment.get(f"{prefix}CONFIG") for prefix in _LAST.prefixes)), None)
+    names = map(os.path.basename, procfs.command_line(pid)[:2])
+    places = next(filter(None, map(DEFAULT_FILES.get, names)), DEFAULT_FILES[_LAST.executable])
+    return chosen or next(filter(os.path.isfile, places), None)
+
+
+def chosen_file(command: t.Sequence[str]) -> str | None:
+    """The configuration file that a command line chooses, as it stands there."""
+    words = _options(command)
+    if not any("config" in word.lower() for word in words):  # most processes of a machine
+        return None
+    try:
+        return layers.config_file(option_set("database", VERSIONS[-1]), words)
+    except EventStoreError:
+        return None
+
+
+def with_config(paths: t.Iterable[str]) -> list[int]:
+    """The processes that were started with one of these files and are no asking for options or help."""
+    wanted = {os.path.realpath(path) for path in paths}
+    own = {os.getpid(), *procfs.ancestors(os.getpid())}
+    found = (pid for pid in procfs.all_pids() if pid not in own and config_file(pid) in wanted)
+    return sorted(
+        pid
+        for pid in found
+        if not _ASKS.intersection(map(str.lower, _arguments(pid)))
+        and not only_looks(pid)
+        and not procfs.is_of_container(pid)
+    )
+
+
+_ASKS = frozenset({"--whatif", "-whatif", "--what-if", "-what-if", "--help", "-help", "--version", "-version"})
+
+
+def _arguments(pid: int) -> list[str]:
+    return _options(procfs.command_line(pid))
+
+
+def _options(command: t.Sequence[str]) -> list[str]:
+    return list(itertools.dropwhile(lambda word: not word.startswith("-"), command))
+
+
+__all__ = [
+    "Process",
+    "addresses_of",
+    "backup_before",
+    "chosen_file",
+    "cluster_size_of",
+    "config_file",
+    "effective_of",
+    "inspect",
+    "is_manager",
+    "nodes",
+    "only_looks",
+    "settings",
+    "with_config",
+]

@@ -1,0 +1,44 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Why nodes of a machine do not run: over HTTP they only refuse connections, and their services have printed it."""
+
+from __future__ import annotations
+
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import InspectedMachine, ServicePlan
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import exit_reasons, holds, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.daemon import ProcessProvider
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import Definition
+
+
+def reasons(machine: InspectedMachine, down: t.Collection[str]) -> dict[str, str]:
+    """Node -> why it does not run, by its manager or by itself. ``down``: the nodes that have no process now."""
+    if machine["manager"]:  # which also knows of nodes that end again and again
+        return exit_reasons.of_manager(_output(machine, machine["manager"], "manager"))
+    stopped = [node for node in machine["nodes"] if node["name"] in down]
+    said = {node["name"]: exit_reasons.read(_output(machine, node, "database")) for node in stopped}
+    return {name: f"has ended: {end.reason}" for name, end in said.items() if end.reason}
+
+
+def problems(nodes: t.Mapping[str, t.Mapping[str, t.Any]]) -> list[Problem]:
+    """Say of each node that does not run why, where that is known. ``nodes``: as es_preflight has seen them."""
+    found = holds.find_problems(nodes)
+    for name, node in nodes.items():
+        if node.get("reason") and not node.get("hold"):
+            hint = "Fix the cause. If the node does not start by itself then, run playbook eventstore.cluster.start"
+            found.append(Problem("not-running", f"it {node['reason']}", hint, name))
+    return found
+
+
+def _output(machine: InspectedMachine, service: ServicePlan, kind: str) -> str:
+    definition = Definition(service["service"], kind, run_dir=Path(machine["run_dir"]))
+    try:
+        return (systemd.SystemdProvider if systemd.runs(machine["provider"]) else ProcessProvider)(definition).output()
+    except EventStoreError:  # without the right to read it, nothing is known
+        return ""
+
+
+__all__ = ["problems", "reasons"]

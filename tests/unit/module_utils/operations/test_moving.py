@@ -1,0 +1,144 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Data that go to another directory while a node writes, compared file by file."""
+
+from __future__ import annotations
+
+import contextlib
+import typing as t
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations import moving
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import data
+from tests.doubles.database import TABLE, Database, back_up
+
+
+def place(db: Path, index: Path | None = None) -> data.Place:
+    return data.Place(str(db.parent / "database.yaml"), str(db), str(index or db / "index"), False, "Db")
+
+
+def files(directory: Path) -> dict[str, bytes]:
+    found = (path for path in directory.rglob("*") if path.is_file() and path.name != moving.FORMER)
+    return {str(path.relative_to(directory)): path.read_bytes() for path in found}
+
+
+@pytest.fixture
+def old(tmp_path: Path) -> Database:
+    made = Database(tmp_path / "old")
+    made.write(2500)
+    made.add_table()
+    return made
+
+
+@contextlib.contextmanager
+def running(database: Database) -> t.Iterator[None]:
+    """This process has the log open, as the node has it."""
+    with (database.path / "writer.chk").open("r+b"):
+        yield
+
+
+def test_most_is_copied_while_the_node_runs_and_the_rest_when_it_has_stopped(tmp_path: Path, old: Database) -> None:
+    new = tmp_path / "disk/new"
+    mover = moving.Mover(place(old.path), place(new))
+    with running(old):
+        mover.look()
+        mover.copy()
+        assert set(files(new)) == {"chunk-000000.000000", "chunk-000001.000000", f"index/{TABLE}"}
+        old.write(700)
+        old.scavenge(0)
+        assert data.find(str(new)) is not None
+    assert mover.look() < 7000
+    mover.copy()
+    assert files(new) == files(old.path)
+    assert (new / moving.FORMER).read_text() == f"{old.path}\n"
+
+
+def test_what_the_node_has_written_after_a_killed_run_is_not_lost(tmp_path: Path, old: Database) -> None:
+    new = tmp_path / "new"
+    moving.Mover(place(old.path), place(new)).copy()  # killed before the node was started there
+    old.write(100)  # in the last chunk, whose beginning and end stay as they are
+    mover = moving.Mover(place(old.path), place(new))
+    with running(old):
+        mover.look()
+        mover.copy()
+        assert not (new / "writer.chk").exists()  # so that no node starts with it
+    mover.copy()
+    assert files(new) == files(old.path)
+
+
+def test_an_index_moves_alone(tmp_path: Path, old: Database) -> None:
+    before = files(old.path / "index")
+    moving.Mover(place(old.path), place(old.path, tmp_path / "fast")).copy()
+    assert files(tmp_path / "fast") == before
+    assert not moving.Mover(place(old.path), place(old.path)).rooms
+
+
+def test_a_directory_with_another_database_is_refused(tmp_path: Path, old: Database) -> None:
+    Database(tmp_path / "new").write(100)
+    with pytest.raises(ServiceError, match="there is another database"):
+        moving.Mover(place(old.path), place(tmp_path / "new")).look()
+
+
+def test_a_disk_without_space_is_refused(tmp_path: Path, old: Database, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(copying, "RESERVE_BYTES", 2**60)
+    with pytest.raises(ServiceError, match="are free"):
+        moving.Mover(place(old.path), place(tmp_path / "new")).look()
+
+
+def test_a_plan_that_changes_more_is_refused(tmp_path: Path) -> None:
+    config = tmp_path / "database.yaml"
+    config.write_text("---\nDb: /old\nIntIp: 127.0.0.1\n")
+    planned = {"path": str(config), "kind": "database", "options": {"Db": "/new", "IntIp": "127.0.0.1"}}
+    moving.require_same([planned], "3.4.0")
+    with pytest.raises(ServiceError, match="the plan also changes IntIp, StatsPeriodSec"):
+        moving.require_same([{**planned, "options": {"Db": "/new", "StatsPeriodSec": 240}}], "3.4.0")
+
+
+def test_the_same_directory_under_another_name_is_not_touched(tmp_path: Path, old: Database) -> None:
+    before = files(old.path)
+    (tmp_path / "alias").symlink_to(old.path)
+    mover = moving.Mover(place(old.path), place(tmp_path / "alias"))
+    mover.copy()
+    assert mover.rooms  # its configuration still has to change
+    assert (files(old.path), mover.advise([])) == (before, [])
+
+
+def test_another_database_that_was_moved_there_is_refused(tmp_path: Path, old: Database) -> None:
+    Database(tmp_path / "orders").write(100)
+    moving.Mover(place(tmp_path / "orders"), place(tmp_path / "new")).copy()
+    before = files(tmp_path / "new")
+    with pytest.raises(ServiceError, match="there is another database"):
+        moving.Mover(place(old.path), place(tmp_path / "new")).copy()
+    assert files(tmp_path / "new") == before
+
+
+def test_the_index_of_another_node_is_refused(tmp_path: Path, old: Database) -> None:
+    Database(tmp_path / "other").add_table(TABLE.replace("e", "f"))
+    with pytest.raises(ServiceError, match="there is another index"):
+        moving.Mover(place(old.path), place(old.path, tmp_path / "other/index")).copy()
+
+
+def test_a_directory_below_the_old_one_keeps_strangers_files_and_is_not_advised_away(old: Database) -> None:
+    new, strangers = old.path / "db", {"disk.chk", "chunk-sizes.csv", f"{TABLE}.pdf"}
+    before = files(old.path)
+    new.mkdir()
+    for name in strangers:
+        (new / name).touch()
+    mover = moving.Mover(place(old.path), place(new))
+    mover.copy()
+    assert files(new) == {**before, **dict.fromkeys(strangers, b"")}
+    assert str(old.path) not in mover.advise([str(new)])
+
+
+def test_a_backup_and_files_with_a_nodes_names_are_refused(tmp_path: Path, old: Database) -> None:
+    backup = back_up(old.path, tmp_path / "backups", "1")
+    with pytest.raises(ServiceError, match="a part of a backup"):
+        moving.Mover(place(old.path), place(backup.path / "db")).copy()
+    (tmp_path / "lock").touch()
+    with pytest.raises(ServiceError, match="would replace: lock"):
+        moving.Mover(place(old.path), place(tmp_path)).copy()
+    with pytest.raises(ServiceError, match="there is another database"):
+        moving.Mover(place(old.path), place(old.path, Database(tmp_path / "other").path)).copy()

@@ -1,0 +1,176 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Without quorum: nothing is started where an acknowledged write could be lost, and else the highest position first."""
+
+from __future__ import annotations
+
+import base64
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.reports.recovery import new_nodes, recover
+from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.joining import refuse_empty
+
+HOSTS = ("a", "b", "c")
+PLAN = {
+    "cluster_name": "cluster1",
+    "cluster_size": 3,
+    "hosts": {host: {"nodes": [{"name": "database", "role": "voting"}]} for host in HOSTS},
+}
+
+
+def gossip(*running, quorum=False):
+    members = [{"name": f"{host}/database", "state": "Unknown", "answers": host in running} for host in HOSTS]
+    return {"has_quorum": quorum, "cluster_size": 3, "members": members}
+
+
+def checkpoints(**machines):
+    def number(value):
+        return base64.b64encode(value.to_bytes(8, "little", signed=True)).decode()
+
+    return {
+        host: {"database": dict(zip(("epoch.chk", "writer.chk", "truncate.chk"), map(number, value or ())))}
+        for host, value in machines.items()
+    }
+
+
+def text(answer):
+    return "\n".join(answer["lines"])
+
+
+@pytest.mark.parametrize(
+    ("machines", "order", "last"),
+    [
+        ({"a": (10, 500), "b": (10, 700), "c": (10, 600)}, ["b", "c", "a"], []),
+        ({"a": (10, 900), "b": (20, 700), "c": (20, 600)}, ["b", "c", "a"], []),  # a later epoch counts more than bytes
+        ({"b": (10, 500), "c": (10, 700)}, ["c", "b"], []),
+        ({"a": (10, 900, 400), "b": (10, 500, -1), "c": (10, 700)}, ["c", "b", "a"], []),  # a has to truncate
+        ({"a": (800, 900, 400), "b": (10, 500), "c": (10, 700)}, ["c", "b", "a"], []),
+        ({"a": (10, 900, 0), "b": (10, 500), "c": (10, 700)}, ["c", "b"], ["a"]),
+        ({"a": None, "b": (10, 500), "c": (10, 700)}, ["c", "b"], ["a"]),
+        ({"a": (-1, 0), "b": (10, 500), "c": (10, 700)}, ["c", "b"], ["a"]),
+    ],
+)
+def test_the_order(machines, order, last):
+    answer = recover(gossip(), PLAN, checkpoints(**machines))
+    assert (answer["order"], answer["last"], answer["problems"]) == (order, last, [])
+
+
+def test_a_replica_comes_last_and_its_data_are_no_part_of_a_majority():
+    replica = {"nodes": [{"name": "database", "role": "read_only"}]}
+    plan = {**PLAN, "hosts": {**PLAN["hosts"], "r": replica}}
+    answer = recover(gossip(), plan, checkpoints(a=(10, 500), b=(10, 700), r=(10, 900)))
+    assert (answer["order"], answer["last"]) == (["b", "a"], ["r"])
+    assert recover(gossip(), plan, checkpoints(a=(10, 500), r=(10, 900)))["problems"]
+
+
+@pytest.mark.parametrize(
+    ("machines", "words"),
+    [
+        ({"c": (10, 700)}, "a/database (machine unreachable), b/database (machine unreachable)"),
+        ({"a": None, "b": (-1, 0), "c": (10, 700)}, "a/database (no data), b/database (no data)"),
+        ({"a": None, "c": (10, 700)}, "b/database (machine unreachable), a/database (no data)"),
+        ({}, "0 of 3 nodes have data"),
+    ],
+)
+def test_refused(machines, words):
+    answer = recover(gossip(), PLAN, checkpoints(**machines))
+    assert (answer["order"], answer["last"]) == ([], [])
+    (problem,) = answer["problems"]
+    assert words in problem["text"]
+    assert "nothing was started" in problem["text"]
+
+
+@pytest.mark.parametrize(
+    ("machines", "way"),
+    [
+        (
+            {"a": None, "b": None, "c": (10, 700)},
+            "copy those of c/database: run playbook eventstore.cluster.site with "
+            "--limit c,a -e quorum_until=quorum -e new_cluster=cluster1",
+        ),
+        ({"c": (10, 700)}, "--limit c,a "),
+        ({"a": None, "b": None, "c": None}, "To start a new cluster, run playbook eventstore.cluster.site"),
+        ({"a": None, "b": None}, "Start these machines, or restore a backup"),
+    ],
+)
+def test_the_way_on_never_leaves_out_a_node_that_has_data(machines, way):
+    (problem,) = recover(gossip(), PLAN, checkpoints(**machines))["problems"]
+    assert way in problem["hint"]
+    assert ("new cluster" in problem["hint"]) == (set(machines.values()) == {None} and len(machines) == 3)
+
+
+def test_it_explains():
+    answer = recover(gossip("a"), PLAN, checkpoints(a=(10, 500), b=(10, 700)))
+    assert "2 of 3 nodes must be in sync" in text(answer)
+    assert "a/database: Unknown, epoch at 10, log up to 500, 200 bytes less than b/database" in text(answer)
+    assert "c/database: MISSING" in text(answer)
+
+
+def test_nodes_that_run_and_do_not_find_each_other():
+    answer = recover(gossip("a", "b"), PLAN, checkpoints(a=(10, 500), b=(10, 700)))
+    assert "run and do not find each other" in text(answer)
+
+
+def test_a_cluster_with_quorum_is_left_alone():
+    answer = recover(gossip("a", "b", quorum=True), PLAN, checkpoints(a=(10, 500), b=None))
+    assert (answer["order"], answer["problems"]) == ([], [])
+    assert "nothing to recover" in text(answer)
+
+
+def test_a_larger_cluster_size_of_the_nodes_wins():
+    answer = recover({**gossip(), "cluster_size": 5}, PLAN, checkpoints(a=(10, 500), b=(10, 700)))
+    assert answer["problems"]
+
+
+def test_a_checkpoint_that_is_cut_short_is_no_data():
+    files = {"database": {"writer.chk": base64.b64encode(b"\1\2").decode()}}
+    answer = recover(gossip(), PLAN, {"a": files, **checkpoints(b=(10, 500), c=(10, 700))})
+    assert answer["last"] == ["a"]
+
+
+@pytest.mark.parametrize(
+    ("has_data", "words"),
+    [
+        ({"a": False, "b": False, "c": False}, ()),  # the first start
+        ({"a": False, "b": False, "c": True}, ("c has data", "First start the nodes that have data")),
+        ({"a": False, "b": True, "c": None}, ("b has data; whether c has data is not known", "First start")),
+        ({"a": False, "b": False, "c": None}, ("whether c has data is not known", "without --limit")),
+        ({}, ("no other node is known",)),
+    ],
+)
+def test_a_node_without_data_does_not_outvote_others(has_data, words):
+    problem = refuse_empty(["a"], has_data, "cluster1")
+    assert bool(problem) == bool(words)
+    for word in words:
+        assert word in f"{problem.text}. {problem.hint}"
+    assert not words or "-e new_cluster=cluster1" in problem.hint
+
+
+def looks(**machines):
+    """Of each machine that was looked at, whether its node has data, and runs."""
+    return {
+        host: {"nodes": [{"name": "database", "has_data": has_data, "running": runs}]}
+        for host, (has_data, runs) in machines.items()
+    }
+
+
+OFF, NEW, UP = (True, False), (False, False), (True, True)
+
+
+@pytest.mark.parametrize(
+    ("machines", "quorum", "refused"),
+    [
+        ({"a": NEW, "b": NEW, "c": NEW}, False, False),
+        ({"a": NEW, "b": NEW}, False, True),  # c is out of reach, or left out
+        ({"a": NEW, "b": UP}, False, True),  # c may be the newest
+        ({"a": NEW, "b": UP, "c": OFF}, False, False),  # the two elect first
+        ({"a": NEW, "b": NEW, "c": OFF}, False, True),
+        ({"a": NEW, "b": NEW, "c": (None, False)}, False, True),  # its disk is away
+        ({"a": NEW}, True, False),
+        ({"a": OFF, "b": UP}, False, False),  # none is new
+    ],
+)
+def test_new_nodes_of_a_plan(machines, quorum, refused):
+    plan = {**PLAN, "quorum_size": 2}
+    problem = new_nodes({"has_quorum": quorum}, plan, looks(**machines))
+    assert bool(problem) == refused
