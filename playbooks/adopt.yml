@@ -50,7 +50,7 @@
         or ansible_play_hosts | map('extract', hostvars, ['adopt_found', 'servers']) | flatten == []
 
     # Their certificates are public, and without them no playbook can ask the nodes.
-    - name: Create the folder of the authorities that the nodes trust
+    - name: Create the folder of the CAs that the nodes trust
       ansible.builtin.file:
         path: "{{ adopt_certificates }}/ca"
         state: directory
@@ -63,7 +63,7 @@
         - eventstore_certificates is undefined
         - not ansible_check_mode
 
-    - name: Copy the authorities that the nodes trust
+    - name: Copy the CAs that the nodes trust
       ansible.builtin.copy:
         content: "{{ adopt_authorities }}"
         dest: "{{ adopt_certificates }}/ca/ca.crt"

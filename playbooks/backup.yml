@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Copies the data of one node while the cluster runs. Takes a node in sync that is not the master; choose another machine with --limit.
+# Copies the data of one node while the cluster runs. Takes a node in sync that is not the leader; choose another machine with --limit.
 #   eventstore_backup_dir    directory on that machine, on another disk than the data (default: /var/backups/eventstore)
 #   eventstore_backup_keep   number of backups to keep (default: 7)
 #   eventstore_backup_fetch  directory on the controller, to which the backup is copied too

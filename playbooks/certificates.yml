@@ -11,14 +11,14 @@
   strategy: ansible.builtin.linear
   gather_facts: false
   tasks:
-    - name: Create an authority if there is none
+    - name: Create a CA if there is none
       eventstore.cluster.es_certificates:
         state: authority
       when: new_ca | default(new_authority) | default(false) | bool
       register: certificates_authority
       run_once: true
 
-    - name: Show the path of the authority
+    - name: Show the path of the CA
       eventstore.cluster.es_report:
         outcome: "{{ certificates_authority.msg.splitlines() }}"
       when: certificates_authority is not skipped

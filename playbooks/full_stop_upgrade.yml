@@ -29,7 +29,7 @@
         name: eventstore.cluster.upgrade
         tasks_from: stage.yml
 
-- name: Stop all nodes, the master last, and start them in the new version, one machine first
+- name: Stop all nodes, the leader last, and start them in the new version, one machine first
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   strategy: ansible.builtin.linear
   gather_facts: false

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Moves the data of the nodes to other directories, for example on a larger disk, one machine at a time, the master's last. Change eventstore_data_dir, data_dir
+# Moves the data of the nodes to other directories, for example on a larger disk, one machine at a time, the leader's last. Change eventstore_data_dir, data_dir
 # in eventstore_nodes, or the option Index, and run this instead of site. Most data are copied while the nodes run, and the old copy stays. After an
 # interruption, run it again. With --check, it shows what would move.
 #   -e break_lease=<owner>   releases the lease of a killed run; the error message shows the owner
@@ -47,7 +47,7 @@
         quorum_done: checked
         quorum_show: "{{ ansible_check_mode }}"
 
-- name: Move the data of each machine, but the master's
+- name: Move the data of each machine, but the leader's
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   strategy: ansible.builtin.linear
   gather_facts: false
@@ -68,7 +68,7 @@
         name: eventstore.cluster.rolling
         tasks_from: patch
 
-- name: Move the data of the master's machine
+- name: Move the data of the leader's machine
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   strategy: ansible.builtin.linear
   gather_facts: false

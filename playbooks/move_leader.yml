@@ -1,18 +1,18 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Makes another node the master. Writes pause for one election. With --check it changes nothing. Not needed before a restart, because the playbooks do this
+# Makes another node the leader. Writes pause for one election. With --check it changes nothing. Not needed before a restart, because the playbooks do this
 # themselves.
-#   -e move_leader_to=<machine>   the machine of the new master (default: any but the current one)
+#   -e move_leader_to=<machine>   the machine of the new leader (default: any but the current one)
 #   eventstore_admin_password     password of eventstore_admin_user, for nodes of 20.6 and later with certificates
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
 
-- name: Make another node the master
+- name: Make another node the leader
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   strategy: ansible.builtin.linear
   gather_facts: false
   tasks:
-    - name: Ask the master to resign, or find the machine to restart
+    - name: Ask the leader to resign, or find the machine to restart
       eventstore.cluster.es_master:
         cluster: "{{ preflight_plan.cluster }}"
         user: "{{ eventstore_admin_user | default(omit) }}"
@@ -21,7 +21,7 @@
       register: move_leader_done
       run_once: true
 
-    - name: Restart the master's machine, up to version 5.x
+    - name: Restart the leader's machine, up to version 5.x
       ansible.builtin.include_role:
         name: eventstore.cluster.services
         tasks_from: service
@@ -36,9 +36,9 @@
       vars:
         quorum_until: healthy
 
-    - name: Check that the wanted node is master
+    - name: Check that the wanted node is leader
       ansible.builtin.fail:
-        msg: "{{ move_leader_now }} is master, because its log was the longest when the old master ended. Run this again when there are fewer writes."
+        msg: "{{ move_leader_now }} is leader, because its log was the longest when the old leader ended. Run this again when there are fewer writes."
       vars:
         move_leader_now: "{{ ansible_facts.es_gossip.master.host }}"
       when:

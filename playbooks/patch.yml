@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Installs the updates of the distribution, one machine at a time, the master's last, and reboots machines that need it. After an interruption, run it again.
+# Installs the updates of the distribution, one machine at a time, the leader's last, and reboots machines that need it. After an interruption, run it again.
 # With --check, it shows which updates are pending, and which machines must reboot and why.
 #   eventstore_turn: {patch: [tasks/my_updates.yml]}   runs these task files on each machine instead of the updates
 #   -e patch_reboot_timeout=<s>   for a machine that boots slowly (default: 600)
@@ -48,7 +48,7 @@
         quorum_done: patched
         quorum_show: "{{ ansible_check_mode }}"
 
-- name: Update each machine that needs it, but the master's
+- name: Update each machine that needs it, but the leader's
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   strategy: ansible.builtin.linear
   gather_facts: false
@@ -66,7 +66,7 @@
       vars:
         rolling_patch: "{{ patch_needed }}"
 
-- name: Update the master's machine
+- name: Update the leader's machine
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   strategy: ansible.builtin.linear
   gather_facts: false

@@ -2,14 +2,14 @@
 ---
 # Replaces the certificates of a running cluster with those in eventstore_certificates, without a restart. Clients can keep writing. After an interruption, run
 # it again.
-#   -e renew_days=<days>   also replaces certificates signed by your own authority that are valid for fewer days (default: 30)
-# To change the authority, put its new root certificate next to the old one and run this. Then remove the old one and run this again.
+#   -e renew_days=<days>   also replaces certificates signed by your own CA that are valid for fewer days (default: 30)
+# To change the CA, put its new root certificate next to the old one and run this. Then remove the old one and run this again.
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
   vars:
     check_playbook: renew_certificates
 
-- name: Let all nodes trust the authorities of all certificates
+- name: Let all nodes trust the CAs of all certificates
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   strategy: ansible.builtin.linear
   gather_facts: false
@@ -33,7 +33,7 @@
       run_once: true
 
     # Without a quorum there is nothing to lose, and nodes whose certificates have ended need new ones at once.
-    - name: Give each machine the authorities
+    - name: Give each machine the CAs
       ansible.builtin.import_role:
         name: eventstore.cluster.certificates
         tasks_from: lay
@@ -73,18 +73,18 @@
         services_state: reloaded
       when: certificates_result is changed and not ansible_check_mode
 
-- name: Let the nodes trust no other authority
+- name: Let the nodes trust no other CA
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   strategy: ansible.builtin.linear
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Remove authorities that are no longer in the folder
+    - name: Remove CAs that are no longer in the folder
       ansible.builtin.import_role:
         name: eventstore.cluster.certificates
         tasks_from: lay
 
-    - name: Check that each node serves its certificate, and trusts the authorities of the machine
+    - name: Check that each node serves its certificate, and trusts the CAs of the machine
       ansible.builtin.import_role:
         name: eventstore.cluster.services
         tasks_from: service
@@ -100,7 +100,7 @@
         tasks_from: end
       vars:
         quorum_until: "{{ 'healthy' if ansible_play_hosts_all | length == preflight_plan.hosts | length else 'quorum' }}" # the rest may be lost
-        quorum_timeout: 180 # nodes that had lost each other elect a master first
+        quorum_timeout: 180 # nodes that had lost each other elect a leader first
 
     - name: Check that each node serves its certificate
       ansible.builtin.fail:
@@ -132,7 +132,7 @@
         renew_done: "{{ 'would be renewed' if ansible_check_mode else 'renewed' }} on {{ renew_others | join(', ') }}"
         renew_left: "{{ (renew_files | map(attribute='not_after') | min | to_datetime('%Y-%m-%dT%H:%M:%SZ') - now(utc=true)).days }}"
         renew_nothing: >-
-          nothing to renew: {{ renew_left }} days left. To replace certificates earlier, put new ones into eventstore_certificates; those of your own authority
+          nothing to renew: {{ renew_left }} days left. To replace certificates earlier, put new ones into eventstore_certificates; those of your own CA
           are signed again with -e renew_days={{ renew_left | int + 2 }}
       when: renew_machines | length > 0
       run_once: true

@@ -3,7 +3,7 @@
 # Starts a new machine in place of a lost one, while clients write. The new machine copies all data from the other nodes.
 #   -e replace_lost=<machine>   a machine of the inventory that has a new, empty disk
 #   -e replace_lost=<address>   of a node that is dead for good. First replace its machine in the inventory with the new one.
-# Never start the lost node with its old data again: two masters would then be possible.
+# Never start the lost node with its old data again: two leaders would then be possible.
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
 

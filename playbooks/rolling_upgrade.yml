@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Upgrades the cluster by one hop, to the eventstore_version of the inventory, one machine at a time, the master's last. Use full_stop_upgrade for a hop that
+# Upgrades the cluster by one hop, to the eventstore_version of the inventory, one machine at a time, the leader's last. Use full_stop_upgrade for a hop that
 # cannot roll. With --check it only shows the plan. After an interruption, run it again.
 #   -e upgrade_accept=<version>    confirms that the prerequisites are met and the irreversible changes are accepted
 #   -e upgrade_shortest=true       takes the route with the fewest hops, even if it stops all nodes
@@ -31,18 +31,18 @@
         name: eventstore.cluster.upgrade
         tasks_from: back.yml
 
-- name: Upgrade the machines without the master, one by one
+- name: Upgrade the machines without the leader, one by one
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   strategy: ansible.builtin.linear
   gather_facts: false
   serial: 1
   tasks:
-    - name: Upgrade this machine, unless it runs the master
+    - name: Upgrade this machine, unless it runs the leader
       ansible.builtin.import_role:
         name: eventstore.cluster.upgrade
         tasks_from: turn.yml
 
-- name: Upgrade the machine of the master
+- name: Upgrade the machine of the leader
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   strategy: ansible.builtin.linear
   gather_facts: false

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Frees the disk space of deleted events, one node at a time, the master last. This can take hours, in which no node can be stopped. Choose machines with
+# Frees the disk space of deleted events, one node at a time, the leader last. This can take hours, in which no node can be stopped. Choose machines with
 # --limit.
 #   eventstore_admin_password    password of eventstore_admin_user
 #   -e scavenge_stop=true        stops a running scavenge, from version 22.10 on
@@ -9,7 +9,7 @@
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
 
-- name: Scavenge all nodes except the master
+- name: Scavenge all nodes except the leader
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   strategy: ansible.builtin.linear
   gather_facts: false
@@ -21,7 +21,7 @@
       {{ ansible_play_hosts_all | map('extract', hostvars) | selectattr('scavenge_done', 'defined') | map(attribute='scavenge_done.results', default=[])
          | flatten | selectattr('outcome', 'defined') | map(attribute='outcome') | list }}
   tasks:
-    - name: Ask which node is master
+    - name: Ask which node is leader
       eventstore.cluster.es_gossip_facts:
         cluster: "{{ preflight_plan.cluster }}"
         await_election: true
@@ -43,7 +43,7 @@
       when: (ansible_facts.es_gossip.master or {}).host | default('') != inventory_hostname
       register: scavenge_done
 
-- name: Scavenge the master
+- name: Scavenge the leader
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   strategy: ansible.builtin.linear
   gather_facts: false

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Stops the services of all machines, or of those in --limit, the master's machine last.
+# Stops the services of all machines, or of those in --limit, the leader's machine last.
 #   -e stop_cluster=<cluster name>   required if the cluster would lose its quorum
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
@@ -22,7 +22,7 @@
         name: eventstore.cluster.quorum
         tasks_from: lose
 
-    - name: Stop the services of all machines except the master's
+    - name: Stop the services of all machines except the leader's
       ansible.builtin.import_role: &stop
         name: eventstore.cluster.services
         tasks_from: service
@@ -30,7 +30,7 @@
         services_state: stopped
       when: inventory_hostname != stop_last
 
-    - name: Stop the services of the master's machine
+    - name: Stop the services of the leader's machine
       ansible.builtin.import_role: *stop
       vars: *stopped
       when: inventory_hostname == stop_last

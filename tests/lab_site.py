@@ -120,7 +120,7 @@ class Site:
         return [f"{self.net}.{last}:2113" for last in (11, 12, 13)]
 
     def master(self) -> str:
-        """The address of the node that says it is master."""
+        """The address of the node that says it is leader."""
         word = f'"{server_traits.traits(self.version).master}"'
         return next(address for address in self.nodes if word in curl(f"http://{address}/info")[1].lower())
 

@@ -171,7 +171,7 @@ class Writer:
 
 
 def trusting(folder: Path) -> ssl.SSLContext:
-    """A client that trusts every authority that is in the folder now."""
+    """A client that trusts every CA that is in the folder now."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     for path in folder.glob("*.crt"):
         context.load_verify_locations(path)
@@ -181,7 +181,7 @@ def trusting(folder: Path) -> ssl.SSLContext:
 def main() -> None:
     parser = argparse.ArgumentParser(prog="python -m tests.watcher")
     parser.add_argument("output", type=Path)
-    parser.add_argument("--ca", type=Path, help="folder of the authorities that are trusted")
+    parser.add_argument("--ca", type=Path, help="folder of the CAs that are trusted")
     parser.add_argument("--append", action="store_true", help="append events, and look in the end which are lost")
     parser.add_argument("nodes", nargs="+", metavar="IP:PORT")
     options = parser.parse_args()

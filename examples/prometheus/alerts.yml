@@ -18,7 +18,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: >-
-            {{ $value }} nodes are master at the same time: acknowledged writes can be lost
+            {{ $value }} nodes are leader at the same time: acknowledged writes can be lost
           description: Run the playbook eventstore.cluster.status before you stop or restart a node.
       # Not by how much: a new node begins with another number than the others.
       - alert: EventStoreManyElections
@@ -59,7 +59,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: The node {{ $labels.node }} is {{ $value | humanize1024 }}B behind the master, and the lag grows
+          summary: The node {{ $labels.node }} is {{ $value | humanize1024 }}B behind the leader, and the lag grows
           description: Check the disk and the network of its machine.
       # From this difference on, servers log an error with each gossip.
       - alert: EventStoreClockSkew

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# What is done is done to the machine of the master, $VICTIM: the worst choice.
+# What is done is done to the machine of the leader, $VICTIM: the worst choice.
 # quorum and problems: what es_gossip_facts has to say during the fault; of the problems, these at least.
 # replaced: which of the two processes on the machine have another pid afterwards.
 ---

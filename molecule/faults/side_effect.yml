@@ -37,7 +37,7 @@
       ansible.builtin.command: python3 -m tests.writer check {{ faults_log }} {{ faults_clients }}
       changed_when: false
       register: faults_check
-      until: faults_check is succeeded  # the last event reaches the slaves a moment after it was acknowledged
+      until: faults_check is succeeded  # the last event reaches the followers a moment after it was acknowledged
       retries: 5
       delay: 1
 

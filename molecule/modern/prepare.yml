@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Make an authority
+- name: Make a CA
   hosts: localhost
   gather_facts: false
   vars:

@@ -34,7 +34,7 @@
       register: modern_first
       failed_when: modern_first.stdout_lines | length != 1
 
-    - name: Lose the key of the authority, and make a new one
+    - name: Lose the key of the CA, and make a new one
       ansible.builtin.shell: |
         rm {{ modern_authorities }}/ca.key
         {{ modern_play }}/certificates.yml -e new_ca=true
@@ -48,7 +48,7 @@
       changed_when: true
       register: modern_watcher
 
-    - name: Replace the certificates by those of the new authority, and trust both
+    - name: Replace the certificates by those of the new CA, and trust both
       ansible.builtin.command: "{{ modern_play }}/renew_certificates.yml"
       changed_when: true
 
@@ -62,7 +62,7 @@
       ansible.builtin.command: "{{ modern_play }}/move_leader.yml"
       changed_when: true
 
-    - name: Another one leads, with a certificate of the new authority
+    - name: Another one leads, with a certificate of the new CA
       ansible.builtin.shell: "{{ modern_leader }}"
       changed_when: false
       register: modern_second

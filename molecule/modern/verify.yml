@@ -39,7 +39,7 @@
       register: verify_key
       failed_when: verify_key.stdout_lines | length != 1
 
-    - name: Each node shows a certificate of the authority, for its own address
+    - name: Each node shows a certificate of the CA, for its own address
       ansible.builtin.command: curl --silent --show-error --fail --max-time 5 --cacert {{ verify_certificates }}/ca/ca.crt {{ verify_url }}/gossip
       changed_when: false
       register: verify_gossip

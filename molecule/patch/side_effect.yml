@@ -99,7 +99,7 @@
         for node in {{ patch_nodes }}; do curl --silent --fail http://$node/info || exit 1; done
       changed_when: false
 
-    - name: See who is master
+    - name: See who is leader
       ansible.builtin.shell: |
         for node in {{ patch_nodes }}; do curl --silent http://$node/info | grep -qi '"state": *"master"' && echo $node; done
       changed_when: false
@@ -177,7 +177,7 @@
       ansible.builtin.command: python3 -m tests.writer check {{ patch_log }} {{ patch_nodes }}
       changed_when: false
       register: patch_written
-      until: patch_written is succeeded  # the last event reaches the slaves a moment after it was acknowledged
+      until: patch_written is succeeded  # the last event reaches the followers a moment after it was acknowledged
       retries: 5
       delay: 1
 

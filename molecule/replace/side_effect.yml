@@ -28,7 +28,7 @@
       ansible.builtin.command: "{{ replace_play }}/inventory.yml {{ replace_project }}/playbooks/replace.yml -e replace_lost=node3"
       changed_when: true
       register: replace_first
-      until: replace_first is succeeded # refused before the others follow a master again
+      until: replace_first is succeeded # refused before the others follow a leader again
       retries: 10
       delay: 1
 
@@ -41,7 +41,7 @@
       changed_when: false
       register: replace_refused
       failed_when: replace_refused.rc == 0
-      until: replace_refused.stderr is search('may-return') # before the others have a master, another reason is told
+      until: replace_refused.stderr is search('may-return') # before the others have a leader, another reason is told
       retries: 10
       delay: 1
 

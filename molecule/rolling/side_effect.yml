@@ -29,13 +29,13 @@
         name: eventstore.cluster.preflight
         tasks_from: known
 
-    - name: See who is master
+    - name: See who is leader
       eventstore.cluster.es_gossip_facts:
         endpoints: "{{ preflight_plan.endpoints }}"
         cluster_size: "{{ preflight_plan.cluster_size }}"
         until: healthy
 
-    - name: Choose the slave whose turn comes first
+    - name: Choose the follower whose turn comes first
       ansible.builtin.set_fact:
         rolling_victim: "{{ groups.eventstore | reject('eq', ansible_facts.es_gossip.master.host) | first }}"
 
@@ -142,7 +142,7 @@
       ansible.builtin.command: python3 -m tests.writer check {{ rolling_log }} {{ rolling_nodes }}
       changed_when: false
       register: rolling_check
-      until: rolling_check is succeeded  # the last event reaches the slaves a moment after it was acknowledged
+      until: rolling_check is succeeded  # the last event reaches the followers a moment after it was acknowledged
       retries: 5
       delay: 1
 

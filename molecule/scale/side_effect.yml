@@ -31,7 +31,7 @@
       changed_when: false
       loop: "{{ groups.eventstore }}"
 
-    - name: Four nodes follow one master
+    - name: Four nodes follow one leader
       ansible.builtin.command: curl --silent --fail http://192.168.1.15:2113/gossip?format=json
       changed_when: false
       register: scale_gossip
@@ -60,7 +60,7 @@
       ansible.builtin.command: python3 -m tests.writer check {{ scale_log }} {{ scale_nodes }}
       changed_when: false
       register: scale_check
-      until: scale_check is succeeded # the last event reaches the slaves a moment after it was acknowledged
+      until: scale_check is succeeded # the last event reaches the followers a moment after it was acknowledged
       retries: 5
       delay: 1
 

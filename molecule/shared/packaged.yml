@@ -2,7 +2,7 @@
 # A cluster as its operator has made it by hand: the vendor's package, the files that its documentation asks for, and no inventory of this collection.
 # packaged_version; packaged_options: of all nodes; packaged_node: options of one machine; packaged_tls; packaged_environment: of a drop-in.
 ---
-- name: Build the packages, and make the authority and the certificates of the nodes
+- name: Build the packages, and make the CA and the certificates of the nodes
   hosts: localhost
   gather_facts: false
   vars:
@@ -15,7 +15,7 @@
           + ['--version'] | product([packaged_first.packaged_version] + packaged_first.packaged_next | default([])) | flatten }}"
       changed_when: true
 
-    - name: Make an authority, and a certificate for each machine
+    - name: Make a CA, and a certificate for each machine
       ansible.builtin.shell: |
         set -e
         mkdir -p /run/lab-hosts/authority && cd /run/lab-hosts/authority

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Twelve months of a cluster, with clients writing all the time: a patch night each, backups and scavenges by timers, four renewals of the certificates,
-# another authority, a machine that is lost, and two upgrades. The clocks stay as they are; what the machines have noted gets older.
+# another CA, a machine that is lost, and two upgrades. The clocks stay as they are; what the machines have noted gets older.
 ---
 ansible:
   playbooks:

@@ -49,7 +49,7 @@
         for machine in node1 node2 node3; do machine exec $machine sh -c '{{ year_install }}' || exit 1; done
       changed_when: true
 
-    - name: Lose the key of the authority, and make a new one
+    - name: Lose the key of the CA, and make a new one
       ansible.builtin.shell: rm {{ year_authorities }}/ca.key && {{ year_play }}/certificates.yml -e new_ca=true
       changed_when: true
 

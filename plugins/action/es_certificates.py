@@ -31,7 +31,7 @@ ANSWER_S = 5.0
 
 
 class ActionModule(HostAction):
-    """One run of the module, and a second one where an authority of this controller signs."""
+    """One run of the module, and a second one where a CA of this controller signs."""
 
     _supports_async = False
     on_windows_hint = "Copy the certificates there, and name them in eventstore_database_options"
@@ -94,16 +94,16 @@ class ActionModule(HostAction):
 
 
 def refuse_second_authority(folder: str, plan: Plan) -> None:
-    """ConfigError where nodes run with certificates, and the folder has no authority: theirs is somewhere else."""
+    """ConfigError where nodes run with certificates, and the folder has no CA: theirs is somewhere else."""
     if os.path.isdir(folder) and any(name.endswith(ENDINGS) for name in os.listdir(folder)):
         return
     for target, certificate in _shown(plan["endpoints"]):
         if certificate:
             raise ConfigError(
-                f"{target.label} runs with the {certificate}, whose authority is not in this folder. Nodes do "
-                "not trust those of another authority",
+                f"{target.label} runs with the {certificate}, whose CA is not in this folder. Nodes do "
+                "not trust those of another CA",
                 where=folder,
-                hint="No authority was made. Run the playbook from the directory that has this folder; or put the root "
+                hint="No CA was made. Run the playbook from the directory that has this folder; or put the root "
                 "certificate that signed the nodes' into it, which a machine has in certs/ca, and run this again",
             )
 

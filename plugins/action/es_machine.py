@@ -173,7 +173,7 @@ class ActionModule(Action):
                 f"the node of {self.host} could not join the cluster with the certificate planned for it: "
                 f"{'; '.join(map(' '.join, refused.items()))}. Nothing was changed on {self.host}. Run playbook "
                 f"eventstore.cluster.renew_certificates with --limit {others}, which lets these nodes trust the "
-                "authorities in eventstore_certificates, then run this again"
+                "CAs in eventstore_certificates, then run this again"
             )
             raise _PartFailed({"failed": True, "msg": text})
 

@@ -17,7 +17,7 @@ if t.TYPE_CHECKING:
 
 
 class ActionModule(ControllerAction):
-    """Makes another node the master, or says which machine has to be restarted for that."""
+    """Makes another node the leader, or says which machine has to be restarted for that."""
 
     spec = (
         query.PARTS
@@ -34,7 +34,7 @@ class ActionModule(ControllerAction):
         cluster = election.awaited(look)
         if cluster.master is None or not (cluster.has_quorum and cluster.agreed):
             nodes.require_reached(cluster)
-            text = "nothing was changed: the nodes do not agree on one master with quorum"
+            text = "nothing was changed: the nodes do not agree on one leader with quorum"
             raise ServiceError.of(Problem("no-one-master", text, "Run playbook eventstore.cluster.status"))
         wanted = nodes.nodes_on(cluster, params["machine"] or "")
         before = cluster.master.name

@@ -21,7 +21,7 @@ options:
     type: dict
     suboptions:
       ca:
-        description: A file or directory on the controller with the certificates of the authorities.
+        description: A file or directory on the controller with the certificates of the CAs.
         type: path
         required: true
   user:
@@ -59,7 +59,7 @@ options:
         type: dict
         suboptions:
           ca:
-            description: A file or directory on the controller with the certificates of the authorities.
+            description: A file or directory on the controller with the certificates of the CAs.
             type: str
             required: true
 """
@@ -97,7 +97,7 @@ options:
         type: dict
         suboptions:
           ca:
-            description: A file or directory on the controller with the certificates of the authorities.
+            description: A file or directory on the controller with the certificates of the CAs.
             type: str
             required: true
       break_lease:

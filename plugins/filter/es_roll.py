@@ -16,7 +16,7 @@ name: es_roll
 version_added: 2.0.0
 short_description: Plan a rolling restart
 description:
-  - Says which services still have to be restarted, and which machine comes last because it runs the master.
+  - Says which services still have to be restarted, and which machine comes last because it runs the leader.
   - Reads C(services_results), what M(eventstore.cluster.es_service) returned for each service, and the fact
     C(es_gossip) from before the first turn. Leaves out machines with a full disk.
 extends_documentation_fragment:

@@ -17,7 +17,7 @@ version_added: 2.1.0
 short_description: Plan how to take over a cluster from the vendor's package
 description:
   - Compares the running nodes with the plan, and gives all reasons at once why they cannot be taken over.
-  - Puts the machines in order. One that an interrupted run left stopped comes first, the master's last.
+  - Puts the machines in order. One that an interrupted run left stopped comes first, the leader's last.
   - Also reads C(take_over_found), what M(eventstore.cluster.es_servers) returned for each machine.
 extends_documentation_fragment:
   - eventstore.cluster.filters.planned

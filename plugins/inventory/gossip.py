@@ -26,7 +26,7 @@ description:
     C(eventstore.yaml).
 notes:
   - Ansible reads an inventory once, before the first play, and a role may have moved since then. If a task must run on
-    the master, or must not, ask again with M(eventstore.cluster.es_gossip_facts).
+    the leader, or must not, ask again with M(eventstore.cluster.es_gossip_facts).
 extends_documentation_fragment:
   - constructed
   - inventory_cache
@@ -54,7 +54,7 @@ options:
     version_added: 2.1.0
     suboptions:
       ca:
-        description: The certificate of the authority that signed those of the nodes, in PEM form, or a directory of
+        description: The certificate of the CA that signed those of the nodes, in PEM form, or a directory of
           such files. Each node has it in its C(TrustedRootCertificatesPath). A relative path starts at the directory of
           this file.
         type: str
@@ -97,7 +97,7 @@ cache_plugin: ansible.builtin.jsonfile
 cache_connection: ~/.cache/eventstore
 cache_timeout: 60
 ---
-# A cluster from 20.6 on, with the authority of its nodes
+# A cluster from 20.6 on, with the CA of its nodes
 plugin: eventstore.cluster.gossip
 endpoints:
   - 192.168.1.11:2113
@@ -175,7 +175,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         """How the nodes are asked. ``path``: of this file, where relative ones begin."""
         trust = self.get_option("tls")
         if trust is not None and not (isinstance(trust, dict) and set(trust) == {"ca"} and trust["ca"]):
-            raise AnsibleParserError("tls: expected ca with the path of the authority's certificate")
+            raise AnsibleParserError("tls: expected ca with the path of the CA's certificate")
         authority = os.path.join(os.path.dirname(path), os.path.expanduser(str(trust["ca"]))) if trust else ""
         user, password = (str(self.get_option(name) or "") for name in ("user", "password"))
         return {"tls": {"ca": authority} if trust else None, "user": user, "password": password}

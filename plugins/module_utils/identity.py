@@ -25,7 +25,7 @@ _RECORD = struct.Struct("<iBBqqBBqi")
 def of_chunk(head: bytes, log_end: int) -> str:
     """The id of the database with this first chunk; empty if it is encrypted or damaged, or has only its first epoch.
 
-    A master that another one follows at once has written that, and from 20.6 on an event that repeats it, for no one.
+    A leader that another one follows at once has written that, and from 20.6 on an event that repeats it, for no one.
     """
     try:
         length, kind, version, position, _time, what, form, _reserved, size = _RECORD.unpack_from(head, HEADER_BYTES)

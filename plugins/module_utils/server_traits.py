@@ -215,7 +215,7 @@ def has(version: str, since: str, *, after: str = "", until: str = "", earlier: 
 
 
 def lost_on_return(start: str, end: str) -> str:
-    """What a node of ``start`` loses of what a master of ``end`` has written, once it leads again; empty if nothing."""
+    """What a node of ``start`` loses of what a leader of ``end`` has written, once it leads again; empty if nothing."""
     finds_checkpoints = has(start, "24.10.0", earlier=("23.10.8",)) or not has(end, "24.10.0")
     return "" if finds_checkpoints else "persistent subscriptions would begin at event 0 again"
 

@@ -10,7 +10,7 @@ module: es_canary
 short_description: Write a new event and read it from every node
 version_added: 2.0.0
 description:
-  - Fails if the master does not acknowledge a new event at once, or if a node that answers does not have it soon after.
+  - Fails if the leader does not acknowledge a new event at once, or if a node that answers does not have it soon after.
     A cluster can look healthy in gossip and still acknowledge no write.
   - Writes one small event each time to the stream C(eventstore.cluster-canary).
   - Needs events over HTTP, which nodes from 20.6 on have only with C(EnableAtomPubOverHttp).
@@ -46,7 +46,7 @@ event:
   type: str
   sample: /streams/eventstore.cluster-canary/7 5a1a8395-94ee-40c1-bf93-aa757b5887f8
 nodes:
-  description: The nodes that have the event, the master first.
+  description: The nodes that have the event, the leader first.
   returned: success
   type: list
   elements: str

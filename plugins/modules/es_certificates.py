@@ -9,14 +9,14 @@ module: es_certificates
 short_description: Give a machine the certificates of its node
 version_added: 2.0.0
 description:
-  - Gives a node from 20.6 on its certificate, its key and the authorities that it trusts, all of them or none.
+  - Gives a node from 20.6 on its certificate, its key and the CAs that it trusts, all of them or none.
   - Reads the plan from the variable C(preflight_plan), and the files from the directory C(eventstore_certificates) on
     the controller, which has the layout of the vendor's C(es-gencert-cli). C(ansible-vault) can encrypt files and keys.
   - Checks the certificates of all machines before it changes any of them. Fails if a node would not start with its
     certificate, or if the other nodes would reject it. C(--what-if) of the servers finds none of these errors.
   - Then tries the certificate on all running nodes, from its own machine. Fails if a node accepts the present
     certificate but not the new one. In that case, use the playbook C(eventstore.cluster.renew_certificates).
-  - If the controller has C(ca/ca.key), this authority signs a certificate for each machine without files there. The key
+  - If the controller has C(ca/ca.key), this CA signs a certificate for each machine without files there. The key
     of the machine is sent to it and never written to a disk of the controller.
   - A running node uses new files only after a reload or a restart.
 extends_documentation_fragment:
@@ -30,7 +30,7 @@ options:
       - V(present) gives the machine its certificates.
       - V(checked) checks the files on the controller for all machines of the plan. Use it with C(run_once).
       - V(tried) tries the present certificate of the machine on all running nodes, and changes nothing.
-      - V(authority) creates your own authority on the controller if there is none. Use it with C(run_once), and encrypt
+      - V(authority) creates your own CA on the controller if there is none. Use it with C(run_once), and encrypt
         its key V(ca/ca.key) with C(ansible-vault) afterwards.
       - V(checked) and V(authority) connect to no machine.
     type: str
@@ -39,14 +39,14 @@ options:
   part:
     description:
       - V(all) gives the machine exactly the files of the controller.
-      - V(authorities) adds the authorities, and keeps the certificate and the other authorities of the machine.
-      - V(certificate) replaces the certificate, and keeps the other authorities of the machine.
+      - V(authorities) adds the CAs, and keeps the certificate and the other CAs of the machine.
+      - V(certificate) replaces the certificate, and keeps the other CAs of the machine.
       - A machine without a certificate always gets everything.
     type: str
     choices: [all, authorities, certificate]
     default: all
   renew_days:
-    description: A certificate that the authority on the controller has signed is replaced if it is valid for fewer
+    description: A certificate that the CA on the controller has signed is replaced if it is valid for fewer
       days.
     type: int
     default: 30
@@ -59,7 +59,7 @@ options:
       certificate, key, owner and peers that you give. Otherwise it takes them from the plan.
     type: dict
   certificate:
-    description: The certificate of the node, followed by those of intermediate authorities, in PEM form.
+    description: The certificate of the node, followed by those of intermediate CAs, in PEM form.
     type: str
   key:
     description: The key of the certificate, in PEM form. By default the machine keeps its key.

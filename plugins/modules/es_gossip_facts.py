@@ -11,9 +11,9 @@ version_added: 1.0.0
 description:
   - Asks all given managers and nodes for their gossip at the same time, with one deadline for all, and returns the
     state of the cluster as the fact C(es_gossip).
-  - Trusts no single answer. The cluster has quorum if exactly one node reports itself as master, and enough nodes that
-    this master knows report themselves as in sync with it. So the result is right even if a dead master is still
-    listed, a frozen master looks alive to others, a seed was never reached, or a node runs as a separate cluster.
+  - Trusts no single answer. The cluster has quorum if exactly one node reports itself as leader, and enough nodes that
+    this leader knows report themselves as in sync with it. So the result is right even if a dead leader is still
+    listed, a frozen leader looks alive to others, a seed was never reached, or a node runs as a separate cluster.
   - Runs on the controller by default, without a connection to the host of the task. That takes some milliseconds and
     works for Windows hosts too. If the controller does not reach the servers, a Linux machine of the cluster sends
     the queries for it, see the variable C(eventstore_query_from).
@@ -50,8 +50,8 @@ options:
     suboptions:
       ca:
         description:
-          - A file with certificates of authorities in PEM or DER form, or a directory with such files whose names end
-            in C(.crt), C(.cert), C(.cer), C(.pem) or C(.der). The authorities of the system are not trusted.
+          - A file with certificates of CAs in PEM or DER form, or a directory with such files whose names end
+            in C(.crt), C(.cert), C(.cer), C(.pem) or C(.der). The CAs of the system are not trusted.
           - It is read on the machine that asks, see O(from). On the controller, a relative path is looked up like that
             of a file to copy, and in the current directory.
         type: path
@@ -87,8 +87,8 @@ options:
   await_election:
     description:
       - Whether O(until=none) waits up to 15 seconds for the end of an election, which in one sweep looks like a lost
-        quorum. Use it if later tasks depend on the master or the quorum.
-      - The module does not wait if the nodes that answer follow one master, or are too few to elect one.
+        quorum. Use it if later tasks depend on the leader or the quorum.
+      - The module does not wait if the nodes that answer follow one leader, or are too few to elect one.
     type: bool
     default: false
     version_added: 2.0.0
@@ -118,7 +118,7 @@ options:
     default: true
     version_added: 2.0.0
   try_default_password:
-    description: Whether to ask the master once as user C(admin) with the password of new clusters, V(changeit). If that
+    description: Whether to ask the leader once as user C(admin) with the password of new clusters, V(changeit). If that
       works, RV(ansible_facts.es_gossip.problems) has the advice C(default-password).
     type: bool
     default: false
@@ -179,7 +179,7 @@ EXAMPLES = r"""
     password: "{{ vaulted_password_of_ops }}"
   run_once: true
 
-- name: Watch the cluster for one minute, and fail if two nodes were master at the same time
+- name: Watch the cluster for one minute, and fail if two nodes were leader at the same time
   eventstore.cluster.es_gossip_facts:
     endpoints: [192.168.1.11:2113, 192.168.1.12:2113, 192.168.1.13:2113]
     watch: 60
@@ -205,7 +205,7 @@ ansible_facts:
       type: dict
       contains:
         has_quorum:
-          description: Whether one master and enough nodes in sync with it answer and agree.
+          description: Whether one leader and enough nodes in sync with it answer and agree.
           type: bool
         healthy:
           description: Whether the cluster has quorum, all answers agree, and RV(ansible_facts.es_gossip.problems)
@@ -214,7 +214,7 @@ ansible_facts:
             disks and projections too.
           type: bool
         agreed:
-          description: Whether all answers show the same live nodes in the same states, with one master.
+          description: Whether all answers show the same live nodes in the same states, with one leader.
           type: bool
         can_lose:
           description: The number of nodes in sync that can stop without a loss of quorum.
@@ -223,10 +223,10 @@ ansible_facts:
           description: The cluster size, from which the quorum is computed.
           type: int
         quorum_size:
-          description: The number of nodes that must be in sync, including the master.
+          description: The number of nodes that must be in sync, including the leader.
           type: int
         master:
-          description: The master, or null.
+          description: The leader, or null.
           type: dict
           sample: {name: node1/database, host: node1, address: "192.168.1.11:2113", internal: "192.168.1.11:2112"}
         members:
@@ -280,8 +280,8 @@ ansible_facts:
         watched:
           description:
             - Events from the first sweep of O(watch) or O(until) to the last.
-            - C(calm_s) is the time up to the last sweep with quorum under one master and epoch, in which no node
-              started, exited or stopped answering. C(elections) counts new epochs and changes of the master.
+            - C(calm_s) is the time up to the last sweep with quorum under one leader and epoch, in which no node
+              started, exited or stopped answering. C(elections) counts new epochs and changes of the leader.
               C(two_masters_s) and C(no_quorum_s) are the longest uninterrupted times; C(two_masters) names the nodes.
             - C(restarted) lists nodes with a new process, C(ended) nodes that reported their shutdown, for example to
               truncate their data. A node is listed once for each event.

@@ -13,7 +13,7 @@ description:
   - Asks the nodes for what gossip does not show, such as free disk space and faulted projections. Adds it to the fact
     C(es_gossip) from M(eventstore.cluster.es_gossip_facts).
   - Reads the plan from the variable C(preflight_plan).
-  - A projection counts as faulted after 10 seconds under the same master.
+  - A projection counts as faulted after 10 seconds under the same leader.
 options:
   user:
     description: Any user of the database. To enable projections, a user of the group C($admins) or C($ops).

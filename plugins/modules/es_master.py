@@ -7,21 +7,21 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: es_master
-short_description: Make another node the master
+short_description: Make another node the leader
 version_added: 2.0.0
 description:
-  - From 20.6 on, the master resigns. The module then checks that another node has won and that all nodes are back in
+  - From 20.6 on, the leader resigns. The module then checks that another node has won and that all nodes are back in
     sync.
-  - Up to 5.x a master cannot resign. The module then changes nothing, checks that the wanted node would win, and
+  - Up to 5.x a leader cannot resign. The module then changes nothing, checks that the wanted node would win, and
     returns the machine to restart. The playbook C(eventstore.cluster.move_leader) restarts it.
-  - Not needed before a restart, because the playbooks do the same before they stop a master.
+  - Not needed before a restart, because the playbooks do the same before they stop a leader.
 options:
   user:
     description: A user of the group C($admins) or C($ops).
   password:
     description: The password of O(user). Only used over TLS.
   machine:
-    description: The C(host) of the endpoint that should become master. By default any but the current one.
+    description: The C(host) of the endpoint that should become leader. By default any but the current one.
     type: str
 extends_documentation_fragment:
   - eventstore.cluster.nodes # first: it says more of the platform
@@ -32,7 +32,7 @@ attributes:
 """
 
 EXAMPLES = r"""
-- name: Make the node of node2 the master
+- name: Make the node of node2 the leader
   eventstore.cluster.es_master:
     cluster: "{{ preflight_plan.cluster }}"
     password: "{{ eventstore_admin_password }}"
@@ -42,12 +42,12 @@ EXAMPLES = r"""
 
 RETURN = r"""
 before:
-  description: The master before the task.
+  description: The leader before the task.
   returned: success
   type: str
   sample: node1/database
 after:
-  description: The master after the task. Empty in check mode and if RV(restart) is set.
+  description: The leader after the task. Empty in check mode and if RV(restart) is set.
   returned: success
   type: str
 restart:

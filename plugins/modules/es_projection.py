@@ -10,7 +10,7 @@ module: es_projection
 short_description: Manage the projections of a cluster
 version_added: 2.0.0
 description:
-  - Creates, changes, stops and removes continuous projections. Asks the master over HTTP, from the controller, and
+  - Creates, changes, stops and removes continuous projections. Asks the leader over HTTP, from the controller, and
     changes only what differs. With C(--diff), shows the lines of a query that change.
   - After a change of its query, a projection continues from its last checkpoint. It cannot do that if the query changes
     from streams to C(fromAll), or from C(fromAll) to streams. Then the module changes nothing, unless O(reset) names

@@ -10,7 +10,7 @@ short_description: Scavenge a node, and wait until it is done
 version_added: 2.0.0
 description:
   - A scavenge frees the disk space of deleted events. Each node scavenges only itself, so run this on all of them, one
-    after the other and the master last. The playbook C(eventstore.cluster.scavenge) does that.
+    after the other and the leader last. The playbook C(eventstore.cluster.scavenge) does that.
   - Fails at once if the disk has no space for the new chunks and the largest table of the index, if the cluster could
     not do without this node, or if the version scavenges wrongly with the C(ChunkSize) of the node.
   - It removes what was deleted until now. From 22.10 on, a node first catches up with the scavenges of the other nodes,

@@ -132,7 +132,7 @@ options:
         removed only if the other nodes keep the quorum. The module finds the nodes of the service by its processes. A
         wrapper and the node that it has started are one node.
       - The module queries all endpoints immediately before the stop. It refuses the stop unless all nodes agree on one
-        master that answers, a majority of O(cluster.cluster_size) stays in sync and caught up without these nodes, and
+        leader that answers, a majority of O(cluster.cluster_size) stays in sync and caught up without these nodes, and
         no node started and no election happened within O(cluster.settle). During its work it holds a lease from a
         majority of the built-in managers, so that no other controller stops a node.
       - Without managers, it connects to the other nodes from a source port between 600 and 1023, by which another
@@ -144,9 +144,9 @@ options:
       - After V(restarted), the module waits until the nodes are in sync and caught up, all nodes that were in sync
         before are in sync again, and the cluster was calm for O(cluster.calm). RV(watched) contains the events in this
         time.
-      - From 20.6 on, another node is made the master before the service of the master is stopped, if C(host) of its
+      - From 20.6 on, another node is made the leader before the service of the leader is stopped, if C(host) of its
         endpoint is the host of the task. With certificates this needs the variable C(eventstore_admin_password).
-      - Before a stopped node is started, or restarted with another C(ClusterSize), the module refuses it if two masters
+      - Before a stopped node is started, or restarted with another C(ClusterSize), the module refuses it if two leaders
         would become possible next to the other voting nodes that run.
       - A voting node without data is started only if the other nodes have quorum, or if O(cluster.data) says that none
         has data. Servers count an empty node for a majority, so others could delete acknowledged events. On Windows,
@@ -168,7 +168,7 @@ options:
         elements: raw
       cluster_size:
         description: The cluster size. If C(ClusterSize) of the nodes is larger, the module uses that. From 20.6 on, it
-          asks the master for its C(ClusterSize), which alone decides how many nodes an acknowledged write needs.
+          asks the leader for its C(ClusterSize), which alone decides how many nodes an acknowledged write needs.
         type: int
       whole:
         description: Whether to stop the service only if all other nodes of O(cluster.endpoints) are in sync, read-only
@@ -180,7 +180,7 @@ options:
         type: dict
         suboptions:
           ca:
-            description: The authority that signed the certificates of the nodes. A file or a directory of the
+            description: The CA that signed the certificates of the nodes. A file or a directory of the
               controller, as in M(eventstore.cluster.es_gossip_facts).
             type: str
             required: true
@@ -198,7 +198,7 @@ options:
         type: float
         default: 120.0
       calm:
-        description: Seconds after a restart with one master, one epoch, and no start and no exit of a node. A node that
+        description: Seconds after a restart with one leader, one epoch, and no start and no exit of a node. A node that
           rejoins can cause elections, and these can end other nodes.
         type: float
         default: 2.0
@@ -251,7 +251,7 @@ options:
             type: float
             required: true
           calm:
-            description: Seconds up to now with one master, one epoch, and no start and no exit of a node.
+            description: Seconds up to now with one leader, one epoch, and no start and no exit of a node.
             type: float
             default: 0.0
   replaces:
@@ -312,7 +312,7 @@ options:
             stopped with the files of the new version, which may have opened the database, and a boot starts that
             version again. Use V(false) for an upgrade that stops all nodes, because an old node next to new ones would
             form a separate cluster.
-          - The service also stays stopped where a master of the new version has written what the previous one would
+          - The service also stays stopped where a leader of the new version has written what the previous one would
             lose, such as the positions of persistent subscriptions from 24.10 to 23.10.7 or earlier.
         type: bool
         default: true

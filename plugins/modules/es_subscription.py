@@ -10,7 +10,7 @@ module: es_subscription
 short_description: Manage the persistent subscriptions of a cluster
 version_added: 2.0.0
 description:
-  - Creates, changes and removes persistent subscriptions. Asks the master over HTTP, from the controller, and changes
+  - Creates, changes and removes persistent subscriptions. Asks the leader over HTTP, from the controller, and changes
     only what differs.
   - A changed subscription continues from its last checkpoint. Its consumers lose their connection and have to connect
     again.

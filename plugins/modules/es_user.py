@@ -10,7 +10,7 @@ module: es_user
 short_description: Manage the users of a cluster and replace the default passwords
 version_added: 2.0.0
 description:
-  - Creates, changes and removes users of the database. Asks the master over HTTP, from the controller, and changes only
+  - Creates, changes and removes users of the database. Asks the leader over HTTP, from the controller, and changes only
     what differs. After a change, waits until every node that answers knows it.
   - Works with 3.x to 26.1. Nodes from 20.6 on that run with C(Insecure) have no users.
   - If O(user) still has the password of new clusters, V(changeit), replaces it with O(password) first.

@@ -172,7 +172,7 @@ class Action(ActionBase):
         return {option: value for option, value in given.items() if omit is None or value != omit}
 
     def trusted(self, trust: t.Mapping[str, t.Any] | None) -> ssl.SSLContext | None:
-        """The authorities of the option ``tls``; None for plain HTTP."""
+        """The CAs of the option ``tls``; None for plain HTTP."""
         if not trust:
             return None
         path = trust["ca"]

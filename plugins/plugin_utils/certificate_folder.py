@@ -3,7 +3,7 @@
 """The folder eventstore_certificates of the controller: what each machine of a plan gets from it.
 
 It has the layout of the vendor's es-gencert-cli: ``ca/*.crt``, and for each machine ``NAME/node.crt`` and
-``NAME/node.key``. With ``ca/ca.key``, that authority signs for the machines that have none.
+``NAME/node.key``. With ``ca/ca.key``, that CA signs for the machines that have none.
 """
 
 from __future__ import annotations
@@ -83,7 +83,7 @@ class Folder:
             text = f"there is no certificate for {', '.join(missing)}"
             hint = (
                 f"Put {BUNDLE} and {KEY} into a directory for each machine there; or {FOLDER}/{AUTHORITY_KEY}, the key "
-                "of your authority, to have them signed. The playbook eventstore.cluster.certificates can make an "
+                "of your CA, to have them signed. The playbook eventstore.cluster.certificates can make an "
                 "authority"
             )
             return [Problem("certificate-missing", text, hint, self._root)]
@@ -92,7 +92,7 @@ class Folder:
     def certificates(self, host: str, own: str = "") -> Certificates:
         """What the machine gets. Its own certificate is that of the folder, or ``own``.
 
-        The bundle has the intermediate authorities of all nodes: the others send none when they connect (measured).
+        The bundle has the intermediate CAs of all nodes: the others send none when they connect (measured).
         """
         roots = {
             os.path.basename(path): certificates.text_of(certificates.certificates(raw))
@@ -115,11 +115,11 @@ class Folder:
         return [host for host, given in self._nodes.items() if given.key is None]
 
     def signs_for(self, host: str) -> bool:
-        """Whether the machine has no certificate here, and gets one that the authority signs."""
+        """Whether the machine has no certificate here, and gets one that the CA signs."""
         return host not in self._nodes
 
     def is_current(self, host: str, present: Certificates, days: int) -> bool:
-        """Whether the certificate of a machine is still what the authority would sign for it."""
+        """Whether the certificate of a machine is still what the CA would sign for it."""
         leaf = present.leaf
         if leaf is None:
             return False
@@ -136,7 +136,7 @@ class Folder:
             raise ConfigError(
                 f"is not the key of {AUTHORITY} next to it",
                 where=self._authority_key,
-                hint="Put the certificate of this authority there, or remove the key",
+                hint="Put the certificate of this CA there, or remove the key",
             )
         node = self._node(host, host)
         shared = next((certificates.common_name(each.certificate) for each in self._nodes.values()), checks.COMMON_NAME)
@@ -148,7 +148,7 @@ class Folder:
         return pair
 
     def _cluster(self, host: str = "", bundle: str = "") -> checks.Cluster:
-        """All nodes of the folder, and one more, whose certificate the authority has signed."""
+        """All nodes of the folder, and one more, whose certificate the CA has signed."""
         signed = [Given(self._node(host, host), bundle.encode(), None)] if host else []
         found = certificates.cluster(self._version, self._authorities, [*self._nodes.values(), *signed])
         signer = certificates.parsed(self._signer).thumbprint if self._authority_key else ""
@@ -156,37 +156,37 @@ class Folder:
 
     @functools.cached_property
     def _signer(self) -> x509.Certificate:
-        """The authority whose key is here. The key itself, which may be vaulted, is read only to sign."""
+        """The CA whose key is here. The key itself, which may be vaulted, is read only to sign."""
         path = os.path.join(os.path.dirname(self._authority_key), AUTHORITY)
         found = certificates.certificates(self._authorities.get(path, b""))
         if found:
             return found[0]
         raise ConfigError(
-            f"there is no certificate {AUTHORITY} next to the key of the authority",
+            f"there is no certificate {AUTHORITY} next to the key of the CA",
             where=self._authority_key,
             hint="Put it there, or remove the key",
         )
 
 
 def make_authority(root: str, cluster: str, *, check_mode: bool) -> dict[str, t.Any]:
-    """Make an authority in the folder if it has the key of none; the result of the task."""
+    """Make a CA in the folder if it has the key of none; the result of the task."""
     folder = os.path.join(os.path.abspath(root), FOLDER)
     key, certificate = (os.path.join(folder, name) for name in (AUTHORITY_KEY, AUTHORITY))
     if os.path.exists(key) and os.path.exists(certificate):
-        return {"changed": False, "msg": f"{folder} has an authority"}
-    # Of two authorities with one name, OpenSSL can take the wrong one. A common name has 64 characters at most.
-    mark = f" authority {secrets.token_hex(4)}"
+        return {"changed": False, "msg": f"{folder} has a CA"}
+    # Of two CAs with one name, OpenSSL can take the wrong one. A common name has 64 characters at most.
+    mark = f" CA {secrets.token_hex(4)}"
     made = certificates.new_authority(f"{cluster[: 64 - len(mark)]}{mark}")
     if not check_mode:
         os.makedirs(folder, mode=0o700, exist_ok=True)
-        if os.path.exists(certificate):  # that of another authority, which the nodes go on trusting
+        if os.path.exists(certificate):  # that of another CA, which the nodes go on trusting
             os.rename(certificate, os.path.join(folder, f"{time.strftime('%Y-%m-%d-%H%M%S')}.crt"))
         # A run that is killed before the last step is repeated.
         atomic.write(key, made.key.encode(), mode=0o600)
         atomic.write(certificate, made.certificate.encode(), mode=0o644)
     return {
         "changed": True,
-        "msg": f"{folder} has a new authority. Encrypt its key:\nansible-vault encrypt {key}",
+        "msg": f"{folder} has a new CA. Encrypt its key:\nansible-vault encrypt {key}",
     }
 
 

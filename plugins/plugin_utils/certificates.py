@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Certificates and keys on the controller: read for the checks, and signed by the operator's own authority.
+"""Certificates and keys on the controller: read for the checks, and signed by the operator's own CA.
 
 The work is that of the library ``cryptography``, which ansible-core itself needs. Managed hosts do not need it.
 """
@@ -32,7 +32,7 @@ else:
 if t.TYPE_CHECKING:
     Extension = t.TypeVar("Extension", bound=x509.ExtensionType)
 
-VALID_DAYS = 365  # browsers and public authorities allow little more; a renewal costs no restart
+VALID_DAYS = 365  # browsers and public CAs allow little more; a renewal costs no restart
 AUTHORITY_DAYS = 10 * 365
 
 
@@ -168,12 +168,12 @@ def _key_fault(given: Given, owner: x509.Certificate, version: str) -> str:
 
 
 def private_key(raw: bytes, where: str) -> t.Any:
-    """The key of an authority; ConfigError if it cannot be read."""
+    """The key of a CA; ConfigError if it cannot be read."""
     try:
         return serialization.load_pem_private_key(raw, None)
     except (ValueError, TypeError):
         raise ConfigError(
-            "expected the key of an authority in PEM form without a password",
+            "expected the key of a CA in PEM form without a password",
             where=where,
             hint="Encrypt the file with ansible-vault instead",
         ) from None
@@ -208,7 +208,7 @@ def sign(authority: x509.Certificate, key: t.Any, names: t.Sequence[str], common
 
 
 def new_authority(name: str) -> Pair:
-    """A root certificate and its key, for those who have no authority."""
+    """A root certificate and its key, for those who have no CA."""
     key = rsa.generate_private_key(65537, 3072)
     subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name)])
     builder = (
@@ -222,7 +222,7 @@ def new_authority(name: str) -> Pair:
 def _builder(
     common_name: str, issuer: x509.Name, key: rsa.RSAPrivateKey, days: int, *, until: x509.Certificate | None = None
 ) -> x509.CertificateBuilder:
-    """Valid since yesterday, as clocks differ, and not longer than the authority."""
+    """Valid since yesterday, as clocks differ, and not longer than the CA."""
     now = datetime.now(timezone.utc).replace(microsecond=0)
     ends = now + timedelta(days=days)
     if until:

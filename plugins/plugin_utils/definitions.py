@@ -16,7 +16,7 @@ NODES: Spec = {**query.PARTS, **USER}
 
 
 class DefinitionsAction(ControllerAction):
-    """Changes what differs from ``wanted``, on the master."""
+    """Changes what differs from ``wanted``, on the leader."""
 
     rules = query.RULES
 

@@ -98,7 +98,7 @@ def _heads(plan: Plan) -> tuple[str, ...]:
 
 
 def _facts(gossip: ClusterFacts, names: Names, word: str) -> t.Iterator[tuple[str, str, str]]:
-    """The strip under the verdict, (name, value, tone): who is master, what is wrong, versions, clocks."""
+    """The strip under the verdict, (name, value, tone): who is leader, what is wrong, versions, clocks."""
     master, problems = gossip["master"], gossip["problems"]
     yield word.capitalize(), names[master["name"]] if master else "none", GOOD if master else BAD
     worst = BAD if any(problem["code"] not in ADVICE for problem in problems) else DOUBTFUL
@@ -124,7 +124,7 @@ def _problems(gossip: ClusterFacts) -> list[View]:
 
 
 def _groups(gossip: ClusterFacts, names: Names, word: str) -> list[View]:
-    """Each master with the nodes that name it as theirs; then the nodes that name none, or several."""
+    """Each leader with the nodes that name it as theirs; then the nodes that name none, or several."""
     nodes = {node["name"]: node for node in gossip["members"]}
     largest = max([ALLOWED_LAG_BYTES, *(overview.lag(node) or 0 for node in nodes.values())])
     named = {view["name"]: view["masters"][0] for view in gossip["views"] if len(view["masters"]) == 1}

@@ -4,7 +4,7 @@
 
 The lease of the managers keeps stops apart for everybody; the lock here also does so where there are no managers, for
 the hosts of one play and the plays of one user, and it waits. What clients feel of a stop is seen to from here too, so
-that no module needs the password of the operator: another node leads before the master ends, and a canary measures the
+that no module needs the password of the operator: another node leads before the leader ends, and a canary measures the
 pause.
 """
 

@@ -52,7 +52,7 @@ def _running(port: int, program: str, *arguments: str) -> t.Iterator[None]:
 
 @contextlib.contextmanager
 def tls_server(port: int, folder: Path) -> t.Iterator[Path]:
-    """A server for ``*.bench.test``; the file of the authority that signed its certificate."""
+    """A server for ``*.bench.test``; the file of the CA that signed its certificate."""
     certificate, authority = folder / "node.pem", folder / "ca.crt"
     certificate.write_bytes(certificates.leaf("*.bench.test").pem)
     authority.write_bytes(certificates.authority().certificate_pem)

@@ -50,7 +50,7 @@ def main() -> int:
 
 
 def over_tls() -> float:
-    """The first run with certificates of an authority on the controller, as a multiple of one without encryption."""
+    """The first run with certificates of a CA on the controller, as a multiple of one without encryption."""
     seconds: dict[str, list[float]] = {"certificates": [], "insecure": []}
     for _round in range(TLS_ROUNDS):
         for way, found in seconds.items():

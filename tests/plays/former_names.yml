@@ -32,13 +32,13 @@
     - name: Find pending restarts
       ansible.builtin.include_role: {name: eventstore.cluster.rolling, tasks_from: check}
 
-- name: Restart the machines without the master, one by one
+- name: Restart the machines without the leader, one by one
   hosts: eventstore
   gather_facts: false
   serial: 1
   roles: [eventstore.cluster.rolling]
 
-- name: Restart the machine of the master
+- name: Restart the machine of the leader
   hosts: rolling_last
   gather_facts: false
   serial: 1

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The role for three machines: certificates of the operator, and of an authority that signs for those without.
+"""The role for three machines: certificates of the operator, and of a CA that signs for those without.
 
 The machines are directories of this computer. What they got is read by openssl and by bytes.
 """
@@ -137,7 +137,7 @@ def test_the_operators_certificates_reach_their_machines_and_a_bad_one_stops_all
 
 @pytest.mark.slow  # the test before it; unit/plugin_utils/test_certificates.py
 def test_an_authority_signs_once_for_machines_without_certificates(machines: Machines) -> None:
-    """Two get theirs from the authority, with the names of the plan; the key is nowhere on the controller."""
+    """Two get theirs from the CA, with the names of the plan; the key is nowhere on the controller."""
     signing = authority("signs", ends_days=4000)
     machines.put("ca/ca.crt", signing.certificate_pem)
     machines.put("ca/ca.key", signing.key_pem())

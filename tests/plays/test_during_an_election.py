@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Playbooks that begin just after the master was lost, while the two other nodes elect the next one."""
+"""Playbooks that begin just after the leader was lost, while the two other nodes elect the next one."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def site(tmp_path: pathlib.Path) -> t.Iterator[Site]:
 
 @pytest.fixture
 def lost(site: Site) -> str:
-    """The machine of the master, which has just lost its power."""
+    """The machine of the leader, which has just lost its power."""
     wait_for(lambda: is_whole(site))
     (host,) = (host for host, address in HOSTS.items() if state(site, address) == "leader")
     lose_power(site, host)

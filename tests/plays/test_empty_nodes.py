@@ -118,7 +118,7 @@ def test_a_new_machine_is_not_started_where_the_one_that_it_replaces_may_return(
     inventory.mkdir()
     (inventory / "hosts.yml").write_text(yaml.safe_dump(data))
     monkeypatch.setattr(cluster, "inventory", inventory)
-    said = f"may-return: with node6/database, two masters become possible if the dead node at {cluster.net}.13 returns"
+    said = f"may-return: with node6/database, two leaders become possible if the dead node at {cluster.net}.13 returns"
     assert said in cluster.refused(SITE)
 
 

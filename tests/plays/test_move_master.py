@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The master is moved: on stand-ins of 24.10 that resign, and refused where nodes of 3.x would elect another one."""
+"""The leader is moved: on stand-ins of 24.10 that resign, and refused where nodes of 3.x would elect another one."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def play(folder: Path, *arguments: str, ips: t.Iterable[str] = IPS, fails: bool 
         {"name": f"n{number}", "host": f"m{number}", "address": f"{ip}:2113"} for number, ip in enumerate(ips, 1)
     ]
     task = {"endpoints": endpoints, "cluster_size": 3, **task}
-    tasks = [{"name": "Make another node the master", "eventstore.cluster.es_master": task}]
+    tasks = [{"name": "Make another node the leader", "eventstore.cluster.es_master": task}]
     (folder / "play.yml").write_text(json.dumps([{"hosts": "localhost", "gather_facts": False, "tasks": tasks}]))
     environment = {**os.environ, "ANSIBLE_LOCAL_TEMP": str(folder / "tmp"), "ANSIBLE_NOCOLOR": "1"}
     command = [str(BIN / "ansible-playbook"), "-v", str(folder / "play.yml"), *arguments]

@@ -86,14 +86,14 @@ def check_lines(lines: list[str], cluster: Site) -> None:
     text = "\n".join(lines)
     # On a busy computer a restart takes longer, and says what it waits for.
     assert len([line for line in lines if " is silent" not in line]) <= MOST_LINES, text
-    took = r"was caught up (\d+\.\d) s after its stop, (\d+ B|[\d.]+ KiB) copied, master is node\d/"
+    took = r"was caught up (\d+\.\d) s after its stop, (\d+ B|[\d.]+ KiB) copied, leader is node\d/"
     turn = re.compile(rf"(node\d): {cluster.service} {took}")
     turns = [found for line in lines if (found := turn.match(line))]
     assert sorted(found[1] for found in turns) == list(HOSTS), text
     head = next(index for index, line in enumerate(lines) if "stop to caught up" in line)
     for row, found in zip(lines[head + 1 :], turns):
         assert re.search(rf"\b{found[1]} +{found[2]} s +{found[3]} +node\d/", row), row
-    if cluster.has_managers:  # later masters hand over before their turn
+    if cluster.has_managers:  # later leaders hand over before their turn
         assert "1 election" in text.partition("stop to caught up")[2]
     assert re.search(
         r"3 restarts in \d+ s; (gossip showed no quorum for .* s; )?whether clients could write was not measured", text
@@ -103,7 +103,7 @@ def check_lines(lines: list[str], cluster: Site) -> None:
 
 @pytest.mark.slow  # test_operations.py: a turn that fails ends the roll with a bundle
 def test_a_failed_turn_ends_the_roll_and_the_page_says_where_and_what_was_not_done(cluster: Site) -> None:
-    """Whichever slave is first cannot start again, as if its index were damaged."""
+    """Whichever follower is first cannot start again, as if its index were damaged."""
     refusals = [cluster.lab / host / "data/lab-refuses" for host in HOSTS]
     page = cluster.folder / "roll.html"
     files = {path: path.stat().st_mtime for path in cluster.lab.glob("node*/config/database.yaml")}

@@ -67,7 +67,7 @@ def state(site: Site) -> dict[str, object]:
     return {"files": files, "pids": {each.pid for each in site.processes("")}}
 
 
-PLANNED = ["Hop 1 of 1: 4.0.3 -> 4.1.4, rolling, slaves first, master last", "ONE WAY", "Stop all pro"]
+PLANNED = ["Hop 1 of 1: 4.0.3 -> 4.1.4, rolling, followers first, leader last", "ONE WAY", "Stop all pro"]
 # What the planner says is the same without managers.
 ONE_MODE = pytest.mark.parametrize("site", ["managers"], indirect=True)
 
@@ -115,7 +115,7 @@ def test_nothing_else_changes_the_version(site: Site, playbook: str) -> None:
 
 @ONE_MODE
 def test_a_machine_that_fails_comes_back_on_its_old_version_and_the_roll_stops(site: Site) -> None:
-    """Both slaves refuse, so whichever is first stops the roll."""
+    """Both followers refuse, so whichever is first stops the roll."""
     for host in HOSTS:
         (site.lab / host / "data/lab-refuses").write_text(NEW)
     before = {host: (site.lab / host / "config/database.yaml").read_bytes() for host in HOSTS}
@@ -189,9 +189,9 @@ def test_a_machine_that_runs_another_version_than_the_wanted_one_goes_back_and_t
 
 
 def test_the_roll_takes_the_master_last_goes_on_where_it_stopped_and_loses_nothing(site: Site) -> None:
-    """The master's machine refuses at first: the slaves are done by then, and stay as they are the second time.
+    """The leader's machine refuses at first: the followers are done by then, and stay as they are the second time.
 
-    The second slave does not run: it comes first, as no other node can be done without before it is back.
+    The second follower does not run: it comes first, as no other node can be done without before it is back.
     """
     master = next(host for host, address in zip(HOSTS, NODES) if '"master"' in curl(f"http://{address}/info")[1])
     (site.lab / master / "data/lab-refuses").write_text(NEW)

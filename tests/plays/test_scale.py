@@ -66,7 +66,7 @@ def size(site: Site, host: str) -> int:
 
 
 def has_master_and(site: Site, others: int) -> bool:
-    """Whether so many nodes follow one master, in their own words."""
+    """Whether so many nodes follow one leader, in their own words."""
     answers = [curl(f"http://{node}/info") for node in nodes(site, *range(1, 7))]
     states = [json.loads(body)["state"] for status, body in answers if status == 200]
     masters = [state for state in states if state in MASTERS]
@@ -74,7 +74,7 @@ def has_master_and(site: Site, others: int) -> bool:
 
 
 def lose(site: Site, host: str) -> None:
-    """A machine of three burns down, and the two others agree on a master."""
+    """A machine of three burns down, and the two others agree on a leader."""
     change(site, dict.fromkeys(NEW))  # planned, and never started, if the test runs alone
     lose_power(site, host)
     shutil.rmtree(site.lab / host)
@@ -181,7 +181,7 @@ def test_a_machine_with_an_empty_disk_is_replaced(site: Site) -> None:
 def test_a_new_machine_takes_the_place_of_one_that_never_returns(site: Site) -> None:
     lose(site, "node3")
     change(site, {"node3": None, "node6": {"eventstore_int_ip": f"{site.net}.16"}})
-    assert f"may-return: with node6/database, two masters become possible if the dead node at {site.net}.13" in (
+    assert f"may-return: with node6/database, two leaders become possible if the dead node at {site.net}.13" in (
         site.refused("playbooks/scale.yml")
     )
     site.done("playbooks/replace.yml", "-e", f"replace_lost={site.net}.13,{site.net}.14,{site.net}.15")

@@ -124,7 +124,7 @@ def test_a_killed_node_comes_back_by_itself_with_every_acknowledged_append(site:
     assert append(f"{NET}.11:2113", events[0]) == 201
     old = site.node("node2")
     old.send_signal(signal.SIGKILL)
-    append(f"{NET}.11:2113", events[1])  # acknowledged or not: node2 may have been the master
+    append(f"{NET}.11:2113", events[1])  # acknowledged or not: node2 may have been the leader
     wait_for(lambda: has_full_cluster(NET))
     assert append(f"{NET}.12:2113", events[2]) == 201
     assert site.node("node2").pid != old.pid

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """site.yml on three machines of 24.10.4 with certificates: what an operator has after one command, and after a second.
 
-What is true is told by curl, which trusts the operator's authority alone, and by the files' bytes.
+What is true is told by curl, which trusts the operator's CA alone, and by the files' bytes.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ METRICS_PORT = 9400
 
 
 def issue(folder: pathlib.Path, hosts: t.Mapping[str, str], authority: str = "") -> None:
-    """Put an authority, and its certificates for the addresses of these machines, where the play is started.
+    """Put a CA, and its certificates for the addresses of these machines, where the play is started.
 
     An operator of an installed collection has them there. ``authority``: the name of another one than the first.
     """
@@ -171,13 +171,13 @@ def test_port_0_removes_the_exporter_and_no_node(site: Site) -> None:
 
 
 def test_a_new_machine_starts_no_node_that_the_others_would_not_trust(site: Site) -> None:
-    """Its certificate is signed by a new authority, which the nodes that run have not read yet."""
+    """Its certificate is signed by a new CA, which the nodes that run have not read yet."""
     site.change(eventstore_exporter_port=METRICS_PORT)
     lose_power(site, "node3")
     shutil.rmtree(site.lab / "node3")
     issue(site.folder, {"node3": HOSTS["node3"]}, "new")
     refused = site.refused("playbooks/replace.yml", "-e", "replace_lost=node3")
-    assert "does not trust the authority that signed it" in refused
+    assert "does not trust the CA that signed it" in refused
     assert "renew_certificates with --limit node1,node2" in refused
     assert not (site.lab / "node3/config/certs").exists()
     assert not [each for each in site.node_processes() if "/node3/" in " ".join(each.cmdline())]

@@ -21,7 +21,7 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.http.client import Answer
 
 STREAM = "/streams/eventstore.cluster-canary"
-# Without a quorum the answer comes after 2.6 to 3.0 s (measured); to a slave of a frozen master after 10 s.
+# Without a quorum the answer comes after 2.6 to 3.0 s (measured); to a follower of a frozen leader after 10 s.
 WRITE_S = 12.0
 # The others are caught up before the canary flies.
 READ_S = 15.0
@@ -30,7 +30,7 @@ PULSE_S, PULSE_TIMEOUT_S = 0.1, 1.0
 
 
 def fly(nodes: t.Sequence[Target], admin: Admin) -> str:
-    """Path and id of a new event; ServiceError unless the first node, the master, acknowledges it and all have it."""
+    """Path and id of a new event; ServiceError unless the first node, the leader, acknowledges it and all have it."""
     event = str(uuid.uuid4())  # a repeated one would be acknowledged without a write
     try:
         answer = _write(nodes[0], admin, event, WRITE_S)
@@ -59,14 +59,14 @@ def fly(nodes: t.Sequence[Target], admin: Admin) -> str:
 
 
 def _write(node: Target, admin: Admin, event: str, timeout_s: float) -> Answer:
-    """Only the master itself may take it."""
+    """Only the leader itself may take it."""
     body = [{"eventId": event, "eventType": "canary", "data": {"id": event}}]
     required = dict.fromkeys(("ES-RequireMaster", "ES-RequireLeader"), "True")
     return admin.send("POST", node, STREAM, body, headers={**EVENTS, **required}, timeout_s=timeout_s)
 
 
 class Pulse:
-    """``with Pulse(nodes, admin) as pulse``: writes to all nodes all the time, of which the master acknowledges."""
+    """``with Pulse(nodes, admin) as pulse``: writes to all nodes all the time, of which the leader acknowledges."""
 
     def __init__(self, nodes: t.Sequence[Target], admin: Admin) -> None:
         self._admin = admin
@@ -104,6 +104,6 @@ def _refusal(node: Target, reason: str) -> ServiceError:
     return ServiceError.of(Problem("canary-unwritten", text, _HINT, node.name))
 
 
-_HINT = "Stop no other node. Read the log of the master; playbook eventstore.cluster.fetch_logs brings it"
+_HINT = "Stop no other node. Read the log of the leader; playbook eventstore.cluster.fetch_logs brings it"
 
 __all__ = ["STREAM", "Pulse", "fly"]

@@ -46,7 +46,7 @@ class Change(t.NamedTuple):
 class Admin:
     """One user of the database, whose name and password requests carry. The password is in no text and no repr.
 
-    ``tls``: the authorities that are trusted; None for plain HTTP. ``version``: of the nodes, where it is known.
+    ``tls``: the CAs that are trusted; None for plain HTTP. ``version``: of the nodes, where it is known.
     """
 
     version = ""

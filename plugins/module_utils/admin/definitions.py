@@ -2,7 +2,7 @@
 # Private to this collection: may change in any release.
 """What an inventory defines in the database: how a node has it, how it shall be, and the requests in between.
 
-All nodes show a definition and let it be changed; the master is asked, as it knows first. Each change is looked up
+All nodes show a definition and let it be changed; the leader is asked, as it knows first. Each change is looked up
 afterwards, because servers answer 200 to some values that they do not take (read in the source of 3.4.0 to 26.1).
 """
 

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Which nodes of a cluster answer, which of them is the master, and how an operator makes another one the master.
+"""Which nodes of a cluster answer, which of them is the leader, and how an operator makes another one the leader.
 
-By a hand-over from 20.6 on, before that by a restart of the master's machine.
+By a hand-over from 20.6 on, before that by a restart of the leader's machine.
 """
 
 from __future__ import annotations
@@ -41,14 +41,14 @@ class Look:
 
 
 def living(endpoints: t.Sequence[t.Any], tls: ssl.SSLContext | None) -> list[view.Target]:
-    """The nodes that answer, the master first; GossipError if there is no master that all agree on."""
+    """The nodes that answer, the leader first; GossipError if there is no leader that all agree on."""
     cluster = election.awaited(Look(endpoints, 1 if len(listed(endpoints)) == 1 else None, tls))
     master = cluster.master.target if cluster.master else None
     if master is None:
         require_reached(cluster)
         silent = [f"{node.label}: {node.view.text}" for node in cluster.nodes if node.view and node.view.error]
         raise GossipError(
-            "no node is master, so that no change can be written" + (f" ({'; '.join(silent)})" if silent else ""),
+            "no node is leader, so that no change can be written" + (f" ({'; '.join(silent)})" if silent else ""),
             hint="Run playbook eventstore.cluster.status, and restore the quorum first",
         )
     answering = [node.target for node in cluster.nodes if node.target and node.answers]
@@ -65,7 +65,7 @@ def require_reached(cluster: view.ClusterView) -> None:
 def operator(
     cluster: view.ClusterView, trust: ssl.SSLContext | None, user: str, password: str
 ) -> t.Callable[[view.ServerView, str], None]:
-    """Sends an empty POST to a node as this user; GossipError where it is refused, or the master knows no such user."""
+    """Sends an empty POST to a node as this user; GossipError where it is refused, or the leader knows no such user."""
 
     def target(node: view.ServerView) -> view.Target:
         if node.target is None:
@@ -80,7 +80,7 @@ def operator(
 
 
 def nodes_on(cluster: view.ClusterView, machine: str) -> list[view.ServerView]:
-    """The nodes of a machine; all other nodes than the master without a machine."""
+    """The nodes of a machine; all other nodes than the leader without a machine."""
     if not machine:
         return [node for node in cluster.nodes if node is not cluster.master]
     found = [node for node in cluster.nodes if node.target and node.target.host == machine]
@@ -91,14 +91,14 @@ def nodes_on(cluster: view.ClusterView, machine: str) -> list[view.ServerView]:
 
 
 def restart_refusal(cluster: view.ClusterView, wanted: t.Sequence[view.ServerView]) -> Problem | None:
-    """Why a restart of the master would not surely make one of these nodes the master, for nodes up to 5.x.
+    """Why a restart of the leader would not surely make one of these nodes the leader, for nodes up to 5.x.
 
     Of nodes that have all of the log, the one with the highest NodePriority wins: 23 of 23 elections (measured).
     """
     others = [node for node in cluster.in_sync if node is not cluster.master]
     candidates = [node for node in others if node in wanted]
     if not candidates:
-        return Problem("no-candidate", "no other node that may be master is in sync", "Start it, and wait until it is")
+        return Problem("no-candidate", "no other node that may be leader is in sync", "Start it, and wait until it is")
     rest = [node for node in others if node not in wanted]
     if rest and max(map(_priority, candidates)) <= max(map(_priority, rest)):
         names = ", ".join(node.name for node in candidates)

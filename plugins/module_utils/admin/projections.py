@@ -139,7 +139,7 @@ def problems(found: Found, enabled: t.Collection[str] = ()) -> t.Iterator[Proble
     if found is None:
         yield Problem(
             "projections-unknown",
-            f"the master gave no steady answer about projections within {CONFIRM_S:g} s",
+            f"the leader gave no steady answer about projections within {CONFIRM_S:g} s",
             "That is normal for a minute after an election: check again. If it stays, run playbook "
             "eventstore.cluster.move_leader",
         )

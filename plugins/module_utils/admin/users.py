@@ -139,7 +139,7 @@ def changes(wanted: Wanted, found: State) -> list[Change]:
 class Users:
     """The users on the nodes of one cluster, as one administrator sees and changes them.
 
-    ``targets``: the nodes that answer, the master first: it is the first to know a change.
+    ``targets``: the nodes that answer, the leader first: it is the first to know a change.
     """
 
     def __init__(self, targets: t.Sequence[Target], tls: ssl.SSLContext | None, user: str, password: str) -> None:
@@ -222,7 +222,7 @@ class Users:
             raise GossipError(
                 f"user {wanted.name} was changed, but {AGREE_S:g} s later these nodes do not know it: "
                 f"{', '.join(late)}",
-                hint="Run playbook eventstore.cluster.status: do they copy the log of the master?",
+                hint="Run playbook eventstore.cluster.status: do they copy the log of the leader?",
             )
 
     def _is_late(self, wanted: Wanted, target: Target) -> bool:

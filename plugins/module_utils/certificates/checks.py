@@ -42,7 +42,7 @@ HINT_OF_USAGES = (
     "clientAuth"
 )
 
-SERVER_ONLY = "DisableClientAuthEkuValidation"  # for public authorities, which do not issue clientAuth any more
+SERVER_ONLY = "DisableClientAuthEkuValidation"  # for public CAs, which do not issue clientAuth any more
 
 _HEADERS = ("-----BEGIN PRIVATE KEY-----", "-----BEGIN RSA PRIVATE KEY-----")
 _ENCRYPTED = "-----BEGIN ENCRYPTED PRIVATE KEY-----"
@@ -102,7 +102,7 @@ class Cluster:
     """All nodes with what they trust; ``now``: seconds since 1970.
 
     ``authorities``: the certificates of each file of their folder, of which only the first counts. ``signer``:
-    thumbprint of the authority that signs for machines that are not among the nodes.
+    thumbprint of the CA that signs for machines that are not among the nodes.
     """
 
     version: str
@@ -148,29 +148,29 @@ def _authorities(cluster: Cluster) -> t.Iterator[Problem]:
     if not cluster.authorities:
         yield Problem(
             REFUSED,
-            "no node starts without the certificate of an authority that it trusts",
-            "Put that of the authority that signed the nodes' certificates into the folder ca, in a file whose name "
+            "no node starts without the certificate of a CA that it trusts",
+            "Put that of the CA that signed the nodes' certificates into the folder ca, in a file whose name "
             "ends in .crt, .cert, .cer, .pem or .der, in small letters",
         )
     for path, found in cluster.authorities.items():
         if not found:
             yield Problem(
                 REFUSED,
-                "no node starts with this file among the authorities: it holds no certificate that can be read",
+                "no node starts with this file among the CAs: it holds no certificate that can be read",
                 "Remove it from the folder, or fix it",
                 path,
             )
         elif not found[0].is_self_signed:
             yield Problem(
                 REFUSED,
-                f"no node starts with this file among the authorities: the {found[0].certificate} is not self-signed",
-                "Keep only root certificates there. That of an intermediate authority belongs into node.crt, after the "
+                f"no node starts with this file among the CAs: the {found[0].certificate} is not self-signed",
+                "Keep only root certificates there. That of an intermediate CA belongs into node.crt, after the "
                 "node's own",
                 path,
             )
         elif len(found) > 1:
             text = f"this file has {len(found)} certificates, and the servers read only the first"
-            yield Problem(REFUSED, text, "Give each authority its own file", path)
+            yield Problem(REFUSED, text, "Give each CA its own file", path)
 
 
 def _start_faults(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
@@ -189,9 +189,9 @@ def _start_faults(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
     if not chain:
         yield Problem(
             REFUSED,
-            f"the node would not start: no authority in the folder ca has signed its {node.leaf.certificate}",
-            "Put the certificate of the authority that signed it into the folder ca, and those of intermediate "
-            "authorities into node.crt, after the node's own",
+            f"the node would not start: no CA in the folder ca has signed its {node.leaf.certificate}",
+            "Put the certificate of the CA that signed it into the folder ca, and those of intermediate "
+            "CAs into node.crt, after the node's own",
         )
     for each in chain:
         if each.certificate.ends <= cluster.now:
@@ -232,7 +232,7 @@ def _is_named(cluster: Cluster, common_name: str, reserved: str) -> bool:
 
 
 def _unused(cluster: Cluster) -> t.Iterator[Problem]:
-    """Anyone who has the key of an authority that is trusted can make a node, so one that is left over is a risk."""
+    """Anyone who has the key of a CA that is trusted can make a node, so one that is left over is a risk."""
     used = {cluster.signer}
     for node in cluster.nodes:
         used.update(each.thumbprint for each in _path(cluster, node))
@@ -241,7 +241,7 @@ def _unused(cluster: Cluster) -> t.Iterator[Problem]:
             yield Problem(
                 UNUSED,
                 f"the nodes trust the {root.certificate}, which has signed none of their certificates",
-                "When no node has a certificate of this authority any more, remove the file, and run the playbook "
+                "When no node has a certificate of this CA any more, remove the file, and run the playbook "
                 "eventstore.cluster.renew_certificates again",
                 path,
             )

@@ -3,7 +3,7 @@
 """The certificates on a machine: one directory with all of them, which is replaced in one step.
 
 The directory is a link to another one next to it. A node that starts at any moment, also after a run was killed or the
-machine lost its power, finds a certificate and a key that fit, and the authorities of the same set.
+machine lost its power, finds a certificate and a key that fit, and the CAs of the same set.
 """
 
 from __future__ import annotations

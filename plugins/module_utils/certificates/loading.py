@@ -35,7 +35,7 @@ def fault(certificate: str, key: str, authorities: str, password: str | None = N
     except GossipError as error:
         return str(error)
     why = _mistrust(served, asking)
-    return f"{certificate} is not valid with the authorities in {authorities}: {why}" if why else ""
+    return f"{certificate} is not valid with the CAs in {authorities}: {why}" if why else ""
 
 
 def _is_der(path: str) -> bool:

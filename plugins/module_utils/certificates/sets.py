@@ -2,8 +2,8 @@
 # Private to this collection: may change in any release.
 """Which certificates a machine gets next, from those that it has and those that it is to have.
 
-Nodes that run must trust each other's certificates at every moment. So a new authority comes in three steps, each on
-all machines before the next: the authorities of both, the certificate, and then the old authority away.
+Nodes that run must trust each other's certificates at every moment. So a new CA comes in three steps, each on
+all machines before the next: the CAs of both, the certificate, and then the old CA away.
 """
 
 from __future__ import annotations

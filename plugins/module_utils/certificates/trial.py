@@ -58,8 +58,8 @@ def _reason(answer: sweep.Result) -> str:
     if answer.status or not answer.error:
         return ""
     if answer.error in (sweep.CLOSED, tls.HANDSHAKE):
-        return "does not trust the authority that signed it, or cannot use it"
-    return f"shows a certificate that is not trusted with these authorities: {answer.text}"
+        return "does not trust the CA that signed it, or cannot use it"
+    return f"shows a certificate that is not trusted with these CAs: {answer.text}"
 
 
 __all__ = ["Peer", "refusals"]

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Whether a cluster still takes the password that the first master of every new cluster gives its users."""
+"""Whether a cluster still takes the password that the first leader of every new cluster gives its users."""
 
 from __future__ import annotations
 

@@ -15,12 +15,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wai
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ClusterView
 
-# A killed master had a successor after 0.3 to 7.4 s, a frozen one after up to 14.9 s (measured on 3.4.0 to 26.1.0).
+# A killed leader had a successor after 0.3 to 7.4 s, a frozen one after up to 14.9 s (measured on 3.4.0 to 26.1.0).
 LONGEST_S = 15.0
 
 
 def is_open(cluster: ClusterView) -> bool:
-    """Whether enough nodes answer to elect a master, and do not all follow one yet."""
+    """Whether enough nodes answer to elect a leader, and do not all follow one yet."""
     voters = [node for node in cluster.nodes if node.own and node.own.is_voting]
     # A size that is only counted includes nodes that have left, and those that are yet to come.
     if cluster.single or len(voters) < (cluster.quorum_size if cluster.size_is_given else 2):

@@ -2,7 +2,7 @@
 # Private to this collection: may change in any release.
 """What the rules find in a sweep: problems, and doubts, which become problems if they persist.
 
-One sweep can deceive: a master that wakes up answers /info and not yet /gossip, and two are master for 1.6 s after an
+One sweep can deceive: a leader that wakes up answers /info and not yet /gossip, and two are leader for 1.6 s after an
 election (measured on 5.0.11). So advice that harms where it is wrong is a ``Doubt`` until it has stood for a while.
 """
 
@@ -34,7 +34,7 @@ class Doubt(t.NamedTuple):
 Finding = t.Union[Problem, Doubt]
 Findings = t.Iterator[Finding]
 
-# After a thaw real nodes answer wholly within 1 to 4 s, and after a rejoin two were master for 1.6 s.
+# After a thaw real nodes answer wholly within 1 to 4 s, and after a rejoin two were leader for 1.6 s.
 CONFIRM_AFTER_S = 4.0
 ASK_AGAIN = "Check again before you stop or change anything"
 

@@ -29,8 +29,8 @@ _UNREACHED = (
     "reaches the machines by ssh only, list them in an inventory file, with which the playbooks need no other port"
 )
 _REMEDIES = {
-    tls.UNTRUSTED: "Set ca to the authority that has signed those of the nodes: their TrustedRootCertificatesPath",
-    sweep.IS_TLS: "Set tls with ca, the certificate of the authority that has signed those of the nodes",
+    tls.UNTRUSTED: "Set ca to the CA that has signed those of the nodes: their TrustedRootCertificatesPath",
+    sweep.IS_TLS: "Set tls with ca, the certificate of the CA that has signed those of the nodes",
     sweep.STATUS: "If the nodes tell their gossip only to users, set user and password",
 }
 

@@ -125,7 +125,7 @@ class Member:
 
     @property
     def is_in_sync(self) -> bool:
-        """A master, or a slave that acknowledges writes: what counts towards the quorum."""
+        """A leader, or a follower that acknowledges writes: what counts towards the quorum."""
         return self.state in MASTERS or self.state in SLAVES
 
     @property

@@ -63,14 +63,14 @@ def changes(before: Members, after: Members, why: str) -> list[str]:
             lines.append(f"{_label(new)} was restarted: {why}")
     old_master, new_master = (each and each.key for each in (master(before.values()), master(after.values())))
     if new_master is None and old_master is not None:
-        lines.append(f"there is no live master any more; it was {old_master}")
+        lines.append(f"there is no live leader any more; it was {old_master}")
     elif new_master != old_master:
-        lines.append(f"the master is now {new_master}; it was {old_master or 'none'}")
+        lines.append(f"the leader is now {new_master}; it was {old_master or 'none'}")
     return lines
 
 
 def master(members: t.Iterable[Member]) -> Member | None:
-    """The live master of the latest epoch: a frozen one can look alive next to its successor."""
+    """The live leader of the latest epoch: a frozen one can look alive next to its successor."""
     masters = (member for member in members if member.is_master and member.is_alive)
     return max(masters, key=lambda member: member.epoch_number, default=None)
 

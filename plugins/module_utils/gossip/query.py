@@ -14,7 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.http import swe
 
 
 def _servers(ca: str, *, required: bool) -> dict[str, dict[str, t.Any]]:
-    """How to ask all servers of a cluster. ``ca``: the type of the authorities, which machines get as text."""
+    """How to ask all servers of a cluster. ``ca``: the type of the CAs, which machines get as text."""
     return {
         "endpoints": {"type": "list", "elements": "raw", "required": required},
         "cluster_size": {"type": "int"},
@@ -115,7 +115,7 @@ def _server_name(text: t.Any, where: str) -> str:
 
 
 def sweeper(trust: t.Mapping[str, t.Any] | None) -> sweep.Sweeper:
-    """For the option ``tls`` of es_service, which has the authorities' certificates themselves."""
+    """For the option ``tls`` of es_service, which has the CAs' certificates themselves."""
     try:
         return sweep.Sweeper(sweep.Access(tls.trusting_text(trust["ca"])) if trust else None)
     except (ssl.SSLError, ValueError):

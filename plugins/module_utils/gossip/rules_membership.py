@@ -152,7 +152,7 @@ def cut_off(cluster: ClusterView) -> Findings:
                 f"{node.label} says that it is {node.state}, but is dead in the gossip of {blind}: they cannot reach "
                 f"it at {node.key}{mention(node.view.answer.certificate) if node.view else ''}",
                 f"It lacks votes in the next election. Check that its certificate carries {node.key.host}, has not "
-                "ended, and is signed by an authority in the others' TrustedRootCertificatesPath; then the network and "
+                "ended, and is signed by a CA in the others' TrustedRootCertificatesPath; then the network and "
                 "firewalls to there",
             )
         else:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Problems of the nodes with each other: quorum, master, agreement and lag. One function for each rule."""
+"""Problems of the nodes with each other: quorum, leader, agreement and lag. One function for each rule."""
 
 from __future__ import annotations
 
@@ -49,14 +49,14 @@ def no_quorum(cluster: ClusterView) -> Findings:
     names = joined(node.name for node in cluster.in_sync) or "none"
     yield Problem(
         "no-quorum",
-        f"no quorum: {cluster.quorum_size} of {cluster.cluster_size} nodes must be in sync with one master; in sync: "
+        f"no quorum: {cluster.quorum_size} of {cluster.cluster_size} nodes must be in sync with one leader; in sync: "
         f"{names}",
         "Writes may not be acknowledged, or not by all nodes. Work through the problems below in order",
     )
 
 
 def cluster_size(cluster: ClusterView) -> Findings:
-    """Four nodes with ClusterSize 3 are as healthy as three, until a cut: then both halves elect a master, and
+    """Four nodes with ClusterSize 3 are as healthy as three, until a cut: then both halves elect a leader, and
     acknowledge (measured, 5 of 5 cuts of 3.4.0 and 4.1.4). A clone, too, has a vote.
     """
     size, in_sync = cluster.cluster_size, len(cluster.in_sync)
@@ -64,7 +64,7 @@ def cluster_size(cluster: ClusterView) -> Findings:
     if in_sync > size:
         yield Problem(
             "cluster-size",
-            f"{in_sync} nodes are master or in sync, but cluster_size is {size}",
+            f"{in_sync} nodes are leader or in sync, but cluster_size is {size}",
             "Set cluster_size to ClusterSize of the nodes' configuration; the quorum depends on it. If they are equal, "
             "set the same ClusterSize on all nodes",
         )
@@ -72,7 +72,7 @@ def cluster_size(cluster: ClusterView) -> Findings:
         yield Problem(
             "cluster-size",
             f"{len(voters)} nodes have a vote, but cluster_size is {size}: if the network is cut, both parts could "
-            "elect a master, and the writes to one of them would be lost",
+            "elect a leader, and the writes to one of them would be lost",
             "Stop the surplus nodes, clones first, or set ClusterSize on all nodes to their number",
         )
 
@@ -80,7 +80,7 @@ def cluster_size(cluster: ClusterView) -> Findings:
 def several_masters(cluster: ClusterView) -> Findings:
     if len(cluster.claimants) < 2:
         return
-    claims = f"{len(cluster.claimants)} nodes report themselves as master: {joined(n.label for n in cluster.claimants)}"
+    claims = f"{len(cluster.claimants)} nodes report themselves as leader: {joined(n.label for n in cluster.claimants)}"
     yield Doubt(
         tuple(node.key for node in cluster.claimants),
         Problem(
@@ -116,7 +116,7 @@ def _followers(cluster: ClusterView, master: ServerView) -> list[str]:
 def no_master(cluster: ClusterView) -> Findings:
     answering = [node for node in cluster.asked if node.own]
     states = joined(f"{node.name} is {node.state}" for node in answering)
-    # Checked even if there is a master: nodes of a former cluster can elect one although their managers list no node.
+    # Checked even if there is a leader: nodes of a former cluster can elect one although their managers list no node.
     if cluster.never_formed:
         yield Problem(
             "never-formed",
@@ -139,7 +139,7 @@ def no_master(cluster: ClusterView) -> Findings:
             "An election takes up to 15 s, and after a power cut up to 67 s on 5.0: check again. If it persists, check "
             "the network between internal addresses"
         )
-    yield Problem("no-master", f"no node reports itself as master: {states}", hint)
+    yield Problem("no-master", f"no node reports itself as leader: {states}", hint)
 
 
 def not_in_sync(cluster: ClusterView) -> Findings:
@@ -153,7 +153,7 @@ def not_in_sync(cluster: ClusterView) -> Findings:
             if node.state == "Clone" and len(cluster.in_sync) >= cluster.cluster_size:
                 continue  # more nodes than ClusterSize: the rest stay clones
             lag = cluster.lag_bytes(node)
-            behind = "" if lag is None else f", {lag} bytes behind the master"
+            behind = "" if lag is None else f", {lag} bytes behind the leader"
             hint = "The node is copying missing data: wait. If the number does not fall, check its log"
         yield Problem("not-in-sync", f"{node.label} is {node.state}{behind}", hint)
 
@@ -166,7 +166,7 @@ def disagree(cluster: ClusterView) -> Findings:
     )
     if len(masters) > 1:
         said = "; ".join(f"{joined(names)}: {master}" for master, names in masters.items())
-        text = f"the nodes do not agree on the master ({said})"
+        text = f"the nodes do not agree on the leader ({said})"
     else:
         said = "; ".join(itertools.islice(_different_states(cluster), MAX_NAMES))
         text = f"the nodes do not agree on the states: {said}"
@@ -193,7 +193,7 @@ def lagging(cluster: ClusterView) -> Findings:
         if lag > ALLOWED_LAG_BYTES:
             yield Problem(
                 "lagging",
-                f"{node.label} is {node.state}, but {lag} bytes behind the master",
+                f"{node.label} is {node.state}, but {lag} bytes behind the leader",
                 f"Check disk and network of {node.place}; do not stop another node until it has caught up",
             )
 
@@ -213,7 +213,7 @@ def replicas(cluster: ClusterView) -> Findings:
         elif lag > ALLOWED_LAG_BYTES:
             yield Problem(
                 "replica-lagging",
-                f"the read-only replica {node.label} is {lag} bytes behind the master",
+                f"the read-only replica {node.label} is {lag} bytes behind the leader",
                 f"Look at disk and network of {node.place}; the quorum does not depend on it",
             )
 

@@ -46,7 +46,7 @@ def own_cluster(cluster: ClusterView) -> Findings:
                 "cluster-size-one",
                 f"{node.label} reports {node.state} in /info, but never answers /gossip: it runs as a separate "
                 f"cluster{_seen(cluster, node)}",
-                # With its own data it returned as the later master, and the other nodes ended (molecule/faults).
+                # With its own data it returned as the later leader, and the other nodes ended (molecule/faults).
                 f"On {node.place} stop the node and set ClusterSize: {cluster.cluster_size} in its configuration. If "
                 "the other nodes form the cluster, move its data directory away before the start: writes to this node "
                 "alone are not in the cluster, and could replace those of the cluster",
@@ -77,7 +77,7 @@ def silent_master(cluster: ClusterView) -> Findings:
         views = _seen_as_master(node)
         if not views or not node.view or node.own:
             continue
-        text = f"{node.label} is a live master in the gossip of {titles(views)}, but does not answer: {node.view.text}"
+        text = f"{node.label} is a live leader in the gossip of {titles(views)}, but does not answer: {node.view.text}"
         followers = [each.name for each in cluster.asked if each.own and each.own.state in members.SLAVES]
         if not _is_stuck(node.view):
             yield Problem("master-silent", text, _fault(cluster, node, node.view).hint)
@@ -94,7 +94,7 @@ def silent_master(cluster: ClusterView) -> Findings:
                     "master-silent",
                     f"{text}. Writes are not acknowledged, and there may be no election while the others see it alive",
                     f"The process hangs or is frozen, or its network is cut. On {node.place} check the process. If "
-                    "it does not recover, kill it, so that the others elect a new master"
+                    "it does not recover, kill it, so that the others elect a new leader"
                     + (". Option WatchdogSilenceLimit lets the built-in manager do so" if cluster.managers else ""),
                 ),
                 Problem("master-silent", text, f"The process hangs or is frozen. {ASK_AGAIN}"),
@@ -209,7 +209,7 @@ _FAULTS = {
     sweep.IS_TLS: Problem(
         "tls-expected",
         "{label} does not answer: {why}",
-        "Give tls with the authority (ca) that signed the nodes' certificates",
+        "Give tls with the CA (ca) that signed the nodes' certificates",
     ),
     tls.PLAIN_HTTP: Problem(
         "plain-http",
@@ -219,8 +219,8 @@ _FAULTS = {
     ),
     tls.UNTRUSTED: Problem(
         "certificate-untrusted",
-        "{label} is not trusted, its certificate is signed by an authority that is not in ca: {why}",
-        "Give as ca the authority that signed this certificate; if it is the one that all nodes trust, give {place} a "
+        "{label} is not trusted, its certificate is signed by a CA that is not in ca: {why}",
+        "Give as ca the CA that signed this certificate; if it is the one that all nodes trust, give {place} a "
         "certificate that it has signed, and reload",
     ),
     tls.WRONG_NAME: Problem(
@@ -233,7 +233,7 @@ _FAULTS = {
         "certificate-expired",
         "{label} is not trusted, its certificate has ended: {why}",
         "If the certificate has ended, give {place} a new one and reload: connections between nodes live on, but a "
-        "restart fails. If it has not, the authority's has, or the clock of the machine that asks is wrong",
+        "restart fails. If it has not, the CA's has, or the clock of the machine that asks is wrong",
     ),
     tls.NOT_YET_VALID: Problem(
         "certificate-not-yet-valid",

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""What many answers together say of a cluster: who is master, who is in sync, is there quorum.
+"""What many answers together say of a cluster: who is leader, who is in sync, is there quorum.
 
-No single answer is believed. A dead master stays listed next to the new one, a frozen master looks alive in the gossip
+No single answer is believed. A dead leader stays listed next to the new one, a frozen leader looks alive in the gossip
 of the others, a seed that was never reached looks like a live manager, and a node that was given ClusterSize 1 is a
-its own master that shows in no one's gossip (all measured on 3.4.0). So each node has to speak for itself, and the
+its own leader that shows in no one's gossip (all measured on 3.4.0). So each node has to speak for itself, and the
 others have to agree.
 """
 
@@ -26,7 +26,7 @@ if t.TYPE_CHECKING:
 
 DATABASE, MANAGER = "database", "manager"
 NOT_GOSSIP = "not_gossip"  # next to the client's kinds of failure
-# The answers of one sweep are some milliseconds apart, in which a busy master writes some megabytes.
+# The answers of one sweep are some milliseconds apart, in which a busy leader writes some megabytes.
 ALLOWED_LAG_BYTES = 16 * 1024 * 1024
 # A node that ended so long ago is not about to come back: of surplus nodes that a supervisor starts again, the slowest
 # was seen every 13 s (24.10.4).
@@ -96,7 +96,7 @@ class View:
 
     @property
     def masters(self) -> frozenset[Endpoint]:
-        """The live masters that the target knows of."""
+        """The live leaders that the target knows of."""
         return frozenset(member.key for member in self.listed if member.is_master and member.is_alive)
 
     @property
@@ -243,7 +243,7 @@ class ClusterView:
         return max(offsets) - min(offsets) if offsets else 0.0
 
     def lag_bytes(self, node: ServerView) -> int | None:
-        """Bytes of the log that the master has written and the node has not; None if unknown."""
+        """Bytes of the log that the leader has written and the node has not; None if unknown."""
         master = self.master.own if self.master else None
         if master is None or node.member is None or node.member.writer_checkpoint < 0:
             return None
@@ -345,7 +345,7 @@ class ClusterView:
         return self.size_is_given or bool(node.view and lets_gossip_hang(node.view))
 
     def _is_in_sync(self, node: ServerView) -> bool:
-        """It claims it in its own gossip, lists this master and no other, and the master lists it in sync."""
+        """It claims it in its own gossip, lists this leader and no other, and the leader lists it in sync."""
         if self.master is None or node is self.master:
             return node is self.master
         if not (

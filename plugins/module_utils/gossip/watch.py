@@ -2,7 +2,7 @@
 # Private to this collection: may change in any release.
 """A span of time: what happened to a cluster from its first sweep to its last.
 
-That a cluster is healthy now does not say that it was: after a rejoin two nodes were master for 1.6 s, one of them
+That a cluster is healthy now does not say that it was: after a rejoin two nodes were leader for 1.6 s, one of them
 ended itself, and an acknowledged write was gone, while it was healthy before and after (measured on 5.0.11).
 """
 
@@ -80,7 +80,7 @@ class Watch:
 
     @property
     def calm_s(self) -> float:
-        """For so long, up to the last sweep: quorum, one master and epoch, and no node began, ended or fell silent."""
+        """For so long, up to the last sweep: quorum, one leader and epoch, and no node began, ended or fell silent."""
         return self._last - self._calm_since
 
     def add(self, cluster: ClusterView, now: float) -> None:
@@ -135,7 +135,7 @@ class Watch:
             self._marks.setdefault("in_sync", now - self._first)
 
     def _add_master(self, cluster: ClusterView) -> None:
-        """Of two that say they are master, the one of the later epoch; an epoch is what an election begins."""
+        """Of two that say they are leader, the one of the later epoch; an epoch is what an election begins."""
         claims = [(node.own.epoch_number, node.name) for node in cluster.claimants if node.own]
         if not claims:
             return
@@ -210,10 +210,10 @@ def lines(watched: Watched) -> list[str]:
     if watched["elections"]:
         epochs, masters = watched["epochs"], ", then ".join(watched["masters"])
         number = f"{watched['elections']} election{'s' if watched['elections'] > 1 else ''}"
-        said.append(f"{number}: epoch {epochs[0]} to {epochs[-1]}, master {masters}")
+        said.append(f"{number}: epoch {epochs[0]} to {epochs[-1]}, leader {masters}")
     if watched["two_masters"]:
         said.append(
-            f"{' and '.join(watched['two_masters'])} were master at the same time for {watched['two_masters_s']:.1f} "
+            f"{' and '.join(watched['two_masters'])} were leader at the same time for {watched['two_masters_s']:.1f} "
             "s: acknowledged writes of this time may be lost"
         )
     if watched["no_quorum_s"]:

@@ -16,7 +16,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError
 
-# The files of a folder of authorities that the servers read, too; other names they pass over.
+# The files of a folder of CAs that the servers read, too; other names they pass over.
 ENDINGS = (".crt", ".cert", ".cer", ".pem", ".der")
 MAX_AUTHORITIES = 1000
 
@@ -40,7 +40,7 @@ class _Trust(ssl.SSLContext):
 
 
 def trusting(path: str) -> ssl.SSLContext:
-    """A context that trusts the authorities in the file or folder ``path`` alone, never the system's.
+    """A context that trusts the CAs in the file or folder ``path`` alone, never the system's.
 
     GossipError where there is none. Folders are read as the servers read theirs: no names made by ``c_rehash``.
     """
@@ -116,9 +116,9 @@ def _certificates(file: str) -> str:
 
 def _no_authority(path: str, reason: str) -> GossipError:
     return GossipError(
-        f"expected a certificate of an authority in PEM or DER form, or a folder of them, but {reason}",
+        f"expected a certificate of a CA in PEM or DER form, or a folder of them, but {reason}",
         where=f"tls, ca, {path}",
-        hint="Give the authority that signed the nodes' certificates, the same as in TrustedRootCertificatesPath",
+        hint="Give the CA that signed the nodes' certificates, the same as in TrustedRootCertificatesPath",
     )
 
 

@@ -78,7 +78,7 @@ def adopt(running: Found, name: str = "", own: t.Mapping[str, str] | None = None
         else "eventstore_archive and its checksum: without them site installs no software, and an upgrade needs them"
     )
     if not is_others and any("eventstore_tls" not in values and _has_tls(values) for values in hosts.values()):
-        unknown.append("eventstore_certificates: where this computer has the authority and the machines' certificates")
+        unknown.append("eventstore_certificates: where this computer has the CA and the machines' certificates")
     processes = [values for values in hosts.values() if values.get("eventstore_service_provider") == "process"]
     if any("eventstore_run_dir" not in values for values in processes):
         unknown.append("eventstore_run_dir: where the services, which are plain processes, have their pid files")

@@ -34,7 +34,7 @@ Rule = t.Callable[[Plan, t.Sequence[HostVariables]], Problems]
 _REMOVE = "Remove {name} from {variable}: it is derived from the inventory"
 # Option -> what is wrong where the operator's value is not the plan's.
 _DERIVED = {
-    # A wrong size shows nowhere in gossip; 1 makes every node its own master (#1878).
+    # A wrong size shows nowhere in gossip; 1 makes every node its own leader (#1878).
     "ClusterSize": Problem("cluster-size", "ClusterSize is {said}, but the plan has {planned} voting nodes", _REMOVE),
     "DiscoverViaDns": Problem(
         "dns-unplanned",
@@ -279,7 +279,7 @@ def _shared_files(plan: Plan, inventory: t.Sequence[HostVariables]) -> Problems:
 
 
 def _shared_data(plan: Plan, inventory: t.Sequence[HostVariables]) -> Problems:
-    """The lock of 3.4.0 does not keep a second node out: both become master on the same files (measured)."""
+    """The lock of 3.4.0 does not keep a second node out: both become leader on the same files (measured)."""
     local = {variables.host for variables in inventory if variables.local}
     used: list[tuple[str, str, str]] = []
     for server in _servers(plan, "database"):

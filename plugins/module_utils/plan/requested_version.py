@@ -91,7 +91,7 @@ def missing(plan: Plan, gossip: t.Mapping[str, t.Any]) -> Problem | None:
         said = ".".join(others[0].split(".")[:3])
         return Problem("no-version", f"{NAME} is not set, and the nodes run {said}", f"Set {NAME}: {said}")
     text = f"{NAME} is not set, and the nodes speak TLS, as they do from 20.6 on"
-    hint = f"Set {NAME}, and eventstore_certificates to a folder with their authority's certificate in ca/ca.crt"
+    hint = f"Set {NAME}, and eventstore_certificates to a folder with their CA's certificate in ca/ca.crt"
     return Problem("quorum-unknown", text, f"{hint}. Playbook eventstore.cluster.adopt writes both")
 
 

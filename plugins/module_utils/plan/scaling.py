@@ -2,7 +2,7 @@
 # Private to this collection: may change in any release.
 """The next safe step of a cluster that grows or shrinks, from what its machines and its nodes say now.
 
-It is chosen from what runs now, so that an interrupted play continues where it was. No step makes two masters possible
+It is chosen from what runs now, so that an interrupted play continues where it was. No step makes two leaders possible
 (``quorum``), and of the steps that are left the one that disturbs writes least comes first. This gives the orders in
 which clusters were grown and shrunk under writes (measured on 3.4.0, 4.1.4, 23.10.6, 24.10.4).
 """
@@ -68,7 +68,7 @@ class Step:
 def safest_step(voters: t.Sequence[Voter], *, resigns: bool) -> Step | None:
     """The next step; None if there is none, because all is as planned, or because no safe one is left.
 
-    ``resigns``: the nodes are of 20.6 or later: a master can hand over, and ends each voting node for which its own
+    ``resigns``: the nodes are of 20.6 or later: a leader can hand over, and ends each voting node for which its own
     ClusterSize has no place. Up to 5.x such a node stays a clone.
     """
     steps = [step for step in _steps(tuple(voters), resigns) if _is_safe(voters, step[1])]
@@ -82,7 +82,7 @@ def impossible(voters: t.Sequence[Voter]) -> Problem | None:
         return Problem(
             "single-node",
             "a single node cannot become a cluster, or a cluster a single node, while writes go on: the first node "
-            "with the other ClusterSize would have no master with data next to it",
+            "with the other ClusterSize would have no leader with data next to it",
             "Make a backup, stop all nodes, and restore the backup on each planned machine",
         )
     if max(sizes) - min(sizes) > HOP:
@@ -92,7 +92,7 @@ def impossible(voters: t.Sequence[Voter]) -> Problem | None:
 
 
 def _is_safe(before: t.Iterable[Voter], step: Step) -> bool:
-    """Whether two masters are impossible after the step; or where they are possible already, no nearer."""
+    """Whether two leaders are impossible after the step; or where they are possible already, no nearer."""
     common = _common(step.after)
     return common > 0 or (step.action != START and common >= _common(before))
 
@@ -106,7 +106,7 @@ def _steps(voters: tuple[Voter, ...], resigns: bool) -> t.Iterator[tuple[tuple[i
     running = [voter for voter in voters if voter.size]
     master = next((voter for voter in running if voter.is_master), None)
     if master is None:
-        return  # nothing is changed in a cluster without a master
+        return  # nothing is changed in a cluster without a leader
     for voter in voters:
         if voter.size == voter.planned:
             continue
@@ -122,7 +122,7 @@ def _steps(voters: tuple[Voter, ...], resigns: bool) -> t.Iterator[tuple[tuple[i
             if not voter.planned and len(running) - 1 <= quorum(master.size):
                 cost = max(cost, _NO_SPARE)
             yield (cost, 1 + voter.is_master), _step(RESTART if voter.planned else STOP, voter, cost, after)
-    # A master of a smaller size would end the nodes for which it has no place.
+    # A leader of a smaller size would end the nodes for which it has no place.
     heirs = [voter for voter in running if voter.size == voter.planned and voter.size >= len(running)]
     if resigns and heirs and master.size != master.planned:
         after = tuple(replace(each, is_master=each is heirs[0]) for each in voters)
@@ -164,8 +164,8 @@ def problems(plan: Plan, gossip: GossipFacts, nodes: Nodes, *, lost: str = "", c
     sizes = {voter.name: nodes[voter.name]["cluster_size"] for voter in voters if voter.planned and not voter.size}
     away += [name for name, size in sizes.items() if size not in (None, plan["cluster_size"])]
     if away or not gossip["agreed"] or not gossip["master"]:
-        what = f"{', '.join(sorted(away))} not in sync" if away else "the nodes do not agree on one master"
-        text = f"the size of a cluster changes only while all its nodes follow one master: {what}"
+        what = f"{', '.join(sorted(away))} not in sync" if away else "the nodes do not agree on one leader"
+        text = f"the size of a cluster changes only while all its nodes follow one leader: {what}"
         return [Problem("not-healthy", text, "Run playbook status, correct what it shows, and run this playbook again")]
     way = list(_way(plan, voters))
     return [*_confirmation(plan, voters, way, confirmed), *_returning(plan, gossip, way, lost.split(","))]
@@ -183,7 +183,7 @@ def _together(plan: Plan, voters: t.Sequence[Voter]) -> Problem | None:
 
 
 def _following(gossip: GossipFacts, voters: t.Sequence[Voter]) -> set[str]:
-    """The nodes that follow the master. Up to 5.x those for which its ClusterSize has no place stay clones, which are
+    """The nodes that follow the leader. Up to 5.x those for which its ClusterSize has no place stay clones, which are
     promoted within a second when another one goes (measured on 3.4.0 and 4.1.4).
     """
     in_sync = {member["name"] for member in gossip["members"] if member["in_sync"]}
@@ -250,7 +250,7 @@ def _may_return(
     if new and dead and two_masters_possible([*sizes, *(plan["cluster_size"] for _address in dead)]):
         yield Problem(
             "may-return",
-            f"with {', '.join(new)}, two masters become possible if the dead node at {' or '.join(dead)} returns",
+            f"with {', '.join(new)}, two leaders become possible if the dead node at {' or '.join(dead)} returns",
             "If it cannot, as its data are lost or its service is disabled for good, run playbook "
             f"eventstore.cluster.replace with -e replace_lost={','.join([*filter(None, lost), *dead])}",
         )
@@ -325,7 +325,7 @@ _LINES = {
     RESTART: "restart {names} with ClusterSize {size}",
     START: "start {names}, which copies all data",
     STOP: "stop {names} for good",
-    HAND_OVER: "make {names} master",
+    HAND_OVER: "make {names} leader",
 }
 
 

@@ -3,7 +3,7 @@
 """Whether planned nodes may start next to those that run, by their ClusterSizes.
 
 Two new machines in the inventory of three that run make {3,3,3,5,5}: healthy in every gossip, and after a cut of the
-network two masters acknowledge writes (67 acknowledged events were lost so, measured on 3.4.0).
+network two leaders acknowledge writes (67 acknowledged events were lost so, measured on 3.4.0).
 """
 
 from __future__ import annotations
@@ -55,14 +55,14 @@ def start_problems(plan: Plan, nodes: Nodes, answering: t.Container[str]) -> Pro
     if unknown:
         yield Problem(
             "cluster-size-unknown",
-            f"{starts}, and that with which {', '.join(unknown)} run is not known: with another one, two masters "
+            f"{starts}, and that with which {', '.join(unknown)} run is not known: with another one, two leaders "
             "become possible",
             "Run the playbook again without --limit, so that every machine is checked. Nothing was changed",
         )
     elif two_masters_possible([*running.values(), *(planned for node in nodes.values() if not node["running"])]):
         yield Problem(
             "two-masters",
-            f"{starts} next to {_by_size(running)}: after a cut of the network both parts could elect a master, and "
+            f"{starts} next to {_by_size(running)}: after a cut of the network both parts could elect a leader, and "
             "one part loses the writes that it acknowledged",
             "To make the cluster larger, run playbook eventstore.cluster.scale. Nothing was changed",
         )

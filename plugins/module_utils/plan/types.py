@@ -136,7 +136,7 @@ class Plan(t.TypedDict):
     quorum_size: int
     provider: str
     dns: Dns | None
-    tls: dict[str, str] | None  # ca: the authorities' certificates on the controller; None: plain HTTP
+    tls: dict[str, str] | None  # ca: the CAs' certificates on the controller; None: plain HTTP
     endpoints: list[PlannedEndpoint]
     cluster: Cluster
     hosts: dict[str, MachinePlan]

@@ -69,7 +69,7 @@ def state(server: ServerFacts) -> str:
 
 
 def lag(node: MemberFacts) -> int | None:
-    """Bytes behind the master; None if unknown, as of a node that does not answer."""
+    """Bytes behind the leader; None if unknown, as of a node that does not answer."""
     return node["lag_bytes"] if node["answers"] else None
 
 

@@ -182,7 +182,7 @@ def losses(node: Place, used: t.Iterable[str | None] = ()) -> list[Problem]:
 def has_data(node: Place) -> bool | None:
     """Whether a node has written data where it looks for them; None if it had some, and they are not there."""
     found = None if node.in_memory else find(node.db)
-    if found:  # a node that never had a master has files, and nothing in them
+    if found:  # a node that never had a leader has files, and nothing in them
         return found.writer > 0
     return None if noted(node.config) else False
 

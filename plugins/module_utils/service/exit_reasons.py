@@ -2,7 +2,7 @@
 # Private to this collection: may change in any release.
 """Why a node has ended, from what it printed.
 
-Exit codes do not tell: 0 is that of a node that cuts its log and wants to be started again, of one that the master has
+Exit codes do not tell: 0 is that of a node that cuts its log and wants to be started again, of one that the leader has
 no place for, and of one without a licence; orderly stops end with 0, 1 or 143 (measured on 23.10.6 to 26.1.0).
 """
 
@@ -24,7 +24,7 @@ class End(t.NamedTuple):
     final: bool = False
 
 
-# The node has more than the master, cuts its log at the next start, and from 24.10 on ends once more after that.
+# The node has more than the leader, cuts its log at the next start, and from 24.10 on ends once more after that.
 _TRUNCATES = re.compile("(?i)offline truncation|Setting the truncate checkpoint to|Truncation successful")
 _SURPLUS = "SURPLUS OF NODES IN THE CLUSTER"
 _LICENCE = re.compile("Shutting down due to licensing error: (.+)")
@@ -54,10 +54,10 @@ _QUICK_S, _QUICK_ENDS = 60.0, 3
 def read(output: str) -> End:
     """Why the node has ended that printed this, in all that it printed since its start."""
     if _TRUNCATES.search(output):
-        return End("it cuts its log to what the master has, and ends for that", "Start it again", again=True)
+        return End("it cuts its log to what the leader has, and ends for that", "Start it again", again=True)
     if _SURPLUS in output:
         return End(
-            "the master has no place for it: the cluster already has as many voting nodes as ClusterSize of the master",
+            "the leader has no place for it: the cluster already has as many voting nodes as ClusterSize of the leader",
             "Remove a voting node, or set eventstore_role to read_only for this one. To grow the cluster, restart the "
             "others with the new ClusterSize first",
             final=True,

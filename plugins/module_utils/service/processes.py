@@ -131,11 +131,11 @@ class Running:
             reasons += [f"{path} was written since, with another {', '.join(names)}"] if names else []
         trusted = self._authorities()
         if trusted and any(procfs.is_later(path, read_at) for path in trusted.iterdir()):
-            reasons.append(f"{trusted} has other authorities since")
+            reasons.append(f"{trusted} has other CAs since")
         return reasons
 
     def _authorities(self) -> Path | None:
-        """The directory with the authorities that a node trusts, over TLS."""
+        """The directory with the CAs that a node trusts, over TLS."""
         if not self.effective or not self.options.traits.tls or self.effective.value("Insecure"):
             return None
         path = Path(self.effective.value("TrustedRootCertificatesPath") or "/")

@@ -205,8 +205,8 @@ class Upgrade(Change):
     """The service in another version, with the files of that.
 
     ``revive``: whether the previous version may run next to others of the new one. It does not if it would lose what a
-    master of the new version has written (``lost_on_return``): the other nodes have quorum, and it could
-    become master.
+    leader of the new version has written (``lost_on_return``): the other nodes have quorum, and it could
+    become leader.
     """
 
     def __init__(
@@ -255,9 +255,9 @@ def stays_stopped(start: str, end: str, permitted: Permission, *, revive: bool) 
         return not revive, ""
     master = permitted.master_version()
     if not master:  # or none that can be asked
-        return False, f". If a master of {end} has written, then on {start} {lost}"
+        return False, f". If a leader of {end} has written, then on {start} {lost}"
     if is_release(master, end):
-        return True, f", because a master of {end} has written, and on {start} {lost}"
+        return True, f", because a leader of {end} has written, and on {start} {lost}"
     return False, ""
 
 

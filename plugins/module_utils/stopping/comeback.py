@@ -22,7 +22,7 @@ if t.TYPE_CHECKING:
 class Comeback:
     """``before``: the nodes in sync before the stop. ``watch`` takes the sweeps of ``look``.
 
-    ``stall_s``: so long nothing may move; ``calm_s``: so long there has to be one master and one epoch.
+    ``stall_s``: so long nothing may move; ``calm_s``: so long there has to be one leader and one epoch.
     """
 
     def __init__(
@@ -112,10 +112,10 @@ class Comeback:
 
     def _unrest(self) -> list[str]:
         """Whether elections may still follow: a healthy cluster had its next one 1 s after that of the rejoin, two
-        masters, and a node that ended itself 1.6 s after that (measured on 5.0.11).
+        leaders, and a node that ended itself 1.6 s after that (measured on 5.0.11).
         """
         calm_s = self._watch.calm_s
-        return [] if calm_s >= self._calm_s else [f"the cluster had one master and one epoch only for {calm_s:.1f} s"]
+        return [] if calm_s >= self._calm_s else [f"the cluster had one leader and one epoch only for {calm_s:.1f} s"]
 
 
 __all__ = ["Comeback"]

@@ -58,7 +58,7 @@ class Case:
         self.needed = self._needed(sizes)
 
     def _needed(self, sizes: ByNode) -> int:
-        """How many nodes must remain. A master counts by its own ClusterSize; without it, whichever node is elected."""
+        """How many nodes must remain. A leader counts by its own ClusterSize; without it, whichever node is elected."""
         master = self.cluster.master
         counting = [master] if master in self.left else self.left
         own = [quorum(sizes.get(node.key, self.cluster.cluster_size)) for node in counting if node]
@@ -112,8 +112,8 @@ def surplus(
 ) -> Problem | None:
     """Why a voting node with this ClusterSize must not start next to those that run; None if it may.
 
-    A master of 20.6 and later ends such a node, but not before it joins, and what starts it again brings it back: a
-    cut of the network at that moment has left two masters, and 115 to 296 acknowledged events were lost (measured).
+    A leader of 20.6 and later ends such a node, but not before it joins, and what starts it again brings it back: a
+    cut of the network at that moment has left two leaders, and 115 to 296 acknowledged events were lost (measured).
     ``before``: the ClusterSize with which it runs until its restart. A node that does not say its own has the same.
     """
     others = [node for node in cluster.nodes if node.is_alive and _votes(node) and not node.addresses & own]
@@ -125,7 +125,7 @@ def surplus(
     shown = ", ".join(f"{node.name} with {size}" for node, size in zip(others, theirs))
     return Problem(
         "surplus-node",
-        f"with ClusterSize {cluster_size}, this node could make two masters: {len(others)} other voting nodes run "
+        f"with ClusterSize {cluster_size}, this node could make two leaders: {len(others)} other voting nodes run "
         f"({shown})",
         "If the ClusterSize changes, run playbook eventstore.cluster.scale; if the node was replaced, disable this "
         "service; or make it a read-only replica (eventstore_role)",
@@ -133,7 +133,7 @@ def surplus(
 
 
 def fingerprint(cluster: ClusterView) -> str:
-    """What an election, or the start or end of a node changes: master, epoch, and who says that it is in sync.
+    """What an election, or the start or end of a node changes: leader, epoch, and who says that it is in sync.
 
     The others hear of a node up to a second later (gossip interval); that they have is its own condition.
     """
@@ -162,7 +162,7 @@ def _is_replica(node: ServerView) -> bool:
 
 def _behind(cluster: ClusterView, node: ServerView) -> str:
     lag = cluster.lag_bytes(node)
-    return f", {lag} bytes behind the master" if lag else ""
+    return f", {lag} bytes behind the leader" if lag else ""
 
 
 # -- the conditions ----------------------------------------------------------------------------------------------------
@@ -202,15 +202,15 @@ def _there_is_one_master(case: Case) -> t.Iterator[Problem]:
     claimants = case.cluster.claimants
     if len(claimants) > 1:
         names = ", ".join(node.name for node in claimants)
-        yield Problem("no-one-master", f"{len(claimants)} nodes report themselves as master: {names}", _REPAIR)
+        yield Problem("no-one-master", f"{len(claimants)} nodes report themselves as leader: {names}", _REPAIR)
     elif case.cluster.master is None:
         silent = "; ".join(f"{view.target.label}: {view.text}" for view in case.cluster.views if view.error)
-        yield Problem("no-one-master", f"no node that answers is master{f' ({silent})' if silent else ''}", _REPAIR)
+        yield Problem("no-one-master", f"no node that answers is leader{f' ({silent})' if silent else ''}", _REPAIR)
 
 
 def _all_views_agree(case: Case) -> t.Iterator[Problem]:
     if not case.cluster.agreed:
-        yield Problem("disagree", "the nodes do not agree on master and states", _WAIT)
+        yield Problem("disagree", "the nodes do not agree on leader and states", _WAIT)
 
 
 def _size_is_right(case: Case) -> t.Iterator[Problem]:
@@ -247,7 +247,7 @@ def _those_left_are_caught_up(case: Case) -> t.Iterator[Problem]:
 
 def _nothing_has_just_changed(case: Case) -> t.Iterator[Problem]:
     if len({fingerprint(cluster) for cluster in case.history}) > 1:
-        yield Problem(NOT_SETTLED, "a node was restarted or a master elected within the settle time", _WAIT)
+        yield Problem(NOT_SETTLED, "a node was restarted or a leader elected within the settle time", _WAIT)
 
 
 def _no_other_is_away(case: Case) -> t.Iterator[Problem]:

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Makes another node the master, from 20.6 on: before a planned stop, for a cluster that grows, or on someone's word.
+"""Makes another node the leader, from 20.6 on: before a planned stop, for a cluster that grows, or on someone's word.
 
-A master with clients connected over gRPC takes 8 s to end. Meanwhile it refuses new connections, and the others go on
-following it, so that no one could write for 9 s; with a hand-over first for 1.2 s (measured on 26.1.0). A master that
+A leader with clients connected over gRPC takes 8 s to end. Meanwhile it refuses new connections, and the others go on
+following it, so that no one could write for 9 s; with a hand-over first for 1.2 s (measured on 26.1.0). A leader that
 resigns can win the next election: on 23.10.6 it did 3 times of 13, and with priority -1 none of 12, but 2 of 8 on an
 overloaded machine. So the outcome is checked, and not assumed.
 """
@@ -38,7 +38,7 @@ Post = t.Callable[["ServerView", str], None]
 
 @dataclass
 class Result:
-    """The master before and after, and how many times a master resigned: 0 where nothing had to be done.
+    """The leader before and after, and how many times a leader resigned: 0 where nothing had to be done.
 
     ``warnings``: nodes that keep the lowest priority, because they did not take their own back.
     """
@@ -88,24 +88,24 @@ def awaited(
 
 
 def refusal(cluster: ClusterView, to: t.Collection[Endpoint]) -> Problem | None:
-    """Why no hand-over can begin: it takes a master that all agree on, and another node that can follow it."""
+    """Why no hand-over can begin: it takes a leader that all agree on, and another node that can follow it."""
     if not cluster.is_modern:
         text = "nodes up to 5.x cannot resign"
-        return Problem("cannot-resign", text, "Restart the machine of the master: another node becomes master")
+        return Problem("cannot-resign", text, "Restart the machine of the leader: another node becomes leader")
     if cluster.master is None or not (cluster.has_quorum and cluster.agreed):
-        text = "the master cannot hand over, because the nodes do not agree on one master with quorum"
+        text = "the leader cannot hand over, because the nodes do not agree on one leader with quorum"
         return Problem("no-one-master", text, "Run playbook eventstore.cluster.status")
     candidates = {node.key for node in cluster.in_sync} & set(to)
     if to and not candidates:
         names = ", ".join(map(str, sorted(to)))
-        return Problem("no-candidate", f"none of the nodes that may become master is in sync: {names}", "Start them")
+        return Problem("no-candidate", f"none of the nodes that may become leader is in sync: {names}", "Start them")
     if len(cluster.in_sync) <= 1:
         return Problem("no-candidate", "no other node is in sync", "Start the other nodes")
     return None
 
 
 def hand_over(look: t.Callable[[], ClusterView], post: Post, to: t.Collection[Endpoint] = ()) -> Result:
-    """Make one of the nodes ``to`` the master, by default any other one; ServiceError where that fails."""
+    """Make one of the nodes ``to`` the leader, by default any other one; ServiceError where that fails."""
     cluster = look()
     problem = refusal(cluster, to)
     if problem:
@@ -123,7 +123,7 @@ def hand_over(look: t.Callable[[], ClusterView], post: Post, to: t.Collection[En
             if result.resigned == ATTEMPTS:
                 problem = Problem(
                     "master-stays",
-                    f"{result.after} is master after {ATTEMPTS} elections",
+                    f"{result.after} is leader after {ATTEMPTS} elections",
                     "On an overloaded machine the same node can win each time: run it again later, or restart the "
                     "service of that node",
                 )

@@ -57,7 +57,7 @@ class Permission:
         """Extend it for another stop and start of the same service."""
 
     def master_version(self) -> str:
-        """The version of the master, which is waited for; empty if there is none."""
+        """The version of the leader, which is waited for; empty if there is none."""
         return ""
 
 
@@ -211,7 +211,7 @@ class Asked(Permission):
 
     def wait_until_back(self, problem: t.Callable[[], str]) -> dict[str, t.Any]:
         """Return when all nodes are back and the cluster is calm; ServiceError if ``problem()`` or a stand says no."""
-        # A master that has got a larger ClusterSize has places for nodes that were clones before.
+        # A leader that has got a larger ClusterSize has places for nodes that were clones before.
         size = max(self._size, *(target.cluster_size for target in self._policy.targets))
         renewed = time.monotonic()
 
@@ -231,7 +231,7 @@ class Asked(Permission):
         self._renew(self._seconds)
 
     def master_version(self) -> str:
-        """After a stop of the master, the others elect one first."""
+        """After a stop of the leader, the others elect one first."""
 
         def look() -> str:
             master = self._sweep(self._size).master

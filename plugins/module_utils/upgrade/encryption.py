@@ -21,7 +21,7 @@ Looks = t.Mapping[str, t.Mapping[str, t.Any]]  # machine -> what es_preflight re
 
 CERTIFICATES, INSECURE = "certificates", "insecure"
 _BEFORE = {
-    CERTIFICATES: "Prepare the clients: they need TLS, the authority's certificate, and a user with a password",
+    CERTIFICATES: "Prepare the clients: they need TLS, the CA's certificate, and a user with a password",
     INSECURE: "Close the network: without TLS there are no users, and who reaches a node can read and delete all data",
 }
 _NOTES = {

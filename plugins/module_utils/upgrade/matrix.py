@@ -199,8 +199,8 @@ CROSSINGS: tuple[Crossing, ...] = (
     Crossing(
         span("5.0.0", "6.0.0"),
         "measured on 5.0.11",
-        note="When the machine of a master loses power, writes can stop for a minute or more (3 to 67 s; 4.1.4: 4 to "
-        "5 s), because a silent master is asked once more before another one is elected",
+        note="When the machine of a leader loses power, writes can stop for a minute or more (3 to 67 s; 4.1.4: 4 to "
+        "5 s), because a silent leader is asked once more before another one is elected",
     ),
     Crossing(
         span("5.0.2", _ANY),
@@ -230,7 +230,7 @@ CROSSINGS: tuple[Crossing, ...] = (
         managers=True,
     ),
     Crossing(
-        span("22.10.0", _ANY), _GUIDE.format("22.10"), note="A master of 22.10 or later cannot replicate to older nodes"
+        span("22.10.0", _ANY), _GUIDE.format("22.10"), note="A leader of 22.10 or later cannot replicate to older nodes"
     ),
     Crossing(
         span("23.6.0", _ANY),
@@ -247,7 +247,7 @@ CROSSINGS: tuple[Crossing, ...] = (
         _GUIDE.format("24.10"),
         one_way="23.10.7 and older do not find the checkpoints that it writes for persistent subscriptions",
         going_back="to 23.10.8 or later, so upgrade to that first if you may have to; on 23.10.6, a persistent "
-        "subscription began at event 0 again. A machine that fails in the upgrade after a node of 24.10 became master "
+        "subscription began at event 0 again. A machine that fails in the upgrade after a node of 24.10 became leader "
         "stays stopped",
         prepared=span("23.10.8", "24.0.0"),
         note="A node whose index has files of 3.8 or older (PTable 1) does not start",

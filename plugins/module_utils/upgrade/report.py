@@ -27,7 +27,7 @@ HopFacts = t.Mapping[str, t.Any]
 ONLY_PLANNED = "Nothing was changed. Take one hop at a time, and plan again after each."
 MODES = {
     matrix.ROLLING: "rolling",
-    matrix.MASTER_LAST: "rolling, slaves first, master last",
+    matrix.MASTER_LAST: "rolling, followers first, leader last",
     matrix.STOP_ALL: "STOP ALL nodes, upgrade, start all",
 }
 

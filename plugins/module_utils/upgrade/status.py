@@ -98,7 +98,7 @@ def _next(plan: Plan, hop: Facts, looks: t.Mapping[str, Facts], running: t.Seque
         yield from changes
         return
     yield (
-        f"Or return to {hop['from']}, because no master of {hop['to']} was elected: playbook "
+        f"Or return to {hop['from']}, because no leader of {hop['to']} was elected: playbook "
         f"eventstore.cluster.{playbook} with -e eventstore_version={hop['from']} --limit {','.join(untouched)} "
         f"-e release_hold={','.join(untouched)}"
     )

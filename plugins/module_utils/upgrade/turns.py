@@ -2,7 +2,7 @@
 # Private to this collection: may change in any release.
 """A rolling restart: which services have a turn yet, and in which order; a line at each turn, a table at the end.
 
-One that ended well can have had two masters.
+One that ended well can have had two leaders.
 """
 
 from __future__ import annotations
@@ -19,10 +19,10 @@ Facts = t.Mapping[str, t.Any]
 
 # What es_service returned for each service, as the role services has registered it.
 REGISTERED = "services_results"
-HEAD = ("machine", "stop to caught up", "copied", "master then", "what else happened")
+HEAD = ("machine", "stop to caught up", "copied", "leader then", "what else happened")
 _NOTHING = "nothing"
 _UNMEASURED = "whether clients could write was not measured (eventstore_turn: {canary: true} does)"
-_MASTER = 20  # columns for the name of a master
+_MASTER = 20  # columns for the name of a leader
 
 
 def roll(plan: Plan, machines: t.Mapping[str, Facts], typed: str) -> dict[str, t.Any]:
@@ -53,7 +53,7 @@ def _is_restarted(result: Facts) -> bool:
 
 
 def _last(machines: t.Mapping[str, Facts]) -> str:
-    """The machine of the master, as the last turn has seen it, before the first one as the cluster was asked."""
+    """The machine of the leader, as the last turn has seen it, before the first one as the cluster was asked."""
     watched = [result["watched"] for each in machines.values() for result in _results(each) if result.get("watched")]
     if watched:
         masters = max(watched, key=lambda each: str(each["began"]))["masters"]
@@ -80,7 +80,7 @@ def turn(service: str, watched: Rejoined) -> str:
     """The line of a restart; ``watched``: of the time since the look before the stop."""
     happened = _happened(watched)
     return (
-        f"{service} was caught up {_back(watched)} after its stop, {size(watched['copied_bytes'])} copied, master is"
+        f"{service} was caught up {_back(watched)} after its stop, {size(watched['copied_bytes'])} copied, leader is"
         f" {_master(watched)}{happened and f'; {happened}'}"
     )
 
@@ -111,7 +111,7 @@ def spans(results: t.Mapping[str, Facts]) -> list[tuple[str, Rejoined]]:
 
 
 def alarms(watched: Watched) -> list[str]:
-    """The lines of what may have lost writes: two masters, and nodes that ended by themselves."""
+    """The lines of what may have lost writes: two leaders, and nodes that ended by themselves."""
     return lines({**watched, "elections": 0, "no_quorum_s": 0.0, "restarted": []})
 
 
@@ -139,7 +139,7 @@ def _time(watched: Watched) -> datetime:
 
 
 def _happened(watched: Watched) -> str:
-    """What was seen in a span of time, in a line; the master is shown next to it."""
+    """What was seen in a span of time, in a line; the leader is shown next to it."""
     count = watched["elections"]
     elections = [f"{count} election{'s' if count > 1 else ''}"] if count else []
     pause = [f"no write was acknowledged for {watched['no_write_s']:.1f} s"] if "no_write_s" in watched else []

@@ -181,7 +181,7 @@ class WindowsService:
             )
 
     def _refuse_join(self, files: servers.Files, cluster: StopPolicy | None) -> None:
-        """ServiceError if nodes of the service make two masters possible, or have no data and could outvote others."""
+        """ServiceError if nodes of the service make two leaders possible, or have no data and could outvote others."""
         effective = files.effective
         if not cluster or not effective or (self._is_node and effective.value("ReadOnlyReplica")):
             return

@@ -13,6 +13,6 @@ argument_specs:
         choices: [all, authorities, certificate]
         default: all
       certificates_renew_days:
-        description: If the authority is your own, it signs a new certificate when the present one is valid for fewer days.
+        description: If the CA is your own, it signs a new certificate when the present one is valid for fewer days.
         type: int
         default: 30

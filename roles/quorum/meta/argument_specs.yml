@@ -7,7 +7,7 @@ argument_specs:
       the nodes, the reasons and the remedies.
     options:
       quorum_until:
-        description: The condition to wait for. V(quorum) requires one master on which all agree, and a majority of the nodes in sync. V(healthy) also requires
+        description: The condition to wait for. V(quorum) requires one leader on which all agree, and a majority of the nodes in sync. V(healthy) also requires
           that every planned server answers without problems. V(steady) also requires O(quorum_settle) seconds in which there is no election and no node starts
           or ends.
         choices: [quorum, healthy, steady]

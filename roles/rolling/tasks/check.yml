@@ -10,7 +10,7 @@
     name: eventstore.cluster.services
     tasks_from: service
 
-- name: Ask which node is master
+- name: Ask which node is leader
   eventstore.cluster.es_gossip_facts:
     cluster: "{{ preflight_plan.cluster }}"
     await_election: true

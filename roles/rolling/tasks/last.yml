@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# In the last turn, more than one machine is left only if another node became master in the meantime.
+# In the last turn, more than one machine is left only if another node became leader in the meantime.
 - name: Take the turn of this machine
   block:
     - name: Restart this machine

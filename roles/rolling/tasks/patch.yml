@@ -5,12 +5,12 @@
   ansible.builtin.meta: end_batch
   when: not rolling_patch | bool or services_patched is defined
 
-- name: Ask which node is master
+- name: Ask which node is leader
   eventstore.cluster.es_gossip_facts:
     cluster: "{{ preflight_plan.cluster }}"
     await_election: true
 
-- name: Leave the machine of the master to the last turn
+- name: Leave the machine of the leader to the last turn
   ansible.builtin.meta: end_batch
   when:
     - not rolling_last_turn | bool

@@ -5,7 +5,7 @@
   ansible.builtin.meta: end_play
   when: __rolling_plan.wanted.values() | select | length == 0
 
-- name: Skip this machine if no restart is pending or it runs the master
+- name: Skip this machine if no restart is pending or it runs the leader
   ansible.builtin.meta: end_batch
   when: not __rolling_turn
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Make a node with the new ClusterSize master
+- name: Make a node with the new ClusterSize leader
   eventstore.cluster.es_master:
     cluster: "{{ scaling_step.plan.cluster }}"
     user: "{{ eventstore_admin_user | default(omit) }}"

@@ -16,7 +16,7 @@
   ansible.builtin.import_tasks: choose.yml
 
 # Else the play would end half way, with nodes of two sizes.
-- name: Check that the master can be asked to resign
+- name: Check that the leader can be asked to resign
   eventstore.cluster.es_master:
     cluster: "{{ scaling_step.plan.cluster }}"
     user: "{{ eventstore_admin_user | default(omit) }}"

@@ -15,12 +15,12 @@
   when: scaling_step.calm > 0
   run_once: true
 
-- name: Start, restart or remove a node, or make another one the master
+- name: Start, restart or remove a node, or make another one the leader
   ansible.builtin.include_tasks:
     file: "{{ 'hand_over.yml' if scaling_step.action == 'hand-over' else 'node.yml' }}"
   when: inventory_hostname == scaling_step.host
 
-- name: Wait until all nodes that run follow one master
+- name: Wait until all nodes that run follow one leader
   ansible.builtin.include_role:
     name: eventstore.cluster.quorum
     tasks_from: end

@@ -32,18 +32,18 @@ argument_specs:
   turn:
     short_description: Take one machine's turn
     description:
-      - Restarts the services of the machine in the new version, unless it is upgraded already or runs the master now. If its nodes do not join the cluster,
+      - Restarts the services of the machine in the new version, unless it is upgraded already or runs the leader now. If its nodes do not join the cluster,
         restores the previous version and fails.
       - For a play with C(serial) 1, as its last role, because it ends the batch of a machine that it skips.
     options:
       upgrade_last_turn:
-        description: Whether this is the turn of the machine that runs the master.
+        description: Whether this is the turn of the machine that runs the leader.
         type: bool
         default: false
       break_lease:
         description: The owner of a lease to release. The refusal of a stop names the owner.
   stop:
-    short_description: Stop all nodes that do not run the version, the master's machine last
+    short_description: Stop all nodes that do not run the version, the leader's machine last
     description: Requires a healthy cluster, unless an interrupted run has already stopped some of its nodes.
     options:
       upgrade_stop_all: *stop_all

@@ -8,7 +8,7 @@
 - name: Check that every machine is reachable and no node runs the previous version
   ansible.builtin.include_tasks: status.yml
 
-# Alone it cannot elect a master or accept writes. If it fails, the other machines can return to the old version.
+# Alone it cannot elect a leader or accept writes. If it fails, the other machines can return to the old version.
 - name: Start the first machine alone
   ansible.builtin.include_tasks: bring.yml
   vars:

@@ -51,7 +51,7 @@
     - __upgrade_on_windows
 
 # Uses the plan of the running version, which also finds nodes whose manager has ended.
-- name: Stop the services of the previous version on all machines except the master's
+- name: Stop the services of the previous version on all machines except the leader's
   ansible.builtin.include_role: &stop
     name: eventstore.cluster.services
     tasks_from: service
@@ -61,7 +61,7 @@
     - inventory_hostname in __upgrade_status.upgrading
     - not __upgrade_is_master
 
-- name: Stop the services of the master's machine
+- name: Stop the services of the leader's machine
   ansible.builtin.include_role: *stop
   vars: *previous
   when:

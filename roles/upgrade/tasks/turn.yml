@@ -5,13 +5,13 @@
   ansible.builtin.meta: end_batch
   when: ansible_check_mode or not __upgrade_waits
 
-- name: Ask which node is master now
+- name: Ask which node is leader now
   eventstore.cluster.es_gossip_facts:
     cluster: "{{ preflight_plan.cluster }}"
     await_election: true
   when: not upgrade_last_turn
 
-- name: Skip this machine if it runs the master
+- name: Skip this machine if it runs the leader
   ansible.builtin.meta: end_batch
   when: not upgrade_last_turn and __upgrade_is_master
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What an inventory defines in the database, over real sockets: only what differs is sent, to the master alone."""
+"""What an inventory defines in the database, over real sockets: only what differs is sent, to the leader alone."""
 
 from __future__ import annotations
 

@@ -27,7 +27,7 @@ SECRET, OTHER = "a secret", "another secret"
 
 @dataclass
 class Cluster:
-    """Three nodes, and the authority of their certificates where they have some."""
+    """Three nodes, and the CA of their certificates where they have some."""
 
     nodes: Nodes
     ca: str
@@ -125,7 +125,7 @@ def test_a_node_that_never_learns_of_a_change_is_named(cluster: Cluster, monkeyp
 def test_without_a_master_nothing_is_sent(cluster: Cluster) -> None:
     for ip in STATES:
         cluster.nodes.states[ip] = "Unknown"
-    with pytest.raises(EventStoreError, match="no node is master"):
+    with pytest.raises(EventStoreError, match="no node is leader"):
         cluster.bring()
     assert {each.user for each in cluster.nodes.asked} == {""}
 

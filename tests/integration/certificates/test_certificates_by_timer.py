@@ -71,7 +71,7 @@ def test_a_node_loads_what_the_others_accept(
 
     other = authority("other")
     said = load(leaf(IPS[0], key=rsa_key(5), signer=other), other, authority())
-    assert "es2/database does not trust the authority that signed it" in said
+    assert "es2/database does not trust the CA that signed it" in said
     assert said.startswith("1 ")
     assert "es3" not in said
     (tmp_path / "1/certs/node.key").write_bytes(new.key_pem())

@@ -2,7 +2,7 @@
 """The module on its machine: all files or none, and tried before on the nodes that run.
 
 Those are stand-ins which do what was measured on 23.10.6 and 24.10.4: they ask for a client certificate, cut the
-connection of one whose authority they do not trust, and give /info/options to nodes only, told by the common name.
+connection of one whose CA they do not trust, and give /info/options to nodes only, told by the common name.
 """
 
 from __future__ import annotations
@@ -67,7 +67,7 @@ def node(signer: Pair = OLD, number: int = 0, **given: t.Any) -> Pair:
 
 @pytest.fixture
 def lay(tmp_path: Path, run_module: t.Any) -> t.Callable[..., dict[str, t.Any]]:
-    """Run the module with a certificate and authorities."""
+    """Run the module with a certificate and CAs."""
     (tmp_path / "etc").mkdir()
 
     def run(pair: Pair, *trusted: Pair, check: bool = False, **options: t.Any) -> dict[str, t.Any]:
@@ -120,7 +120,7 @@ def test_a_new_authority_comes_in_three_steps_and_in_no_other_order(tmp_path: Pa
         return t.cast("str", result["msg"])
 
     with running(tmp_path, its_old, OLD) as peer:
-        assert "node2/database does not trust the authority" in refused(new, NEW, OLD, peers=[peer])
+        assert "node2/database does not trust the CA" in refused(new, NEW, OLD, peers=[peer])
         assert "eventstore.cluster.renew_certificates" in refused(new, NEW, peers=[peer], check=True)
         assert files(etc) == before
         assert lay(new, NEW, part="authorities", peers=[peer])["refused_by"] == {"node2/database": ""}
@@ -210,7 +210,7 @@ def test_nodes_that_run_keep_their_authority(tmp_path: Path) -> None:
         plan: t.Any = {"endpoints": [{**node, "host": "node2", "kind": "database"}]}
         with pytest.raises(ConfigError, match="runs with the certificate CN=eventstoredb-node") as caught:
             refuse_second_authority(str(tmp_path / "ca"), plan)
-        assert "No authority was made" in caught.value.hint
+        assert "No CA was made" in caught.value.hint
         (tmp_path / "ca").mkdir()
         (tmp_path / "ca/ca.crt").write_bytes(OLD.certificate_pem)
         refuse_second_authority(str(tmp_path / "ca"), plan)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Three nodes of the lab over TLS: an authority of their own, its certificates, and new ones while a client writes.
+"""Three nodes of the lab over TLS: a CA of their own, its certificates, and new ones while a client writes.
 
 What the nodes serve, and whom they trust, is told by handshakes with the library of Python.
 """
@@ -56,7 +56,7 @@ def served() -> dict[str, x509.Certificate]:
 
 
 def trusts(site: Site, address: str, signer: Pair) -> bool:
-    """Whether a node takes one with a certificate of this authority for a node."""
+    """Whether a node takes one with a certificate of this CA for a node."""
     pair = leaf("127.0.0.1", signer=signer)
     (site.folder / "pair").write_bytes(pair.pem)
     context = trusting(folder(site))
@@ -94,7 +94,7 @@ def test_an_authority_is_made_once_and_signs_for_all(site: Site) -> None:
     assert key.stat().st_mode & 0o777 == 0o600
     site.deploy()
     shown = site.play("playbooks/certificates.yml", "-e", "new_authority=true")
-    assert f"{folder(site)} has an authority" in shown.stdout
+    assert f"{folder(site)} has a CA" in shown.stdout
     assert key.read_bytes() == before
     assert set(changed(shown.stdout).values()) == {0}
     assert f"node1    364        {HOSTS['node1']}  node2, node3" in shown.stdout

@@ -234,12 +234,12 @@ def test_nobody_tells_a_manager_who_it_is(relay):
 def test_members_that_do_not_answer_are_dead_and_the_log_says_so_once(relay):
     with speaking(member("127.0.31.250")):
         assert post(relay, message(member("127.0.31.250")))[0] == 200
-        relay.await_log("the master is now 127.0.31.250:2112; it was none")
+        relay.await_log("the leader is now 127.0.31.250:2112; it was none")
     relay.await_log("database node 127.0.31.250:2112 is dead: http://127.0.31.250:2112/gossip: no answer")
     assert relay.gossip()["127.0.31.250:2112"]["isAlive"] is False
     log = relay.logged()
     assert "database node 127.0.31.250:2112 joined: says 127.0.31.250:2112" in log
-    assert "there is no live master any more; it was 127.0.31.250:2112" in log
+    assert "there is no live leader any more; it was 127.0.31.250:2112" in log
     assert log.count("is dead") == 1
 
 

@@ -109,7 +109,7 @@ def test_one_that_ends_twice_to_cut_its_log_is_started_until_it_stays(place, nod
 
 def test_one_for_which_the_cluster_has_no_place_is_told_and_not_started_again(place, node):
     refused = place.run(node(environment={"STAND_IN": "surplus"}))
-    assert "the master has no place for it" in refused["msg"]
+    assert "the leader has no place for it" in refused["msg"]
     assert (place.path / "run/es-database.out").read_text().count("SURPLUS") == 1
 
 
@@ -179,7 +179,7 @@ def test_a_node_of_which_nothing_trusted_is_known_is_not_stopped(place, cluster,
     refused = place.run(cluster, "stopped")
     assert refused["codes"][0] == "no-one-master"
     other = cluster["cluster"]["endpoints"][1]["address"]
-    assert f"no node that answers is master ({other}: {why}" in refused["msg"]
+    assert f"no node that answers is leader ({other}: {why}" in refused["msg"]
     assert len(place.processes()) == 1
 
 
@@ -192,7 +192,7 @@ def test_a_node_of_a_cluster_is_not_stopped_as_if_it_were_alone(place, cluster):
 
 
 def test_a_fourth_node_is_not_started_beside_three(place, cluster):
-    """A master of 24.10 would end it, and systemd would bring it back, again and again."""
+    """A leader of 24.10 would end it, and systemd would bring it back, again and again."""
     options = {"ClusterSize": 3, "DiscoverViaDns": "false", "GossipSeed": "10.0.0.1:2113", "Insecure": "true"}
     place.write("fourth.yaml", NodeIp=place.other_ip(3), ReplicationIp=place.other_ip(3), **options)
     given = {**cluster["cluster"], "tls": trust()}

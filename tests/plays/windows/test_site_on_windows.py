@@ -178,7 +178,7 @@ def es_service(state: str) -> dict[str, t.Any]:
 
 
 def two_are_left() -> bool:
-    """Node1 and node2 have both noticed that node3 is down, and have elected a master."""
+    """Node1 and node2 have both noticed that node3 is down, and have elected a leader."""
     for last in (11, 12):
         status, body = curl(f"http://{NET}.{last}:2113/gossip?format=json")
         members = json.loads(body)["members"] if status == 200 else []

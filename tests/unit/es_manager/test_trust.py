@@ -151,7 +151,7 @@ def test_the_dead_are_forgotten_after_half_an_hour(trusting: Trust) -> None:
 
 
 def test_an_election_is_seen_by_what_the_members_say_themselves(trusting: Trust, clock: Clock) -> None:
-    """As on 5.0.11 after the master was killed: the others' entries lag, and call each other Unknown meanwhile."""
+    """As on 5.0.11 after the leader was killed: the others' entries lag, and call each other Unknown meanwhile."""
     know(trusting, a_member(ONE), a_member(TWO))
     # One has won; somebody says so, and that the other one is Unknown.
     won = a_member(ONE, "Master", epoch_number=3, time_stamp="2026-11-28T12:00:01Z")

@@ -248,7 +248,7 @@ def test_a_name_that_is_no_option_is_told(read, capsys):
 def test_another_authority_is_asked_for_where_that_of_the_nodes_is_not_given(read, monkeypatch):
     refused = Result(b"", tls.UNTRUSTED, "self-signed certificate in certificate chain", 0, 0.0, 0.0)
     monkeypatch.setattr(facts.sweep.Sweeper, "sweep", lambda _self, sent, **_rules: [refused] * len(sent))
-    with pytest.raises(AnsibleParserError, match=r"self-signed.* Set ca to the authority"):
+    with pytest.raises(AnsibleParserError, match=r"self-signed.* Set ca to the CA"):
         read()
 
 

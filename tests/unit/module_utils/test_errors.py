@@ -45,8 +45,8 @@ def test_a_sentence_is_not_cut_at_its_own_colon():
 
 
 def test_a_problem_without_a_place_and_one_with_another_hint_stay_apart():
-    lines = problem_lines([problem("no master"), problem("no master"), problem("no master", hint="Wait")])
-    assert lines == ["- wrong-value: no master. Write it right.", "- wrong-value: no master. Wait."]
+    lines = problem_lines([problem("no leader"), problem("no leader"), problem("no leader", hint="Wait")])
+    assert lines == ["- wrong-value: no leader. Write it right.", "- wrong-value: no leader. Wait."]
 
 
 def test_an_error_that_stands_for_a_problem_says_the_same_and_has_its_code():

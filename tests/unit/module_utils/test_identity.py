@@ -21,7 +21,7 @@ PLAN = {
 
 
 def chunk(data: bytes = b"", *, kind=2, version=0, position=0, what=1, form=2) -> bytes:
-    """The first chunk of a server, by the fields of its sources; times and the master are in the JSON too."""
+    """The first chunk of a server, by the fields of its sources; times and the leader are in the JSON too."""
     record = struct.pack("<BBqqBBqi", kind, version, position, 636_000_000_000_000_000, what, form, 0, len(data)) + data
     length = struct.pack("<i", len(record))
     return bytes(128) + length + record + length + b"what follows"

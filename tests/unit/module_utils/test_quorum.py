@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The rule of two masters, against every way to cut the nodes in two, and the states that real servers were seen in."""
+"""The rule of two leaders, against every way to cut the nodes in two, and the states that real servers were seen in."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import quorum, two_masters_possible
 
-# Cut in two, real 3.4.0 and 4.1.4 had two masters in these, and one master in those.
+# Cut in two, real 3.4.0 and 4.1.4 had two leaders in these, and one leader in those.
 SPLIT = [(3, 3, 3, 3), (3, 3, 3, 5), (3, 5, 5, 5, 5), (3, 3, 3, 5, 5)]
 WHOLE = [(3, 5, 5, 5), (3, 3, 3), (3, 3, 5), (3, 5, 5), (5, 5, 5, 5), (5, 5, 5, 5, 5)]
 

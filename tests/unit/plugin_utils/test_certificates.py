@@ -63,7 +63,7 @@ class Files:
 
 
 def roots(**files: bytes | Pair) -> dict[str, bytes]:
-    """Files of the folder of authorities: ``ca_crt`` is ca/ca.crt."""
+    """Files of the folder of CAs: ``ca_crt`` is ca/ca.crt."""
     return {
         f"ca/{name.replace('_', '.')}": each if isinstance(each, bytes) else each.certificate_pem
         for name, each in files.items()
@@ -240,7 +240,7 @@ def test_a_long_name_of_a_cluster_fits_into_that_of_its_authority(tmp_path) -> N
     for name in ("orders", "o" * 80):
         make_authority(str(tmp_path / name), name, check_mode=False)
         (found,) = certificates.certificates((tmp_path / name / "ca/ca.crt").read_bytes())
-        assert f"CN={name[:45]} authority " in found.subject.rfc4514_string()
+        assert f"CN={name[:45]} CA " in found.subject.rfc4514_string()
 
 
 def test_a_certificate_of_the_operators_options_is_the_operators_also_at_the_usual_path() -> None:

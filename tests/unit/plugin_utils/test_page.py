@@ -93,7 +93,7 @@ def test_followers_stand_under_the_master_that_they_name():
     groups = view(nine("es{}"), PLAN, asked=ASKED)["groups"]
     assert [(group["name"], [node["name"] for node in group["followers"]]) for group in groups] == [
         ("es1", ["es2", "es3", "es4", "es5", "es6"]),
-        ("No master", ["es7", "es8", "es9"]),
+        ("No leader", ["es7", "es8", "es9"]),
     ]
     behind = groups[0]["followers"][2]
     assert (behind["lag"], behind["lag_tone"], behind["bar"]) == ("71.5 MiB behind", "doubtful", 1000)
@@ -110,7 +110,7 @@ def test_two_masters_are_two_groups():
     assert [(group["name"], len(group["followers"])) for group in groups] == [("host1", 0), ("host2", 1)]
     next(each for each in facts["views"] if each["name"] == "n3")["masters"] = ["n1", "n2"]
     *_masters, last = view(facts, PLAN, asked=ASKED)["groups"]
-    assert (last["name"], [node["name"] for node in last["followers"]]) == ("No master", ["host3"])
+    assert (last["name"], [node["name"] for node in last["followers"]]) == ("No leader", ["host3"])
 
 
 def test_the_timeline_has_the_parts_of_each_turn_on_one_axis():
@@ -125,7 +125,7 @@ def test_the_timeline_has_the_parts_of_each_turn_on_one_axis():
     assert first["label"] == "checks 3.0 s, stopped 6.0 s, catching up 12.0 s, in sync 9.0 s"
     assert second["bars"][0]["x"] == 500
     assert [line["tone"] for line in second["lines"]] == ["plain", "bad"]
-    assert "master es1, then es2" in second["lines"][0]["text"]
+    assert "leader es1, then es2" in second["lines"][0]["text"]
     assert (after["who"], after["bars"][-1]["x"], after["bars"][-1]["width"]) == ("After the last turn", 833, 167)
 
 

@@ -69,7 +69,7 @@ def _parse(arguments: t.Sequence[str]) -> argparse.Namespace:
     )
     parser.add_argument("endpoints", nargs="*", metavar="HOST:PORT", help="HTTP address of each node")
     parser.add_argument("--config", metavar="FILE", help="in place of addresses: file of a manager or node")
-    parser.add_argument("--ca", metavar="PATH", help="from 20.6 on: the authorities' certificates, a file or a folder")
+    parser.add_argument("--ca", metavar="PATH", help="from 20.6 on: the CAs' certificates, a file or a folder")
     parser.add_argument("--timeout", type=float, default=10, metavar="SECONDS", help="for all (default: 10)")
     options = parser.parse_args(arguments)
     if bool(options.config) == bool(options.endpoints):

@@ -25,7 +25,7 @@ _OF_MANAGERS = ("EnableWatchdog", "WatchdogConfig")
 
 @dataclass(frozen=True)
 class Contacts:
-    """Entries of ``endpoints``, and what else is known; ``ca``: where the authorities are, "" for plain HTTP.
+    """Entries of ``endpoints``, and what else is known; ``ca``: where the CAs are, "" for plain HTTP.
 
     ``data``: the directories of the nodes on this machine.
     """

@@ -47,7 +47,7 @@ Settings = t.Mapping[str, t.Any]
 
 # A job that was started again after another node had failed leaves out what it has scavenged.
 EVERY_H = 12.0
-# Pauses while another node is scavenged. The master asks less often, so that its turn usually comes last.
+# Pauses while another node is scavenged. The leader asks less often, so that its turn usually comes last.
 PAUSE_S, PAUSE_OF_MASTER_S = 60.0, 600.0
 # The leader lets the followers begin: all timers start in the same second.
 HEAD_START_S = 180.0

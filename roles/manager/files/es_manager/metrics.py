@@ -167,11 +167,13 @@ METRICS = (
     ),
     _one(
         "eventstore_cluster_has_quorum",
-        "1 if one master and enough slaves are alive to acknowledge writes. Missing if the cluster size is.",
+        "1 if one leader and enough followers are alive to acknowledge writes. Missing if the cluster size is.",
         lambda facts: facts.has_quorum,
     ),
-    _one("eventstore_cluster_masters", "Nodes that are alive and master.", lambda facts: facts.masters),
-    _one("eventstore_cluster_in_sync_nodes", "Nodes that are alive and master or slave.", lambda facts: facts.in_sync),
+    _one("eventstore_cluster_masters", "Nodes that are alive and leader.", lambda facts: facts.masters),
+    _one(
+        "eventstore_cluster_in_sync_nodes", "Nodes that are alive and leader or follower.", lambda facts: facts.in_sync
+    ),
     _one(
         "eventstore_cluster_clock_skew_seconds",
         "Largest difference between the clocks of two servers that are alive.",
@@ -190,7 +192,7 @@ METRICS = (
     ),
     _member(
         "eventstore_cluster_node_lag_bytes",
-        "Bytes of the master's log that the node does not have yet.",
+        "Bytes of the leader's log that the node does not have yet.",
         Facts.lag_bytes,
     ),
     _member(

@@ -268,7 +268,7 @@ class Supervisor:
         elif not how.startswith("signal"):
             logs = {path: process.marks.get(path, 0) for path in output.marks(node.log)}
             truncates = output.says(output.TRUNCATION, {node.output: since, **logs})
-            when += ". It truncates its database to what the master has" if truncates else ""
+            when += ". It truncates its database to what the leader has" if truncates else ""
             when += f". Its last output: {output.last_lines(node.output, since=since)}"
         log.warning("node %s exited after %.1f s (%s): started again %s", node.name, ran_s, how, when)
 
@@ -296,7 +296,7 @@ class Supervisor:
     async def _watch_answers(self, node: Node, process: Process) -> None:
         """Warn once of a node that does not answer: a server that cannot listen lives on (measured on 3.4.0).
 
-        End it where the operator wants that: a master that hangs stays master (for 58 s and more, on 5.0.11).
+        End it where the operator wants that: a leader that hangs stays leader (for 58 s and more, on 5.0.11).
         """
         endpoint = t.cast("Endpoint", node.endpoint)
         answered = time.monotonic()

@@ -14,7 +14,7 @@ HOSTS = ["host1", "host2", "host3"]
 
 
 def test_a_backup_is_of_the_same_slave_each_time_and_of_the_master_only_if_it_is_alone() -> None:
-    healthy = judge(*(node(number, HEALTHY) for number in (1, 2, 3)))  # n1 is master
+    healthy = judge(*(node(number, HEALTHY) for number in (1, 2, 3)))  # n1 is leader
     assert choose(healthy, HOSTS)["name"] == "n2"
     assert choose(healthy, ["host1", "host3"])["name"] == "n3"
     assert choose(healthy, ["host1"])["name"] == "n1"

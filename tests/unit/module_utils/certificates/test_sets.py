@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which certificates a machine gets in each step, told by the names of the authorities and by whole texts."""
+"""Which certificates a machine gets in each step, told by the names of the CAs and by whole texts."""
 
 from __future__ import annotations
 

@@ -53,7 +53,7 @@ def test_a_node_that_is_silent_or_of_the_same_release_is_no_problem():
 
 
 def test_new_nodes_do_not_start_beside_those_of_a_smaller_cluster():
-    """One node with ClusterSize 1 runs, two are new with 3: two masters become possible."""
+    """One node with ClusterSize 1 runs, two are new with 3: two leaders become possible."""
     one = {"problems": [], "nodes": [{"name": "database", "running": True, "cluster_size": 1}]}
     new = {"problems": [], "nodes": [{"name": "database", "running": False, "cluster_size": None}]}
     for how in ({}, {"only_version": True}, {"other_version": True}):

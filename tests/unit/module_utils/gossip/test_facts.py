@@ -208,7 +208,7 @@ def test_steady_fails_with_what_happened(sweeps):
     with pytest.raises(ConditionNotMet) as caught:
         facts.gather(params(until="steady", settle=0.15, wait_timeout=0.15))
     assert "the condition was not true for 0.15 s without interruption" in str(caught.value)
-    assert "- watched: 1 election: epoch 1 to 2, master n1." in str(caught.value).splitlines()
+    assert "- watched: 1 election: epoch 1 to 2, leader n1." in str(caught.value).splitlines()
     sweeps(FALLEN)
     with pytest.raises(ConditionNotMet) as caught:
         facts.gather(params(until="steady", wait_timeout=0.05))
@@ -243,7 +243,7 @@ def test_what_stays_is_told_while_waiting_too(sweeps, monkeypatch):
     sweeps(TWO_MASTERS)
     with pytest.raises(ConditionNotMet) as caught:
         facts.gather(params(until="quorum", wait_timeout=0.5))
-    assert "- several-masters: 2 nodes report themselves as master" in str(caught.value)
+    assert "- several-masters: 2 nodes report themselves as leader" in str(caught.value)
     with pytest.raises(ConditionNotMet) as caught:
         facts.gather(params(until="quorum", wait_timeout=0.0))
     assert "several-masters" not in str(caught.value)
@@ -264,7 +264,7 @@ def test_doubts_that_change_all_the_time_do_not_keep_a_task_for_ever(sweeps, mon
         ({"tls": {"ca": "/x"}, "user": "ops"}, "password: expected both or none"),
         ({"tls": {"ca": "/x"}, "password": "s3cret"}, "user: expected both or none"),
         ({"tls": {"ca": "/x"}, "user": "a:b", "password": "s3cret"}, "user: expected a user without a colon"),
-        ({"tls": {"ca": "/nowhere"}}, "tls, ca, /nowhere: expected a certificate of an authority"),
+        ({"tls": {"ca": "/nowhere"}}, "tls, ca, /nowhere: expected a certificate of a CA"),
     ],
 )
 def test_access_that_cannot_be_is_refused_before_anything_is_asked(given, expected):

@@ -206,7 +206,7 @@ def test_two_masters_in_one_sweep_may_be_a_handover():
     first = judge(*views, sure=False)
     says(first, never=HARM)
     found = problem(first, "no-master")
-    assert found["text"].startswith("2 nodes report themselves as master: n1 on host1 (10.0.0.1:2113), n2")
+    assert found["text"].startswith("2 nodes report themselves as leader: n1 on host1 (10.0.0.1:2113), n2")
     assert found["hint"].startswith("This may last some seconds after an election. Check again before")
     assert "several-masters" in codes(judge(*views))
 
@@ -454,8 +454,8 @@ def test_a_list_of_some_nodes_says_whom_to_add():
 @pytest.mark.parametrize(
     ("state", "text", "hint"),
     [
-        ("CatchingUp at=7102", "n3 on host3 (10.0.0.3:2113) is CatchingUp, 10000 bytes behind the master", "wait"),
-        ("Clone", "n3 on host3 (10.0.0.3:2113) is Clone, 0 bytes behind the master", "wait"),
+        ("CatchingUp at=7102", "n3 on host3 (10.0.0.3:2113) is CatchingUp, 10000 bytes behind the leader", "wait"),
+        ("Clone", "n3 on host3 (10.0.0.3:2113) is Clone, 0 bytes behind the leader", "wait"),
         ("PreReplica at=-1", "n3 on host3 (10.0.0.3:2113) is PreReplica", "wait"),
         ("Unknown", "n3 on host3 (10.0.0.3:2113) is Unknown", "check its log on host3"),
         ("ShuttingDown", "n3 on host3 (10.0.0.3:2113) is ShuttingDown", "check its log on host3"),
@@ -471,7 +471,7 @@ def test_nodes_on_their_way(state, text, hint):
 
 
 def test_more_nodes_than_cluster_size_stay_clones_and_have_a_vote():
-    """A warm standby: seen to make two masters of one in each of five cuts."""
+    """A warm standby: seen to make two leaders of one in each of five cuts."""
     words = cluster_of("Master", "Slave", "Slave", "Clone")
     facts = judge(*(node(number, words) for number in (1, 2, 3, 4)), size=3)
     assert (facts["has_quorum"], facts["healthy"], codes(facts)) == (True, False, {"cluster-size"})
@@ -491,7 +491,7 @@ def test_more_nodes_than_cluster_size_stay_clones_and_have_a_vote():
 def test_an_election_that_misses_nodes():
     facts = judge(node(1, REFUSED), node(2, REFUSED), node(3, cluster_of("Master dead", "Slave dead", "PreReplica")))
     found = problem(facts, "no-master")
-    assert found["text"] == "no node reports itself as master: n3 is PreReplica"
+    assert found["text"] == "no node reports itself as leader: n3 is PreReplica"
     assert found["hint"].startswith("An election needs 2 nodes: start 1 more of n1 on host1 (10.0.0.1:2113), n2")
 
 
@@ -514,7 +514,7 @@ def test_managers_count_as_views():
     stale = {**cluster_of("Slave", "Master", "Slave"), "10.0.0.1/m": "Manager"}
     facts = judge(*(node(number, true) for number in (1, 2, 3)), manager(1, stale))
     assert (facts["has_quorum"], facts["agreed"]) == (True, False)
-    assert problem(facts, "disagree")["text"] == "the nodes do not agree on the master (n1, n2, n3: n1; m1: n2)"
+    assert problem(facts, "disagree")["text"] == "the nodes do not agree on the leader (n1, n2, n3: n1; m1: n2)"
 
 
 def test_texts_stay_short_in_a_large_cluster():

@@ -47,7 +47,7 @@ def failed(kind: str, text: str = "why", certificate: bytes = GOOD.der) -> Resul
         (tls.NOT_YET_VALID, "certificate-not-yet-valid", "Check the clocks of host3"),
         (tls.HANDSHAKE, "tls-handshake", "A key of 1024 bits or a SHA-1 signature"),
         (tls.PLAIN_HTTP, "plain-http", "leave tls out for a cluster without TLS"),
-        (sweep.IS_TLS, "tls-expected", "Give tls with the authority (ca)"),
+        (sweep.IS_TLS, "tls-expected", "Give tls with the CA (ca)"),
         (sweep.UNRESOLVED, "name-unresolved", "Correct the name"),
     ],
 )

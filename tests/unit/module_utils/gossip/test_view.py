@@ -97,7 +97,7 @@ def test_managers_are_shown_and_not_counted():
 def test_no_quorum_from_a_minority():
     facts = judge(node(1, cluster_of("Master", "Slave", "Slave")), node(2, REFUSED), node(3, REFUSED))
     assert not facts["has_quorum"]
-    assert "2 of 3 nodes must be in sync with one master; in sync: n1" in problem(facts, "no-quorum")["text"]
+    assert "2 of 3 nodes must be in sync with one leader; in sync: n1" in problem(facts, "no-quorum")["text"]
     assert facts["nodes_by_state"] == {"Master": ["n1"], "Unreachable": ["n2", "n3"]}
 
 
@@ -107,9 +107,9 @@ def test_a_master_that_does_not_answer_itself_is_no_master(silence):
     facts = judge(node(1, silence), node(2, words), node(3, words))
     assert (facts["has_quorum"], facts["master"], facts["can_lose"]) == (False, None, 0)
     text = problem(facts, "master-silent")["text"]
-    assert "n1 on host1 (10.0.0.1:2113) is a live master in the gossip of n2, n3" in text
+    assert "n1 on host1 (10.0.0.1:2113) is a live leader in the gossip of n2, n3" in text
     assert "no-answer" not in codes(facts)
-    # The same while the slaves still call themselves slaves.
+    # The same while the followers still call themselves followers.
     facts = judge(node(1, silence), node(2, HEALTHY), node(3, HEALTHY))
     assert (facts["has_quorum"], facts["master"]) == (False, None)
 
@@ -134,7 +134,7 @@ def test_slaves_that_follow_another_master_are_not_counted():
     other = cluster_of("Slave", "Slave", "Slave", **{"10.0.0.4": "Master"})
     facts = judge(node(1, HEALTHY), node(2, other), node(3, other))
     assert not facts["has_quorum"]
-    assert "the nodes do not agree on the master" in problem(facts, "disagree")["text"]
+    assert "the nodes do not agree on the leader" in problem(facts, "disagree")["text"]
 
 
 def test_slaves_that_the_master_does_not_know_are_not_counted():
@@ -188,7 +188,7 @@ def test_slaves_between_two_states_are_not_counted():
 
 
 def test_slaves_count_by_their_own_word():
-    """The master calls them slaves, as one does that was cut off a moment ago."""
+    """The leader calls them followers, as one does that was cut off a moment ago."""
     views = [node(1, HEALTHY)]
     for number in (2, 3):
         words = {**HEALTHY, f"10.0.0.{number}": "PreReplica"}
@@ -228,7 +228,7 @@ def test_more_in_sync_than_cluster_size_is_no_proof():
     words = cluster_of("Master", "Slave", "Slave", "Slave", "Slave")
     facts = judge(*(node(number, words) for number in range(1, 6)), size=3)
     assert not facts["has_quorum"]
-    assert "5 nodes are master or in sync, but cluster_size is 3" in problem(facts, "cluster-size")["text"]
+    assert "5 nodes are leader or in sync, but cluster_size is 3" in problem(facts, "cluster-size")["text"]
 
 
 def test_read_only_replicas_do_not_vote():
@@ -353,7 +353,7 @@ def test_a_slave_far_behind_is_told():
     words = cluster_of("Master at=100000000", "Slave at=100000000", "Slave at=1")
     facts = judge(*(node(number, words) for number in (1, 2, 3)))
     assert (
-        "n3 on host3 (10.0.0.3:2113) is Slave, but 99999999 bytes behind the master"
+        "n3 on host3 (10.0.0.3:2113) is Slave, but 99999999 bytes behind the leader"
         in (problem(facts, "lagging")["text"])
     )
     assert (facts["has_quorum"], facts["healthy"]) == (True, False)

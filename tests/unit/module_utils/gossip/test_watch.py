@@ -48,9 +48,9 @@ def test_two_masters_after_a_rejoin():
     assert 3 <= facts["calm_s"] <= 4.5  # since the last epoch, though the node that ended stays listed as such
     assert facts["restarted"] == []
     said = lines(facts)
-    assert said[0] == "4 elections: epoch 4 to 8, master n1, then n2"
+    assert said[0] == "4 elections: epoch 4 to 8, leader n1, then n2"
     assert said[1].startswith(
-        "n1 and n2 were master at the same time for 1.5 s: acknowledged writes of this time may be lost"
+        "n1 and n2 were leader at the same time for 1.5 s: acknowledged writes of this time may be lost"
     )
     assert said[3] == "n1 exited unexpectedly; see its log"
 
@@ -121,7 +121,7 @@ def test_a_node_that_is_gone_for_good_does_not_keep_a_cluster_from_being_calm():
 def test_an_election_that_the_master_wins_again_is_one():
     facts = watched(all_say(HEALTHY), all_say(NEW_EPOCH))
     assert (facts["elections"], facts["masters"]) == (1, ["n1"])
-    assert lines(facts) == ["1 election: epoch 1 to 2, master n1"]
+    assert lines(facts) == ["1 election: epoch 1 to 2, leader n1"]
 
 
 def test_a_master_that_comes_back_is_named_again():

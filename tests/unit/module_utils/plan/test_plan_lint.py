@@ -488,7 +488,7 @@ WRONG = [
         id="five of three",
     ),
     pytest.param(
-        machines(database(ClusterSize=1)), ["cluster-size"] * 3, ["ClusterSize is 1"], "", id="each its own master"
+        machines(database(ClusterSize=1)), ["cluster-size"] * 3, ["ClusterSize is 1"], "", id="each its own leader"
     ),
     # addresses and ports
     pytest.param(

@@ -76,7 +76,7 @@ def test_an_interrupted_growth_goes_on():
 
 
 def test_an_unsafe_state_is_left_without_another_start():
-    """New machines run next to {3,3,3}: two masters are possible until the old ones have the new size."""
+    """New machines run next to {3,3,3}: two leaders are possible until the old ones have the new size."""
     voters = (*cluster(3, 5)[:3], Voter("n4", 5, 5), Voter("n5", 0, 5))
     assert steps(voters, resigns=False) == ["restart n2", "restart n3", "restart n1", "start n5"]
     voters = (*cluster(3, 5)[:3], Voter("n4", 5, 5), Voter("n5", 5, 5))

@@ -51,7 +51,7 @@ def test_the_step_names_the_machine_its_service_and_what_comes_after():
     assert step["way"] == [
         "restart es2/database with ClusterSize 5: writes go on",
         "restart es3/database with ClusterSize 5: writes go on",
-        "make es2/database or es3/database master: writes pause for an election",
+        "make es2/database or es3/database leader: writes pause for an election",
         "start es4/database, which copies all data: writes go on",
         "restart es1/database with ClusterSize 5: writes go on",
         "start es5/database, which copies all data: writes go on",
@@ -75,7 +75,7 @@ def test_machines_that_leave_are_stopped_in_between():
         "stop es4/database for good: writes go on",
         "restart es2/database with ClusterSize 3: writes go on",
         "stop es5/database for good: writes go on, but until the next steps are done, the cluster can lose no node",
-        "make es2/database master: writes pause for an election",
+        "make es2/database leader: writes pause for an election",
         "restart es1/database with ClusterSize 3: writes go on",
         "restart es3/database with ClusterSize 3: writes go on",
     ]
@@ -171,7 +171,7 @@ def test_up_to_5_a_new_node_is_a_clone_before_the_master_changes():
         **{"es1/database": 3, "es2/database": 5, "es3/database": 5, "es4/database": 5},
         **{f"es{number}/manager": 0 for number in range(1, 5)},
     }
-    assert step["after"]["cluster_size"] == 3  # the master's, so that the fourth may be a clone
+    assert step["after"]["cluster_size"] == 3  # the leader's, so that the fourth may be a clone
     assert step["after"]["cluster"] == {**made["cluster"], "endpoints": step["after"]["endpoints"], "cluster_size": 3}
 
 
@@ -182,7 +182,7 @@ def test_a_clone_counts_where_the_master_has_no_place_for_it(state, codes):
     facts["members"][4]["in_sync"] = False
     found = scaling.problems(with_managers(*HOSTS), facts, seen(3, 5, 5, 5, 0))
     assert [problem.code for problem in found] == codes
-    facts["members"][1]["in_sync"] = False  # now the master has a place, and the clone is on its way to it
+    facts["members"][1]["in_sync"] = False  # now the leader has a place, and the clone is on its way to it
     found = scaling.problems(with_managers(*HOSTS), facts, seen(3, 5, 5, 5, 0))
     assert [problem.code for problem in found] == ["not-healthy"]
 

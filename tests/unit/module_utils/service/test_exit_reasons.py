@@ -23,7 +23,7 @@ FINAL = [
         "[14298, 7,11:50:16.453,INF] ReplicaService                 DROP SUBSCRIPTION REQUEST RECEIVED FROM "
         "[10.0.0.1:1112]. THIS MEANS THAT THERE IS A SURPLUS OF NODES IN THE CLUSTER, SHUTTING DOWN.\n"
         "[14298, 7,11:50:16.819,INF] ClusterVNodeController         ========== [10.0.0.4:2113] IS SHUT DOWN.",
-        "the master has no place for it",
+        "the leader has no place for it",
     ),
     (
         "[14298, 7,11:50:16.453,WRN] ClusterVNode                   Shutting down due to licensing error: A license is "

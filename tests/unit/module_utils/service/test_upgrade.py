@@ -133,7 +133,7 @@ def test_without_a_way_back_it_stays_stopped_on_the_new_files(upgrade, log):
         ("positions are lost", "4.1.4.0", False, "with the files of 4.1.4, because .*, and on 4.0.3 positions are"),
         ("positions are lost", "4.0.3.0", True, r"4.0.3 runs again\. Fix"),
         # Without this node there is no quorum, or it is the only one.
-        ("positions are lost", "", True, r"4.0.3 runs again\. If a master .* on 4.0.3 positions are"),
+        ("positions are lost", "", True, r"4.0.3 runs again\. If a leader .* on 4.0.3 positions are"),
         ("", "4.1.4.0", True, r"4.0.3 runs again\. Fix"),
     ],
 )

@@ -84,7 +84,7 @@ REFUSED_CASES = {
         stop(2, 4),
         {"no-majority"},
     ),
-    "two masters": (
+    "two leaders": (
         [cluster(node(1, HEALTHY), node(2, cluster_of("Slave", "Master", "Slave")), node(3, HEALTHY))],
         stop(3),
         {"no-one-master", "disagree", "no-majority"},
@@ -105,12 +105,12 @@ REFUSED_CASES = {
         stop(2),
         {"disagree"},
     ),
-    "endpoints of two clusters, a slave of the one that would do well without it": (
+    "endpoints of two clusters, a follower of the one that would do well without it": (
         [cluster(*(node(n, HEALTHY) for n in (1, 2, 3)), node(9, ANOTHER))],
         stop(9),
         {"not-a-member"},
     ),
-    "endpoints of two clusters, the master of the other one": (
+    "endpoints of two clusters, the leader of the other one": (
         [cluster(*(node(n, HEALTHY) for n in (1, 2, 3)), node(8, ANOTHER))],
         stop(8),
         {"not-a-member"},
@@ -137,7 +137,7 @@ REFUSED_CASES = {
         stop(2),
         {"no-majority"},
     ),
-    "the master, while a slave is down": (
+    "the leader, while a follower is down": (
         [cluster(node(1, HEALTHY), node(2, HEALTHY), node(3, REFUSED))],
         stop(1),
         {"no-majority"},
@@ -156,7 +156,7 @@ REFUSED_CASES = {
         stop(2),
         {"no-majority"},
     ),
-    "the true master beside one that thinks so": (
+    "the true leader beside one that thinks so": (
         [
             cluster(
                 node(1, HEALTHY), node(2, HEALTHY), node(3, cluster_of("Slave dead", "Slave dead", "Master")), size=3
@@ -165,12 +165,12 @@ REFUSED_CASES = {
         stop(1),
         {"disagree", "no-majority"},
     ),
-    "a slave that stays is far behind": (
+    "a follower that stays is far behind": (
         [all_say(cluster_of("Master at=99000000", "Slave at=99000000", "Slave at=100"))],
         stop(2),
         {"behind"},
     ),
-    "another master than a moment ago": (
+    "another leader than a moment ago": (
         [all_say(HEALTHY), all_say(cluster_of("Slave", "Master", "Slave"))],
         stop(3),
         {"not-settled"},
@@ -203,9 +203,9 @@ PERMITTED = {
         ],
         stop(3),
     ),
-    "a slave": ([all_say(HEALTHY)] * 2, stop(2)),
-    "the master": ([all_say(HEALTHY)] * 2, stop(1)),
-    "a slave that is far behind itself": (
+    "a follower": ([all_say(HEALTHY)] * 2, stop(2)),
+    "the leader": ([all_say(HEALTHY)] * 2, stop(1)),
+    "a follower that is far behind itself": (
         [all_say(cluster_of("Master at=99000000", "Slave at=99000000", "Slave at=100"))],
         stop(3),
     ),
@@ -215,7 +215,7 @@ PERMITTED = {
     ),
     "two of five at once": ([all_say(FIVE, 5)], stop(2, 3)),
     "a node that is down anyway": ([cluster(node(1, HEALTHY), node(2, HEALTHY), node(3, REFUSED))], stop(3)),
-    "a frozen slave": ([cluster(node(1, HEALTHY), node(2, HEALTHY), node(3, FROZEN))], stop(3)),
+    "a frozen follower": ([cluster(node(1, HEALTHY), node(2, HEALTHY), node(3, FROZEN))], stop(3)),
     "a node that joins": ([all_say(cluster_of("Master", "Slave", "CatchingUp"))], stop(3)),
     "a node that thinks it is alone": (
         [
@@ -227,7 +227,7 @@ PERMITTED = {
         ],
         stop(3),
     ),
-    "a slave, while a manager is down": (
+    "a follower, while a manager is down": (
         [cluster(*(node(n, HEALTHY) for n in (1, 2, 3)), manager(1, REFUSED), manager(2, HEALTHY))],
         stop(2),
     ),
@@ -306,7 +306,7 @@ def sizes_of(*sizes: int) -> dict[Endpoint, int]:
     [
         ((3, 5, 5), 2, set()),  # a cluster shrinks, and a node with the new size leads
         ((3, 5, 5), 1, {"no-majority"}),  # the two that are left would elect nobody
-        ((5, 3, 3), 2, {"no-majority"}),  # the master needs all three, whatever the others count
+        ((5, 3, 3), 2, {"no-majority"}),  # the leader needs all three, whatever the others count
         ((5, 3, 3), 1, set()),
         ((), 2, {"no-majority"}),  # nothing is known but the size of the node that goes
     ],
@@ -360,11 +360,11 @@ def test_a_node_is_known_by_any_of_its_addresses():
         (all_say(HEALTHY), []),
         (
             all_say(cluster_of("Master", "Slave", "CatchingUp at=7102")),
-            ["n3 is CatchingUp, 10000 bytes behind the master"],
+            ["n3 is CatchingUp, 10000 bytes behind the leader"],
         ),
         (
             all_say(cluster_of("Master at=99000000", "Slave", "Slave at=0")),
-            ["n3 is Slave, 99000000 bytes behind the master"],
+            ["n3 is Slave, 99000000 bytes behind the leader"],
         ),
         (cluster(node(1, HEALTHY), node(2, HEALTHY), node(3, REFUSED)), ["n3 is silent"]),
         (all_say(cluster_of("Leader", "Follower", "ReadOnlyReplica")), []),

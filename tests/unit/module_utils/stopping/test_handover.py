@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Who is master after a hand-over, over a cluster of three whose elections are made up."""
+"""Who is leader after a hand-over, over a cluster of three whose elections are made up."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ KEYS = [Endpoint(ip, 2113) for ip in IPS]
 
 
 class Cluster:
-    """Node 1 is master; ``elects``: who is after each resign, 0 for no election. ``ends``: a node that ends then."""
+    """Node 1 is leader; ``elects``: who is after each resign, 0 for no election. ``ends``: a node that ends then."""
 
     def __init__(self, *elects: int, ends: int = 0, keeps: bool = False) -> None:
         self.master, self.epoch, self.down = 1, 1, 0
@@ -82,7 +82,7 @@ def test_one_that_wins_again_or_does_nothing_resigns_again(elects):
 
 def test_after_three_times_it_fails_and_the_priority_is_the_old_one():
     cluster = Cluster(1, 1, 1, 2)
-    with pytest.raises(ServiceError, match="node1 is master after 3 elections") as failed:
+    with pytest.raises(ServiceError, match="node1 is leader after 3 elections") as failed:
         cluster.hand_over()
     assert failed.value.codes == ("master-stays",)
     assert cluster.posted.count("node1 resign") == 3
@@ -129,7 +129,7 @@ def test_a_priority_that_is_not_taken_back_is_told():
 def test_without_another_node_nothing_is_asked():
     cluster = Cluster(2, ends=3)
     cluster.sweeps_until_whole = 99
-    with pytest.raises(ServiceError, match=r"none of the nodes that may become master is in sync: 10\.0\.0\.3:2113"):
+    with pytest.raises(ServiceError, match=r"none of the nodes that may become leader is in sync: 10\.0\.0\.3:2113"):
         cluster.hand_over(3)
     assert cluster.posted == []
 

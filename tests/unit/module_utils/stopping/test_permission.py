@@ -434,7 +434,7 @@ def test_it_waits_until_the_node_is_back(sweeps):
 
 
 def test_a_master_that_comes_back_with_a_larger_size_has_a_place_for_the_clone(sweeps):
-    """As a cluster of 3.4.0 grows: the master was the last of three with the former ClusterSize."""
+    """As a cluster of 3.4.0 grows: the leader was the last of three with the former ClusterSize."""
     sizes = dict(enumerate((3, 5, 5, 5), start=1))
     given = [{"kind": "database", "address": f"10.0.0.{each}:2113", "cluster_size": sizes[each]} for each in sizes]
     sweeps[0][:] = [[node(each, cluster_of("Slave", "Master", "Slave", "Clone")) for each in sizes]]
@@ -480,7 +480,7 @@ def test_a_node_that_ends_again_and_again_is_not_waited_for(sweeps):
 
 
 def test_it_waits_until_no_election_follows_that_of_the_rejoin(sweeps, monkeypatch):
-    """As recorded on 5.0.11: n3 is back, then n1 and n2 are master at once, n1 ends itself and comes back."""
+    """As recorded on 5.0.11: n3 is back, then n1 and n2 are leader at once, n1 ends itself and comes back."""
     sweeps[0][:] = [WHOLE]
     permitted = permit(cluster(calm=2.0, stall=60.0), NODE3)
     clock = SimpleNamespace(now=0.0)

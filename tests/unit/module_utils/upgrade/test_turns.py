@@ -42,10 +42,10 @@ def machines(**watched):
 
 def test_the_line_of_a_turn_says_when_it_was_caught_up_what_it_copied_and_who_is_master():
     assert turn("es-cluster1", CALM) == (
-        "es-cluster1 was caught up 9.7 s after its stop, 1.0 MiB copied, master is node1/database"
+        "es-cluster1 was caught up 9.7 s after its stop, 1.0 MiB copied, leader is node1/database"
     )
-    assert turn("es-cluster1", ELECTION).endswith("master is node2/database; 1 election")
-    assert "master is unknown" in turn("es-cluster1", {**CALM, "masters": []})
+    assert turn("es-cluster1", ELECTION).endswith("leader is node2/database; 1 election")
+    assert "leader is unknown" in turn("es-cluster1", {**CALM, "masters": []})
 
 
 def test_the_table_has_each_turn_in_its_order_and_the_whole():
@@ -54,8 +54,8 @@ def test_the_table_has_each_turn_in_its_order_and_the_whole():
     assert head.split("  ")[0] == "machine"
     assert first.split() == ["node2", "9.7", "s", "1.0", "MiB", "node1/database", "nothing"]
     assert second.startswith("node1 ")
-    assert "were master at the same time for 1.6 s: acknowledged writes of this time may be lost" in second
-    assert {line.index("node1/database") for line in (first,)} == {head.index("master then")}
+    assert "were leader at the same time for 1.6 s: acknowledged writes of this time may be lost" in second
+    assert {line.index("node1/database") for line in (first,)} == {head.index("leader then")}
     assert last == "after the last turn, 5 s: nothing"
     assert whole.startswith("2 restarts in 90 s; whether clients could write was not measured")
 
@@ -75,9 +75,9 @@ def test_the_longest_time_without_quorum_is_that_of_any_turn_or_of_the_time_afte
 
 
 def test_what_a_writer_has_felt_is_told_before_what_gossip_has_shown():
-    """A master that ends slowly is listed as alive, and takes no write: 9.3 s on 26.1.0."""
+    """A leader that ends slowly is listed as alive, and takes no write: 9.3 s on 26.1.0."""
     felt = {**CALM, "no_write_s": 9.3}
-    assert turn("es-cluster1", felt).endswith("master is node1/database; no write was acknowledged for 9.3 s")
+    assert turn("es-cluster1", felt).endswith("leader is node1/database; no write was acknowledged for 9.3 s")
     *_table, row, _last, whole = turns(machines(node1=[felt, {**CALM, "no_write_s": 0.1}]), CALM)
     assert "no write was acknowledged for 0.1 s" in row
     assert whole == "2 restarts in 12 s; the longest time in which no write was acknowledged was 9.3 s"

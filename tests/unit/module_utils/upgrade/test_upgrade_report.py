@@ -85,7 +85,7 @@ def test_every_hop_is_told_with_what_cannot_be_undone_before_it_is_done():
             "inferred the vendor's post names 3.9.x",
             "source release notes of 3.9.4 (2017-05-03)",
             "Hop 2 of 5: 3.9.4 -> 4.0.3, rolling ONE WAY from 4.0.0 on",
-            "Hop 3 of 5: 4.0.3 -> 4.1.4, rolling, slaves first, master last before Back up the index",
+            "Hop 3 of 5: 4.0.3 -> 4.1.4, rolling, followers first, leader last before Back up the index",
             "before Stop all projections",
             "Hop 4 of 5: 4.1.4 -> 5.0.11",
             "go back a full rebuild of the index",
