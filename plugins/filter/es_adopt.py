@@ -17,7 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import a
 DOCUMENTATION = r"""
 name: es_adopt
 version_added: 2.0.0
-short_description: Make an inventory for a cluster that runs already
+short_description: Internal - Make an inventory for a cluster that runs already
 description:
   - Writes what M(eventstore.cluster.es_servers) found on the machines, registered as C(adopt_found), as an inventory
     with which the roles find the cluster unchanged. Comments at the top list what is unknown.

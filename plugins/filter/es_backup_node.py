@@ -16,7 +16,7 @@ Hosts = t.Sequence[str]
 DOCUMENTATION = r"""
 name: es_backup_node
 version_added: 2.0.0
-short_description: Choose the node to back up
+short_description: Internal - Choose the node to back up
 description:
   - Chooses a node that is in sync, and the leader only if no other node is. The choice stays the same from one backup
     to the next, so that M(eventstore.cluster.es_backup) can link unchanged files to the previous backup.

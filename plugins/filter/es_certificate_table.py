@@ -14,7 +14,7 @@ HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
 DOCUMENTATION = r"""
 name: es_certificate_table
 version_added: 2.0.0
-short_description: Format the certificates of a cluster as a table
+short_description: Internal - Format the certificates of a cluster as a table
 description:
   - Lists for each machine how many days its certificate is still valid, which names it carries, and which nodes accept
     it.

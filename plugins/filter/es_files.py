@@ -9,8 +9,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan import ser
 
 DOCUMENTATION = r"""
 name: es_files
-version_added: 2.0.0
-short_description: List the configuration files of one machine
+version_added: 1.0.0
+short_description: Internal - List the configuration files of one machine
 description:
   - Turns one machine of a plan into the value of O(eventstore.cluster.es_config#module:files).
 positional: _input, suffix, directory

@@ -13,7 +13,7 @@ Hosts = t.Sequence[str]
 DOCUMENTATION = r"""
 name: es_group_problems
 version_added: 2.0.0
-short_description: Check the inventory group and the hosts of a play
+short_description: Internal - Check the inventory group and the hosts of a play
 description:
   - Checks that the group exists and has machines, and that C(--limit) leaves at least one of them.
 positional: _input, group, hosts

@@ -20,7 +20,7 @@ HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
 DOCUMENTATION = r"""
 name: es_machine_problems
 version_added: 2.0.0
-short_description: Say why nothing may be changed on the machines of a cluster
+short_description: Internal - Say why nothing may be changed on the machines of a cluster
 description:
   - Collects what M(eventstore.cluster.es_preflight) found on the machines, including peers in the play that could not
     be reached.
@@ -51,11 +51,13 @@ options:
     description: A version unknown to this collection that the operator wants to deploy anyway.
     type: str
     default: ""
+    version_added: 2.1.0
   new_cluster:
-    description: The name of the cluster, typed by the operator to start it afresh with empty nodes. Nodes that return
-      later lose their data.
+    description: The name of the cluster, typed by the operator to start it from scratch with empty nodes. Nodes that
+      return later lose their data.
     type: str
     default: ""
+    version_added: 2.1.0
 """
 
 EXAMPLES = r"""

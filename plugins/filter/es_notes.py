@@ -14,7 +14,7 @@ HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
 DOCUMENTATION = r"""
 name: es_notes
 version_added: 2.0.0
-short_description: Format advice about machines
+short_description: Internal - Format advice about machines
 description:
   - Formats the C(notes) that M(eventstore.cluster.es_preflight) returned for each machine, registered as
     C(preflight_look). Without that, they are the notes of C(preflight_plan).

@@ -13,7 +13,7 @@ Hosts = t.Sequence[str]
 DOCUMENTATION = r"""
 name: es_outcome
 version_added: 2.0.0
-short_description: Say on which machines a play succeeded
+short_description: Internal - Say on which machines a play succeeded
 description:
   - Names the machines that are done, those that failed or could not be reached, and those that C(--limit) excludes.
 extends_documentation_fragment:

@@ -53,11 +53,13 @@ options:
     description: A value to use instead of C(eventstore_tls), such as that of the running nodes.
     type: str
     default: ""
+    version_added: 2.0.0
   with_leaving:
     description: Whether to include the nodes of machines with C(eventstore_leaving), so that they can be stopped. The
       cluster size never counts them.
     type: bool
     default: false
+    version_added: 2.0.0
 """
 
 EXAMPLES = r"""

@@ -11,7 +11,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.windows import 
 DOCUMENTATION = r"""
 name: es_plan_for
 version_added: 2.1.0
-short_description: Check that a playbook can run on the platforms of its machines
+short_description: Internal - Check that a playbook can run on the platforms of its machines
 description:
   - Adds a problem to the plan if the play has Windows machines, and the playbook does not run on Windows.
 positional: _input, playbook, hosts

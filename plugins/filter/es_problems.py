@@ -10,7 +10,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import P
 DOCUMENTATION = r"""
 name: es_problems
 version_added: 1.0.0
-short_description: Format problems as text
+short_description: Internal - Format problems as text
 description:
   - Formats the C(problems) of a plan, of M(eventstore.cluster.es_preflight) or of
     M(eventstore.cluster.es_gossip_facts), one line for each, with where it is and what to do.

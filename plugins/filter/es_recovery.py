@@ -12,8 +12,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.reports import 
 
 DOCUMENTATION = r"""
 name: es_recovery
-version_added: 2.0.0
-short_description: Decide in which order to start a cluster without quorum
+version_added: 1.0.0
+short_description: Internal - Decide in which order to start a cluster without quorum
 description:
   - Orders the machines by how far their logs go, the furthest first. Reports a problem if an acknowledged write could
     be lost because no majority of the nodes has data.

@@ -13,9 +13,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types impo
 DOCUMENTATION = r"""
 name: es_restore_step
 version_added: 2.1.0
-short_description: Decide whether a restore begins, continues or was done before
+short_description: Internal - Decide whether a restore begins, continues or was done before
 description:
-  - Internal. Reads what M(eventstore.cluster.es_preflight) has found on all machines, registered as C(preflight_look).
+  - Reads what M(eventstore.cluster.es_preflight) has found on all machines, registered as C(preflight_look).
 positional: _input, hostvars, backup
 options:
   _input:

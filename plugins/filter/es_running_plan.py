@@ -15,11 +15,11 @@ HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
 DOCUMENTATION = r"""
 name: es_running_plan
 version_added: 2.0.0
-short_description: Plan the cluster as it runs before a full stop upgrade
+short_description: Internal - Plan the cluster as it runs before a full stop upgrade
 description:
   - Nodes from 20.6 on use other ports than those of 3.x to 5.x, have no managers, and usually use TLS. Until the first
-    machine is upgraded, the nodes can be reached only in the way of the version that runs. The same is true while a
-    cluster switches TLS on or off.
+    machine is upgraded, the nodes can be reached only with the ports and the protocol of the running version. The same
+    is true while a cluster switches TLS on or off.
 extends_documentation_fragment:
   - eventstore.cluster.filters.planned
   - eventstore.cluster.filters.hostvars
@@ -32,7 +32,8 @@ running: "{{ preflight_plan | eventstore.cluster.es_running_plan(hostvars) }}"
 
 RETURN = r"""
 _value:
-  description: The plan that tells how to reach the running nodes. That is the given one unless they differ in this.
+  description: The plan that tells how to reach the running nodes. That is the input, unless the running nodes differ
+    from it in version or TLS.
   type: dict
 """
 

@@ -10,7 +10,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan import ser
 DOCUMENTATION = r"""
 name: es_services
 version_added: 2.0.0
-short_description: List the services of one machine
+short_description: Internal - List the services of one machine
 description:
   - Turns one machine of a plan into options of M(eventstore.cluster.es_service). A manager is one service and starts
     the database nodes of its machine. Without a manager, each database node is a service.

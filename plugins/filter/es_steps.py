@@ -18,9 +18,9 @@ HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
 DOCUMENTATION = r"""
 name: es_steps
 version_added: 2.0.0
-short_description: Plan the next step of a cluster that grows or shrinks
+short_description: Internal - Plan the next step of a cluster that grows or shrinks
 description:
-  - Chooses the next step from the nodes that run now. No step makes two leaders possible.
+  - Chooses the next step from the nodes that run now. No step makes a split brain possible.
 extends_documentation_fragment:
   - eventstore.cluster.filters
   - eventstore.cluster.filters.looks
@@ -49,7 +49,7 @@ _value:
     - C(problems), why no step can be taken now. Then C(way) is empty, and the other values are missing.
     - C(action), which is C(restart), C(start), C(stop), C(hand-over) or empty, with the C(host) and C(services) that it
       affects.
-    - C(way), this step and all later ones; C(hands_over), whether the leader resigns in one of them, which takes a user
+    - C(way), this step and all later ones; C(hands_over), whether the leader resigns in one of them, which needs a user
       of the database.
     - C(calm), how many seconds must have passed since the last election; C(unchecked), whether the node can be stopped
       only with the name of the cluster.

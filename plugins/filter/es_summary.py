@@ -14,9 +14,9 @@ HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
 DOCUMENTATION = r"""
 name: es_summary
 version_added: 2.0.0
-short_description: Summarize a play
+short_description: Internal - Summarize a play
 description:
-  - Lists advice about machines, pending restarts, the turns of a rolling restart or upgrade, and the machines on which
+  - Lists advice about machines, pending restarts, the steps of a rolling restart or upgrade, and the machines on which
     the play succeeded or failed. Says why the play must fail, if it must.
   - Also reads C(services_results), what M(eventstore.cluster.es_service) returned for each service.
 extends_documentation_fragment:
@@ -30,7 +30,7 @@ options:
     type: str
     default: ""
   not_met:
-    description: RV(eventstore.cluster.es_gossip_facts#module:not_met), or an empty text if the condition was met.
+    description: RV(eventstore.cluster.es_gossip_facts#module:not_met), or an empty string if the condition was met.
     type: str
     default: ""
   version:
@@ -47,7 +47,7 @@ lines: "{{ (ansible_facts.es_gossip
 
 RETURN = r"""
 _value:
-  description: C(lines), the summary, and C(failure), why the play must fail, or an empty text.
+  description: C(lines), the summary, and C(failure), why the play must fail, or an empty string.
   type: dict
 """
 

@@ -12,7 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.reports import 
 DOCUMENTATION = r"""
 name: es_table
 version_added: 1.0.0
-short_description: Format the state of a cluster as a table
+short_description: Internal - Format the state of a cluster as a table
 description:
   - Lists the servers with their states, addresses and lag, then the problems and the commands for further checks.
 extends_documentation_fragment: eventstore.cluster.filters

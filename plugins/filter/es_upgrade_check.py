@@ -16,7 +16,7 @@ HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
 DOCUMENTATION = r"""
 name: es_upgrade_check
 version_added: 2.0.0
-short_description: Check whether an upgrade may begin
+short_description: Internal - Check whether an upgrade may begin
 description:
   - Plans the route to the version of the plan, as P(eventstore.cluster.es_upgrade_plan#filter) does. Says why the first
     hop may not begin now, because of the cluster, the machines, or what the operator has yet to confirm.
@@ -61,7 +61,7 @@ refusal: "{{ (ansible_facts.es_gossip | eventstore.cluster.es_upgrade_check(pref
 RETURN = r"""
 _value:
   description: C(hop), the next hop as in P(eventstore.cluster.es_upgrade_plan#filter), empty if all nodes run the
-    version; C(lines), the route; and C(refusal), why the hop may not begin, or an empty text.
+    version; C(lines), the route; and C(refusal), why the hop may not begin, or an empty string.
   type: dict
 """
 

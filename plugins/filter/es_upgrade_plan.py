@@ -17,13 +17,14 @@ HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
 DOCUMENTATION = r"""
 name: es_upgrade_plan
 version_added: 1.0.0
-short_description: Plan the upgrade of a running cluster
+short_description: Internal - Plan the upgrade of a running cluster
 description:
   - Finds the hops from the running version to another one that the vendor's upgrade documents allow. Lists what each
-    hop requires, what it changes for good, and planned options that its version does not know.
+    hop requires, what it changes irreversibly, and planned options that its version does not know.
   - Prefers a route that keeps the cluster running, and mentions a shorter one that stops it. Marks a hop as inferred if
-    no document contains it. Uses a hop that was only seen to work on real servers with O(shortest) only.
-  - If the nodes run two versions between which an upgrade can roll, the first hop finishes the interrupted roll.
+    no document contains it. A hop that is undocumented, but has worked on real servers, is used only with O(shortest).
+  - If the nodes run two versions between which a rolling upgrade is possible, the first hop finishes that interrupted
+    upgrade.
   - Refuses hops that no document allows, such as downgrades, and nodes that do not report their version.
 extends_documentation_fragment: eventstore.cluster.filters
 positional: _input, plan, target

@@ -12,7 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import 
 DOCUMENTATION = r"""
 name: es_upgrade_stand
 version_added: 1.0.0
-short_description: Report the state of each machine in an interrupted upgrade
+short_description: Internal - Report the state of each machine in an interrupted upgrade
 description:
   - Deprecated, will be removed in 4.0.0. Use P(eventstore.cluster.es_upgrade_status#filter), which does the same and
     reads the state of the machines from C(hostvars).

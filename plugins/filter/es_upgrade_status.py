@@ -16,10 +16,10 @@ HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
 DOCUMENTATION = r"""
 name: es_upgrade_status
 version_added: 2.0.0
-short_description: Report the state of each machine in an interrupted upgrade
+short_description: Internal - Report the state of each machine in an interrupted upgrade
 description:
   - Says whether an upgrade can continue. If it cannot, reports which version each machine runs or last ran, which
-    command to run next, and whether the upgrade can be reversed.
+    command to run next, and whether the upgrade can be rolled back.
   - Also reads C(upgrade_failure), why a machine has failed.
 extends_documentation_fragment:
   - eventstore.cluster.filters

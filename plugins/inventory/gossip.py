@@ -9,7 +9,7 @@ name: gossip
 short_description: Inventory from a running Event Store cluster
 version_added: 2.0.0
 description:
-  - Asks one or more servers of a cluster which others there are, then asks all of them. The requests come from the
+  - Asks one or more servers of a cluster for the other members, then asks all of them. The requests come from the
     controller, over HTTP, or over HTTPS with O(tls).
   - The controller must reach the HTTP port of the servers, because Ansible has no connection to a machine while it
     reads an inventory. If it has ssh only, list the machines in a file; the playbooks need no other port.
@@ -54,7 +54,7 @@ options:
     version_added: 2.1.0
     suboptions:
       ca:
-        description: The certificate of the CA that signed those of the nodes, in PEM form, or a directory of
+        description: The certificate of the CA that signed the certificates of the nodes, in PEM form, or a directory of
           such files. Each node has it in its C(TrustedRootCertificatesPath). A relative path starts at the directory of
           this file.
         type: str
@@ -65,7 +65,7 @@ options:
     type: str
     version_added: 2.1.0
   password:
-    description: The password of O(user). It can be a vaulted text or a lookup.
+    description: The password of O(user). It can be a vaulted string or a lookup.
     type: str
     version_added: 2.1.0
   timeout:

@@ -11,8 +11,8 @@ version_added: 2.0.0
 description:
   - Makes a backup of one node while it runs. One node has all data of the cluster. The playbook
     C(eventstore.cluster.backup) chooses the node.
-  - Reads the files in an order that lets a node start with the copy, and begins again if the node replaces files
-    meanwhile. The backup gets its name when all of it is on the disk.
+  - Reads the files in an order that lets a node start with the copy, and starts over if the node replaces files
+    meanwhile. The backup gets its name only when it is complete and on disk.
   - Links completed files that the previous backup of the node already has, so that they take no space again.
   - Fails at once if the node is being scavenged, if the disk of O(path) is not mounted, or if there is no space for
     the backup.
@@ -34,16 +34,16 @@ options:
     type: path
     default: /var/backups/eventstore
   keep:
-    description: The number of backups of the cluster to keep. A backup that you rename stays too, and so does an
-      older one unless a later backup has the same database with a log that is at least as long.
+    description: The number of backups of the cluster to keep. A backup that you rename is never removed. An older
+      backup is removed only if a later one has the same database, with a log that is at least as long.
     type: int
     default: 7
   fetch:
-    description: A directory on the controller, to which the backup is copied too. It also keeps O(keep) of them.
+    description: A directory on the controller, to which the backup is copied too. O(keep) applies there too.
     type: str
   event:
     description: The C(event) that M(eventstore.cluster.es_canary) wrote just before.
-      M(eventstore.cluster.es_backup_proof) looks for it.
+      M(eventstore.cluster.es_backup_proof) verifies that the backup has it.
     type: str
     default: ""
 """

@@ -6,11 +6,11 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: es_backup_info
-short_description: List the backups of a machine, and the results of its scheduled jobs
+short_description: Internal - List the backups of a machine, and the results of its scheduled jobs
 version_added: 2.1.0
 description:
-  - Lists the backups of a cluster on this machine, and says of each when it was verified and sent.
-  - Reads how the last run of each job of M(eventstore.cluster.es_timers) ended. Needs no manager and no exporter.
+  - Lists the backups of a cluster on this machine, with the times at which each was verified and sent.
+  - Reads the result of the last run of each job of M(eventstore.cluster.es_timers). Needs no manager and no exporter.
 extends_documentation_fragment:
   - eventstore.cluster.attributes
 attributes:
@@ -25,7 +25,7 @@ options:
     type: path
     default: /var/backups/eventstore
   data:
-    description: The C(Db) of the first node of the machine, where the jobs note their results.
+    description: The C(Db) of the first node of the machine, where the jobs record their results.
     type: path
   brief:
     description: Reads only O(data), and lists no backups. A share that hangs then does not delay the task. If
@@ -52,7 +52,7 @@ backups:
     name: {description: The name of the backup., type: str}
     database: {description: The ID of its database. Empty if the log is encrypted., type: str}
     position: {description: The log position up to which it has all events., type: int}
-    size: {description: "Its bytes, with the files that it shares with other backups.", type: int}
+    size: {description: "Its size in bytes, including the files that it shares with other backups.", type: int}
     verified: {description: When it last passed M(eventstore.cluster.es_backup_proof)., type: float}
     failed: {description: When it failed a check., type: float}
     sent: {description: When it was sent., type: float}
@@ -67,7 +67,7 @@ jobs:
   description: The C(code) and the C(text) of the last run of each job. The code is empty after a success.
   returned: success
   type: dict
-  sample: {send: {code: failed, text: "eventstore_backup_send ended with 1: access denied"}}
+  sample: {send: {code: failed, text: "eventstore_backup_send exited with 1: access denied"}}
 """
 
 import typing as t

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: es_backup_proof
-short_description: Prove that a node starts with a backup and has all of it
+short_description: Internal - Verify a backup by starting a node with it
 version_added: 2.0.0
 description:
   - Compares the checksums of a backup that M(eventstore.cluster.es_backup) made. Then starts the installed node with
@@ -15,12 +15,12 @@ description:
     written just before the backup.
   - Changes neither the backup nor the nodes of the cluster and their data. Links the files of the backup, so it needs
     little space. The machine needs memory for one more node.
-  - Notes the result next to the backup. No later backup links a file that was found damaged.
+  - Records the result next to the backup. No later backup links a file that was found damaged.
 extends_documentation_fragment:
   - eventstore.cluster.attributes
   - eventstore.cluster.nodes.alone
 attributes:
-  check_mode: {details: Only says which backup would be proved.}
+  check_mode: {details: Only says which backup would be verified.}
   diff_mode: {support: none}
 options:
   cluster:
@@ -32,14 +32,15 @@ options:
     type: str
   options:
     description: The options of a node of the cluster. The module uses V(Transform), V(EncryptionAtRest) and
-      V(Licensing), which a node needs to read an encrypted log, and records the time of the proof next to the data in
-      C(Db), for metrics.
+      V(Licensing), which a node needs to read an encrypted log, and records the time of the verification next to the
+      data in C(Db), for metrics.
     type: dict
     default: {}
+    version_added: 2.1.0
 """
 
 EXAMPLES = r"""
-- name: Prove the newest backup on this machine
+- name: Verify the newest backup on this machine
   eventstore.cluster.es_backup_proof:
     cluster: orders
     executable: /opt/eventstore/4.1.4/eventstored
@@ -63,7 +64,7 @@ event:
   type: str
   sample: /streams/eventstore.cluster-canary/7 5a1a8395-94ee-40c1-bf93-aa757b5887f8
 seconds:
-  description: How long the proof took.
+  description: How long the verification took.
   returned: if there is a backup, except in check mode
   type: float
 """

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: es_backup_receive
-short_description: Bring a backup back to a machine with a shell command
+short_description: Internal - Download a backup to a machine with a shell command
 version_added: 2.1.0
 description:
   - Runs a command that copies a backup from the place to which it was sent, unless the machine has that backup.

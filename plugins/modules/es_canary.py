@@ -23,12 +23,14 @@ options:
     description: Whether the task fails if the event is not written. If not, RV(event) is empty.
     type: bool
     default: true
+  cluster_size: {version_added: 2.1.0}
+  cluster: {version_added: 2.1.0}
 extends_documentation_fragment:
   - eventstore.cluster.nodes # first: it says more of the platform
   - eventstore.cluster.nodes.cluster
   - eventstore.cluster.attributes
 attributes:
-  check_mode: {details: Writes nothing and only checks that there is a master.}
+  check_mode: {details: Writes nothing and only checks that there is a leader.}
   diff_mode: {support: none}
 """
 

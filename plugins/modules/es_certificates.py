@@ -6,10 +6,10 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: es_certificates
-short_description: Give a machine the certificates of its node
+short_description: Internal - Install the certificates of a node on its machine
 version_added: 2.0.0
 description:
-  - Gives a node from 20.6 on its certificate, its key and the CAs that it trusts, all of them or none.
+  - Installs the certificate, the key and the trusted CAs of a node from 20.6 on, all of them or none.
   - Reads the plan from the variable C(preflight_plan), and the files from the directory C(eventstore_certificates) on
     the controller, which has the layout of the vendor's C(es-gencert-cli). C(ansible-vault) can encrypt files and keys.
   - Checks the certificates of all machines before it changes any of them. Fails if a node would not start with its
@@ -27,7 +27,7 @@ attributes:
 options:
   state:
     description:
-      - V(present) gives the machine its certificates.
+      - V(present) installs the certificates on the machine.
       - V(checked) checks the files on the controller for all machines of the plan. Use it with C(run_once).
       - V(tried) tries the present certificate of the machine on all running nodes, and changes nothing.
       - V(authority) creates your own CA on the controller if there is none. Use it with C(run_once), and encrypt
@@ -38,7 +38,7 @@ options:
     default: present
   part:
     description:
-      - V(all) gives the machine exactly the files of the controller.
+      - V(all) installs exactly the files of the controller.
       - V(authorities) adds the CAs, and keeps the certificate and the other CAs of the machine.
       - V(certificate) replaces the certificate, and keeps the other CAs of the machine.
       - A machine without a certificate always gets everything.
@@ -46,8 +46,7 @@ options:
     choices: [all, authorities, certificate]
     default: all
   renew_days:
-    description: A certificate that the CA on the controller has signed is replaced if it is valid for fewer
-      days.
+    description: A certificate that the CA on the controller has signed is replaced if it expires within this many days.
     type: int
     default: 30
   directory:
@@ -55,8 +54,8 @@ options:
       V(node.key) and V(ca).
     type: path
   authorities:
-    description: The text of each file in V(ca), by its name. With this option, the module uses the directory,
-      certificate, key, owner and peers that you give. Otherwise it takes them from the plan.
+    description: The content of each file in V(ca), by its name. With this option, the module uses the directory,
+      certificate, key, owner and peers of the task. Otherwise it takes them from the plan.
     type: dict
   certificate:
     description: The certificate of the node, followed by those of intermediate CAs, in PEM form.
@@ -94,10 +93,10 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Give each machine the certificates of the plan
+- name: Install the certificates of the plan
   eventstore.cluster.es_certificates:
 
-- name: Give a machine certificates from another source
+- name: Install certificates from another source
   eventstore.cluster.es_certificates:
     directory: /etc/eventstore/certs
     authorities:
@@ -114,7 +113,7 @@ certificate:
   returned: success
   type: dict
 fault:
-  description: Why the node would not start with its certificate, or an empty text.
+  description: Why the node would not start with its certificate, or an empty string.
   returned: with O(state=tried)
   type: str
 keyless:
@@ -122,11 +121,12 @@ keyless:
   returned: with O(state=checked)
   type: list
   elements: str
+  version_added: 2.1.0
 refused_by:
-  description: For each running node, why it and this certificate do not accept each other, or an empty text.
+  description: For each running node, why a connection with this certificate fails, or an empty string.
   returned: if it was tried
   type: dict
-  sample: {node2: "", node3: does not trust the authority that signed it}
+  sample: {node2: "", node3: does not trust the CA that signed it}
 """
 
 import os

@@ -6,8 +6,8 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: es_clone
-short_description: Make a backup of one cluster fit for another
-version_added: 2.0.0
+short_description: Internal - Prepare a backup of one cluster for another cluster
+version_added: 2.1.0
 description:
   - Starts the installed node with a backup that M(eventstore.cluster.es_backup) made of another cluster, as a cluster
     of one that only this machine can reach. Changes the users there, stops the node, and makes a backup of its data.
@@ -60,7 +60,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Make a backup of orders fit for staging
+- name: Prepare a backup of orders for the cluster staging
   eventstore.cluster.es_clone:
     name: stage1/database
     source: orders

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: es_collect
-short_description: Collect logs and diagnostics into one archive on the controller
+short_description: Internal - Collect logs and diagnostics into one archive on the controller
 version_added: 2.0.0
 description:
   - Adds the logs of each machine in the play, for one period, to a zip file on the controller. With O(all=true) also
@@ -36,7 +36,7 @@ options:
     type: str
     default: ""
   limit:
-    description: The most MiB of logs from one machine. The newest ones come first.
+    description: The maximum size of the logs from one machine, in MiB. The newest logs are collected first.
     type: int
     default: 64
   all:

@@ -201,7 +201,7 @@ shadowed:
     ClusterSize: {in_file: "3", value: 5, source: Environment Variable}
 ignored:
   description: Settings that the server ignores or misreads without a message, each with its file or variable. There is
-    a warning for each, and for values that no operator can have meant.
+    a warning for each, and for values that are almost certainly a mistake.
   returned: success
   type: list
   elements: str

@@ -6,10 +6,11 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: es_data
-short_description: Remove the data of Event Store database nodes
+short_description: Internal - Remove the data of Event Store database nodes
 version_added: 2.0.0
 description:
-  - Removes the files of a database and of its index, which it knows by their whole names, and then the directories.
+  - Removes the files of a database and of its index, which it recognizes by their exact names, and then the
+    directories.
   - Other files stay, with their directory. So does a directory that is a mount point or is reached through a link.
   - Fails before it removes anything if another file system is mounted below a directory, or if a path contains a link
     that belongs to an account other than C(root) or the user of the task. Does not follow links inside the directories.

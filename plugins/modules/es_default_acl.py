@@ -7,23 +7,23 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: es_default_acl
-short_description: Set the default rights of streams
-version_added: 2.0.0
+short_description: Set the default ACL of streams
+version_added: 2.1.0
 description:
-  - Sets who may read, write and delete the streams that have no access control list of their own. Works over HTTP from
-    the controller, and changes only what differs.
-  - Rights that you do not give stay as they are. In a new database everyone has all rights to the streams of users, and
-    C($admins) to those of the system. Members of C($admins) always have all rights.
+  - Sets who may read, write and delete the streams that have no access control list (ACL) of their own. Works over HTTP
+    from the controller, and changes only what differs.
+  - Permissions that you do not set stay as they are. In a new database everyone has all permissions on user streams,
+    and C($admins) on system streams. Members of C($admins) always have all permissions.
   - Nodes from 20.6 on need C(EnableAtomPubOverHttp=true). The module refuses nodes that run with C(Insecure), which
     enforce no ACL.
-  - Who may write the metadata of a stream can give it an ACL of its own, or truncate it. The module warns if
-    O(user_streams.write_metadata) is wider than another right, if a name is no user or group, and if stream policies
-    replace ACLs.
+  - A user who may write the metadata of a stream can set its ACL, or truncate it. The module warns if
+    O(user_streams.write_metadata) is wider than another permission, if a name is neither a user nor a group, and if
+    stream policies replace ACLs.
 options:
   user_streams:
-    description: The default rights to all streams whose name does not begin with C($).
+    description: The default ACL of all streams whose name does not begin with C($).
     type: dict
-    suboptions: &rights
+    suboptions: &permissions
       read:
         description: Users and groups that may read events. C($all) is everyone, and an empty list only C($admins).
         type: list
@@ -37,17 +37,17 @@ options:
         type: list
         elements: str
       read_metadata:
-        description: Users and groups that may read the metadata of a stream, which contain its own access control list.
+        description: Users and groups that may read the metadata of a stream, which contain its own ACL.
         type: list
         elements: str
       write_metadata:
-        description: Users and groups that may change these metadata, and so the rights to the stream.
+        description: Users and groups that may change these metadata, and so the ACL of the stream.
         type: list
         elements: str
   system_streams:
-    description: The default rights to all streams whose name begins with C($). They contain users and projections.
+    description: The default ACL of all streams whose name begins with C($). They contain users and projections.
     type: dict
-    suboptions: *rights
+    suboptions: *permissions
 extends_documentation_fragment:
   - eventstore.cluster.nodes # first: it says more of the platform
   - eventstore.cluster.nodes.cluster
@@ -68,7 +68,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 changes:
-  description: The rights that were changed, or would be in check mode.
+  description: The permissions that were changed, or would be in check mode.
   returned: success
   type: list
   elements: str

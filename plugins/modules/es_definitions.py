@@ -7,13 +7,13 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: es_definitions
-short_description: Set users, the default ACL, projections and subscriptions together
+short_description: Internal - Set users, the default ACL, projections and subscriptions together
 version_added: 2.1.0
 description:
   - Does the work of M(eventstore.cluster.es_user), M(eventstore.cluster.es_default_acl),
     M(eventstore.cluster.es_projection) and M(eventstore.cluster.es_subscription), in this order. It checks all entries
     against the cluster before it writes the first one.
-  - Refuses an unknown key, and names the nearest right one.
+  - Refuses an unknown key, and suggests the closest valid one.
   - With O(users), it replaces the default password of O(user) by O(password), and refuses to leave another default
     password in place. In check mode it logs in with the default password while that is still set.
 options:

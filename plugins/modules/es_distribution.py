@@ -10,8 +10,8 @@ version_added: 1.0.0
 description:
   - Unpacks a zip, tar.gz or deb archive to a directory of its own, completely or not at all. If the archive has a
     single top directory, unpacks the content of that directory.
-  - Of a Debian package, unpacks only the files of the server, on any distribution. Nothing is installed, so versions
-    lie next to each other, and no script of the package starts or stops a service.
+  - From a Debian package, unpacks only the files of the server, on any distribution. Nothing is installed, so versions
+    can exist side by side, and no script of the package starts or stops a service.
   - Refuses an archive with a wrong checksum, or one that could write outside the directory, before it writes anything.
   - Neither reads nor transfers the archive if the software is already installed. Without an archive, checks that it is.
   - Also installs programs that consist of one file, such as the built-in manager, and creates the directories of the
@@ -55,6 +55,7 @@ options:
       package is unpacked like an archive, not installed, so the previous version stays on the disk, and the names of
       the vendor's packages do not matter.
     type: str
+    version_added: 2.0.0
   copy_of:
     description: A directory of the host that has this version of the software, such as V(/usr/share/eventstore) of an
       installed package. It is copied with everything that was changed or added there, except data. For a program in
@@ -104,6 +105,7 @@ options:
     description: Directory of the configuration files, which the services only read, created with mode 0750 for the user
       of the task and O(group). If O(owner) can write to it, the module corrects owner and mode.
     type: path
+    version_added: 2.0.0
   owner:
     description: Owner of O(directories), as name or uid. Defaults to the user of the task. The software always belongs
       to that user, so the services cannot change it.

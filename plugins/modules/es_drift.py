@@ -7,7 +7,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: es_drift
-short_description: Compare the options of running nodes with the plan
+short_description: Internal - Compare the options of running nodes with the plan
 version_added: 2.0.0
 description:
   - Asks each node which options it runs with, whether they come from a file, a variable or an argument, and compares
@@ -43,7 +43,7 @@ compared:
   type: list
   elements: str
 problems:
-  description: One for each option of a node that differs. C(hint) says how to bring in the planned value.
+  description: One for each option of a node that differs. C(hint) says how to apply the planned value.
   returned: success
   type: list
   elements: dict

@@ -79,8 +79,8 @@ options:
       - V(answered) requires that every endpoint answers.
       - V(quorum) requires RV(ansible_facts.es_gossip.has_quorum).
       - V(healthy) requires RV(ansible_facts.es_gossip.healthy).
-      - V(steady) requires a healthy cluster and, since the previous sweep, no election and no node that started, exited
-        or stopped answering. Use it with O(settle) to wait after a change.
+      - V(steady) requires a stable cluster. It is healthy, and since the previous sweep there was no election, and no
+        node started, exited or stopped answering. Use it with O(settle) to wait after a change.
     type: str
     choices: [none, answered, quorum, healthy, steady]
     default: none
@@ -91,7 +91,7 @@ options:
       - The module does not wait if the nodes that answer follow one leader, or are too few to elect one.
     type: bool
     default: false
-    version_added: 2.0.0
+    version_added: 2.1.0
   wait_timeout:
     description: Seconds to wait for O(until). After a change, nodes can disagree for up to 15 seconds.
     type: float
@@ -101,6 +101,7 @@ options:
       progress. On the controller, the module then prints the progress after each O(wait_timeout).
     type: bool
     default: false
+    version_added: 2.1.0
   settle:
     description: Seconds for which O(until) must be true without interruption.
     type: float
@@ -111,8 +112,9 @@ options:
       waits.
     type: float
     default: 0.0
+    version_added: 2.0.0
   fail:
-    description: Whether the task fails if O(until) does not come true. If not, RV(not_met) says why, and the facts are
+    description: Whether the task fails if O(until) is not met. If not, RV(not_met) says why, and the facts are
       returned.
     type: bool
     default: true
@@ -129,6 +131,7 @@ options:
     type: str
     choices: [controller, target]
     default: controller
+  cluster: {version_added: 2.1.0}
 extends_documentation_fragment:
   - eventstore.cluster.nodes.cluster
   - eventstore.cluster.attributes
@@ -155,7 +158,7 @@ EXAMPLES = r"""
   when: ansible_facts.es_gossip.can_lose < 1
   run_once: true
 
-- name: Wait until the cluster is healthy and calm
+- name: Wait until the cluster is healthy and stable
   eventstore.cluster.es_gossip_facts:
     endpoints:
       - {name: node1/database, host: node1, kind: database, address: "192.168.1.11:2113", internal: "192.168.1.11:2112"}
@@ -190,13 +193,14 @@ EXAMPLES = r"""
 
 RETURN = r"""
 not_met:
-  description: Why O(until) did not come true.
-  returned: with O(fail=false), if it did not
+  description: Why O(until) was not met.
+  returned: with O(fail=false), if it was not met
   type: str
   sample: "until: quorum: the cluster has no quorum, 60.0 s after the first of 6 endpoints was asked"
+  version_added: 2.0.0
 ansible_facts:
-  description: The facts. If O(until) does not come true in time, the task fails with the problems in its message, and
-    returns the last facts.
+  description: The facts. If O(until) is not met in time, the task fails with the problems in its message, and returns
+    the last facts.
   returned: if the endpoints are valid
   type: dict
   contains:
@@ -255,7 +259,8 @@ ansible_facts:
           type: list
           elements: str
         nodes_by_state:
-          description: Names of the nodes by state. Nodes that do not answer, or are dead, are C(Unreachable).
+          description: Names of the nodes by state, as the servers call it. That is C(Leader) and C(Follower), or up to
+            5.x C(Master) and C(Slave). Nodes that do not answer, or are dead, are C(Unreachable).
           type: dict
           sample: {Master: [node1/database], Slave: [node2/database, node3/database]}
         clock_skew_s:
@@ -280,9 +285,10 @@ ansible_facts:
         watched:
           description:
             - Events from the first sweep of O(watch) or O(until) to the last.
-            - C(calm_s) is the time up to the last sweep with quorum under one leader and epoch, in which no node
-              started, exited or stopped answering. C(elections) counts new epochs and changes of the leader.
-              C(two_masters_s) and C(no_quorum_s) are the longest uninterrupted times; C(two_masters) names the nodes.
+            - C(calm_s) is how long the cluster has been stable at the last sweep, which means quorum under one leader
+              and epoch, and no node that started, exited or stopped answering. C(elections) counts new epochs and
+              changes of the leader. C(two_masters_s) is the longest uninterrupted time with two leaders (split brain),
+              and C(two_masters) names them. C(no_quorum_s) is the longest time without quorum.
             - C(restarted) lists nodes with a new process, C(ended) nodes that reported their shutdown, for example to
               truncate their data. A node is listed once for each event.
           type: dict
@@ -290,6 +296,7 @@ ansible_facts:
             epochs: [4, 5, 6], masters: [node1/database, node2/database], two_masters_s: 1.538,
             two_masters: [node1/database, node2/database], no_quorum_s: 2.84, restarted: [node1/database],
             ended: [node1/database]}
+          version_added: 2.0.0
         problems:
           description: The problems, the most important first. C(hint) is the remedy.
           type: list

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: es_health
-short_description: Find full disks and faulted projections
-version_added: 2.0.0
+short_description: Internal - Find full disks and faulted projections
+version_added: 2.1.0
 description:
   - Asks the nodes for what gossip does not show, such as free disk space and faulted projections. Adds it to the fact
     C(es_gossip) from M(eventstore.cluster.es_gossip_facts).
@@ -20,8 +20,8 @@ options:
     type: str
     default: admin
   password:
-    description: The password of O(user), which is sent only over TLS. Without it, nodes from 23.10 on tell nothing
-      unless they run with C(Insecure), and earlier ones only the free space.
+    description: The password of O(user), which is sent only over TLS. Without it, nodes from 23.10 on report nothing
+      unless they run with C(Insecure), and earlier ones report only the free space.
     type: str
   enable:
     description: Projections to enable again if they are faulted. V(*) stands for all of them.

@@ -7,11 +7,11 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: es_jobs
-short_description: Report which scheduled jobs have failed
-version_added: 2.0.0
+short_description: Internal - Report which scheduled jobs have failed
+version_added: 2.1.0
 description:
-  - Asks the manager or the exporter of each machine, over HTTP, how the last run of each job of
-    M(eventstore.cluster.es_timers) ended. Skips machines that have neither, unless O(registered) has their results.
+  - Asks the manager or the exporter of each machine, over HTTP, for the result of the last run of each job of
+    M(eventstore.cluster.es_timers). Skips machines that have neither, unless O(registered) has their results.
   - Reads the plan from the variable C(preflight_plan).
 extends_documentation_fragment:
   - eventstore.cluster.attributes
@@ -23,12 +23,10 @@ options:
     description: The name of the variable in which the machines have registered M(eventstore.cluster.es_backup_info).
       Machines that have it are not asked over HTTP.
     type: str
-    version_added: 2.1.0
   table:
     description: Shows the backups in O(registered) as a table, and the problems.
     type: bool
     default: false
-    version_added: 2.1.0
 """
 
 EXAMPLES = r"""
@@ -46,7 +44,6 @@ backups:
   type: list
   elements: dict
   sample: [{name: Last backup, value: 5 h ago on es2, tone: good}]
-  version_added: 2.1.0
 problems:
   description: A problem for each job whose last run was refused or failed, as in the fact C(es_gossip).
   returned: success

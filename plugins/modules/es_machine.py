@@ -7,8 +7,8 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: es_machine
-short_description: Bring one machine to the plan of its cluster
-version_added: 2.0.0
+short_description: Internal - Bring one machine to the plan of its cluster
+version_added: 2.1.0
 description:
   - Does the work of M(eventstore.cluster.es_distribution), M(eventstore.cluster.es_certificates),
     M(eventstore.cluster.es_config) and M(eventstore.cluster.es_service) in one task, with the values of the plan for
@@ -37,7 +37,7 @@ options:
     type: bool
     default: false
   steps:
-    description: The arguments of those modules, as JSON. Set by the task itself.
+    description: The arguments of the modules that run in one process, as JSON. Set by the action plugin.
     type: str
 extends_documentation_fragment:
   - eventstore.cluster.attributes

@@ -7,13 +7,13 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: es_master
-short_description: Make another node the leader
+short_description: Make another node the leader (switchover)
 version_added: 2.0.0
 description:
-  - From 20.6 on, the leader resigns. The module then checks that another node has won and that all nodes are back in
-    sync.
-  - Up to 5.x a leader cannot resign. The module then changes nothing, checks that the wanted node would win, and
-    returns the machine to restart. The playbook C(eventstore.cluster.move_leader) restarts it.
+  - From 20.6 on, the leader resigns. The module then checks that another node has won the election and that all nodes
+    are back in sync.
+  - Up to 5.x a leader cannot resign. The module then changes nothing, checks that the requested node would win the
+    election, and returns the machine to restart. The playbook C(eventstore.cluster.move_leader) restarts it.
   - Not needed before a restart, because the playbooks do the same before they stop a leader.
 options:
   user:
@@ -23,6 +23,7 @@ options:
   machine:
     description: The C(host) of the endpoint that should become leader. By default any but the current one.
     type: str
+  cluster: {version_added: 2.1.0}
 extends_documentation_fragment:
   - eventstore.cluster.nodes # first: it says more of the platform
   - eventstore.cluster.nodes.cluster

@@ -6,8 +6,8 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: es_move_data
-short_description: Copy the data of database nodes to their planned directories
-version_added: 2.0.0
+short_description: Internal - Copy the data of database nodes to their planned directories
+version_added: 2.1.0
 description:
   - Compares C(Db) and C(Index) in the configuration files of a machine with those in O(nodes). Where they differ,
     copies the data to the planned directories. The old copy stays.
@@ -64,7 +64,6 @@ former:
   returned: success
   type: list
   elements: str
-  version_added: 2.1.0
 size:
   description: The bytes that were still to be copied.
   returned: success

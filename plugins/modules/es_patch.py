@@ -6,12 +6,12 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: es_patch
-short_description: Install the updates of a distribution, and say why the machine must reboot
-version_added: 2.0.0
+short_description: Internal - Install the updates of the operating system, and report whether to reboot
+version_added: 2.1.0
 description:
   - Updates a machine with C(apt-get) or C(dnf), but not the database. With apt, puts the vendor's packages on hold,
     because their scripts stop the node at each upgrade.
-  - Fails if a source of packages does not answer, if another process keeps the lock of apt for two minutes, or if an
+  - Fails if a package repository does not answer, if another process holds the lock of apt for two minutes, or if an
     update is still pending after the installation.
   - Neither stops services, nor reboots, nor asks the cluster. The playbook C(eventstore.cluster.patch) runs this module
     while the services of the machine are stopped.
@@ -35,7 +35,6 @@ options:
     description: Whether to fail if the machine still has to reboot, or has booted an older kernel than its newest one.
     type: bool
     default: false
-    version_added: 2.1.0
 """
 
 EXAMPLES = r"""
@@ -63,21 +62,18 @@ kept_back:
   returned: success
   type: list
   elements: str
-  version_added: 2.1.0
 pinned_release:
-  description: Why the machine sees no updates of later releases, as on Amazon Linux, or an empty text.
+  description: Why the machine sees no updates of later releases, as on Amazon Linux, or an empty string.
   returned: success
   type: str
-  version_added: 2.1.0
 not_booted:
-  description: A newer kernel that was installed before the last boot and does not run, or an empty text. It is no
-    reason in RV(reboot), as another reboot would not change that.
+  description: A newer kernel that was installed before the last boot and does not run, or an empty string. It is not
+    listed in RV(reboot), as another reboot would not change that.
   returned: success
   type: str
-  version_added: 2.1.0
 unattended_reboot:
   description: The time at which C(unattended-upgrades) or C(dnf-automatic) reboots the machine after an update, V(now)
-    if at once, or an empty text.
+    if at once, or an empty string.
   returned: success
   type: str
   sample: "02:00"

@@ -6,7 +6,7 @@
 
 DOCUMENTATION = r"""
 module: es_preflight
-short_description: Check that a machine can run its part of an Event Store cluster
+short_description: Internal - Check that a machine can run its part of an Event Store cluster
 version_added: 1.0.0
 description:
   - Checks one machine before anything is written to it. Looks at addresses, ports, accounts, directories, disk space,
@@ -100,6 +100,7 @@ problems:
       description: The host, and the file or address if the text does not name it.
       type: str
       sample: node1
+      version_added: 2.0.0
 notes:
   description: Advice that does not block the deployment.
   returned: always
@@ -111,6 +112,7 @@ full_disks:
   returned: always
   type: list
   elements: dict
+  version_added: 2.1.0
 software_installed:
   description: Whether the node's program of the planned version is installed.
   returned: always
@@ -133,6 +135,7 @@ absent_home:
   description: The home directory for RV(absent_user), to which its services can write, otherwise null.
   returned: always
   type: str
+  version_added: 2.0.0
 running:
   description: The planned services that are running, found by their configuration files.
   returned: always
@@ -143,13 +146,13 @@ nodes:
   description:
     - For each planned database node its C(name), whether it is C(running), and C(cluster_size), the ClusterSize of its
       process or else of its configuration file, or null.
-    - C(has_data) says whether the node has written data. It is null if the node had some, and they are not where it
-      looks.
+    - C(has_data) says whether the node has written data. It is null if the node had data, and they are not in its data
+      directory.
     - C(database) is the ID of its database, which all nodes of a cluster share, and C(log_end) the end of its log. The
       ID is empty if it cannot be read, for example from encrypted data. Both are missing if there are no data.
     - On Linux also C(history), which differs between data from before and after a restore, and C(hold), with
-      C(operation), C(owner) and C(since), if a playbook keeps the node stopped. C(restore) names a restore that has
-      not ended.
+      C(operation), C(owner) and C(since), if a playbook keeps the node stopped. C(restore) names a restore that has not
+      finished.
     - C(insecure) is the option Insecure of its configuration file, or null without a file. It tells whether
       nodes from 20.6 on use TLS.
     - On Windows also C(checkpoints), the files V(epoch.chk) and V(writer.chk) in base64, or null.
@@ -160,6 +163,7 @@ nodes:
   sample:
     - {name: database, running: true, cluster_size: 3, insecure: false, has_data: true,
        database: 7f3c1f0e-7e53-4a8e-9a60-4bd8e0f4a1f2, log_end: 158983}
+  version_added: 2.0.0
 has_other_node:
   description: Whether a database node that is not one of the planned services listens on a planned port.
   returned: on Linux
@@ -171,6 +175,7 @@ stop_all_needed:
   type: list
   elements: str
   sample: [IntHttpPort]
+  version_added: 2.1.0
 last_versions:
   description: The version that each planned service runs or last ran, from its unit or pid file. For a service with
     data but without such a file, the installed version, if it is not the planned one. Services whose version is unknown

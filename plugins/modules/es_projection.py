@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: es_projection
 short_description: Manage the projections of a cluster
-version_added: 2.0.0
+version_added: 2.1.0
 description:
   - Creates, changes, stops and removes continuous projections. Asks the leader over HTTP, from the controller, and
     changes only what differs. With C(--diff), shows the lines of a query that change.
@@ -20,7 +20,7 @@ description:
   - The nodes need C(RunProjections=All).
 options:
   projections:
-    description: The projections. Others stay as they are, and so do options that you do not give. Apart from name,
+    description: The projections. Others stay as they are, and so do options that you do not set. Apart from name,
       query, file, emit and state, these are settings that the vendor's documentation describes. Nodes of 3.x do not
       have them. To change one, the module stops the projection for a moment.
     type: list
@@ -28,7 +28,7 @@ options:
     required: true
     suboptions:
       name:
-        description: The name. To stop or start a projection of the system, such as C($by_category), give only
+        description: The name. To stop or start a system projection, such as C($by_category), set only
           O(projections[].name) and O(projections[].state).
         type: str
         required: true
@@ -39,7 +39,6 @@ options:
         description: A file on the controller with the JavaScript, in UTF-8 or with a byte order mark. A relative path
           starts at the directory of the inventory, or else where Ansible looks for the files of a task.
         type: str
-        version_added: 2.1.0
       emit:
         description: Whether the query may write events. By default this does not change, and a new projection may not.
         type: bool
@@ -51,7 +50,7 @@ options:
           projections.
         type: int
       checkpoint_after_ms:
-        description: The least number of milliseconds between two checkpoints.
+        description: The minimum number of milliseconds between two checkpoints.
         type: int
       checkpoint_handled_threshold:
         description: The number of handled events after which a checkpoint is written, 1 or more.
@@ -64,10 +63,10 @@ options:
         description: The number of waiting events at which reading pauses.
         type: int
       max_write_batch_length:
-        description: The largest number of events in one write.
+        description: The maximum number of events in one write.
         type: int
       max_allowed_writes_in_flight:
-        description: The largest number of writes at the same time.
+        description: The maximum number of writes at the same time.
         type: int
       state:
         description: Whether the projection runs, is stopped, or does not exist. Events that a removed projection has
@@ -80,8 +79,8 @@ options:
       - Names of projections that may start again from the first event, if they cannot continue from their last
         checkpoint. They then emit their events again.
       - At its first write to a stream after a reset, a projection truncates that stream, and removes its ACL and its
-        other metadata. The module writes the metadata again if the query names the stream as a plain text, the nodes
-        have AtomPub, and that write comes within 30 seconds. For a moment the stream has the default ACL.
+        other metadata. The module writes the metadata again if the query names the stream as a string literal, the
+        nodes have AtomPub, and that write comes within 30 seconds. For a moment the stream has the default ACL.
     type: list
     elements: str
     default: []

@@ -7,13 +7,13 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: es_report
-short_description: Show the state of a cluster, and write it as an HTML page
+short_description: Internal - Show the state of a cluster, and write it as an HTML report
 version_added: 2.0.0
 description:
   - Shows one line for each database node and the manager of its machine, then the problems and what to do, in colour
     where Ansible uses colours.
-  - With O(path), writes the same as one HTML file that needs no other file and no script. The page also shows which
-    node follows which, how far nodes are behind, and the timeline of the restarts in this play.
+  - With O(path), writes the same as one HTML file that needs no other file and no script. This HTML report also shows
+    which node follows which, how far nodes are behind, and the timeline of the restarts in this play.
   - Reads the plan from the variable C(preflight_plan), and what the roles have registered from the hosts of the play.
 options:
   gossip:
@@ -28,19 +28,20 @@ options:
     description: HTML file to write on the controller, also in check mode. Requires O(gossip) or O(wait).
     type: str
   failure:
-    description: Why the play fails. The page shows it, and then the task fails with it. If empty, the task succeeds.
+    description: Why the play fails. The HTML report shows it, and then the task fails with it. If empty, the task
+      succeeds.
     type: str
     default: ""
   wait:
     description: Use this instead of O(gossip) at the end of a play. The task then asks the cluster of the plan, also
       for disks and projections, and returns the fact C(es_gossip) as M(eventstore.cluster.es_health) does. It adds
-      advice, pending restarts, the turns of a roll, and what the play has done to O(outcome).
+      advice, pending restarts, the restart of each machine, and what the play has done to O(outcome).
     type: dict
     version_added: 2.1.0
     suboptions:
       until:
-        description: What to wait for, as for M(eventstore.cluster.es_gossip_facts). If it does not come true, the task
-          fails.
+        description: What to wait for, as for M(eventstore.cluster.es_gossip_facts). If the condition is not met, the
+          task fails.
         type: str
         choices: [none, quorum, healthy, steady]
         default: quorum
@@ -49,7 +50,7 @@ options:
         type: float
         default: 60.0
       settle:
-        description: Seconds for which it must be true without interruption.
+        description: Seconds for which the condition must be true without interruption.
         type: float
         default: 1.0
       user: &health

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: es_restore
-short_description: Replace the data of a stopped node with a backup
+short_description: Internal - Replace the data of a stopped node with a backup
 version_added: 2.0.0
 description:
   - Replaces the data of a node with a backup that M(eventstore.cluster.es_backup) made. The old data stay in the
@@ -27,10 +27,10 @@ options:
     required: true
   state:
     description:
-      - V(restored) gives the node the data of the backup.
+      - V(restored) replaces the data of the node with the backup.
       - V(copied) copies the backup next to the data, so that V(restored) then takes only a moment. The node can run.
       - V(fetched) copies the backup from this machine to the directory O(fetch) on the controller.
-      - V(finished) notes that the restore O(history) has ended. It changes no data.
+      - V(finished) records that the restore O(history) has finished. It changes no data.
     type: str
     choices: [fetched, copied, restored, finished]
     default: restored
@@ -45,6 +45,7 @@ options:
   fetch:
     description: A directory on the controller with backups, for a machine that does not have the backup in O(path).
     type: str
+    version_added: 2.1.0
   data:
     description: The directory of the node's database, C(Db).
     type: path

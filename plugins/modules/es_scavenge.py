@@ -73,7 +73,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 outcome:
-  description: How the scavenge ended. V(ended) is all that some versions tell.
+  description: How the scavenge ended. Some versions report only V(ended).
   returned: if the node was scavenged
   type: str
   sample: success

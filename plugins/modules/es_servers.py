@@ -6,7 +6,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: es_servers
-short_description: Read how the Event Store servers of a machine were started
+short_description: Internal - Read how the Event Store servers of a machine were started
 version_added: 2.0.0
 description:
   - Finds running managers and database nodes by their configuration files, and reads the command line, file,
@@ -53,6 +53,7 @@ problems:
   returned: with O(nodes)
   type: list
   elements: dict
+  version_added: 2.1.0
 elsewhere:
   description: If RV(servers) is empty, the addresses of the servers that run on the machine; an empty string for a
     server without an address in its options.
@@ -65,17 +66,19 @@ stopped:
   returned: without O(nodes)
   type: list
   elements: str
+  version_added: 2.1.0
 nodes:
   description: What M(eventstore.cluster.es_preflight) returns for O(nodes), such as why they do not run.
   returned: with O(nodes)
   type: list
   elements: dict
+  version_added: 2.1.0
 servers:
   description:
     - The servers, database nodes first.
     - A node that another service runs also has C(service) (its unit and package), C(version), C(data) (the directory of
       the database that it has open) and C(authorities) (the certificates that it trusts).
-    - Of its unit it has C(directives) (limits, dependencies and other settings that a unit of this collection lacks),
+    - From its unit it has C(directives) (limits, dependencies and other settings that a unit of this collection lacks),
       C(variables) (names of further variables that may hold secrets), C(dependants) (units that cannot run without it)
       and C(followers) (units that start it or wait for it). C(real) has the targets of C(Db), C(Index) and C(Log).
   returned: without O(nodes)

@@ -76,7 +76,7 @@ options:
     description:
       - The configuration file, passed to the program with C(--config).
       - Required to start or install. Set it for a stop too. With it, the module finds nodes that still run although
-        their manager, or a wrapper such as C(run-node.sh), has ended.
+        their manager, or a wrapper such as C(run-node.sh), has exited.
     type: path
   version:
     description: The version of the server, from V(3.4.0) to V(26.1.0). It determines the known options.
@@ -85,7 +85,7 @@ options:
   arguments:
     description:
       - Additional command-line arguments, after C(--config). They contain C(--node-executable) of the built-in manager.
-        With it and the watchdog file, V(stopped) also finds nodes that still run although their manager has ended.
+        With it and the watchdog file, V(stopped) also finds nodes that still run although their manager has exited.
     type: list
     elements: str
     default: []
@@ -142,12 +142,13 @@ options:
         includes suspended time. If they are older than 5 seconds, or there are no managers, it queries the cluster
         again.
       - After V(restarted), the module waits until the nodes are in sync and caught up, all nodes that were in sync
-        before are in sync again, and the cluster was calm for O(cluster.calm). RV(watched) contains the events in this
-        time.
-      - From 20.6 on, another node is made the leader before the service of the leader is stopped, if C(host) of its
-        endpoint is the host of the task. With certificates this needs the variable C(eventstore_admin_password).
-      - Before a stopped node is started, or restarted with another C(ClusterSize), the module refuses it if two leaders
-        would become possible next to the other voting nodes that run.
+        before are in sync again, and the cluster was stable for O(cluster.calm). RV(watched) contains the events in
+        this time.
+      - From 20.6 on, another node is made the leader before the service of the leader is stopped (switchover), if
+        C(host) of its endpoint is the host of the task. With certificates this needs the variable
+        C(eventstore_admin_password).
+      - Before a stopped node is started, or restarted with another C(ClusterSize), the module refuses it if it would
+        make a split brain (two leaders) possible together with the other running voting nodes.
       - A voting node without data is started only if the other nodes have quorum, or if O(cluster.data) says that none
         has data. Servers count an empty node for a majority, so others could delete acknowledged events. On Windows,
         O(cluster.data) has to say which nodes of the host have data.
@@ -175,9 +176,11 @@ options:
           replicas too. Use it if the machine will be away for long. Without it, a majority is enough.
         type: bool
         default: false
+        version_added: 2.1.0
       tls:
         description: Required if the nodes answer over TLS, as they do from 20.6 on unless C(Insecure) is V(true).
         type: dict
+        version_added: 2.0.0
         suboptions:
           ca:
             description: The CA that signed the certificates of the nodes. A file or a directory of the
@@ -185,8 +188,8 @@ options:
             type: str
             required: true
       settle:
-        description: Settle time. Seconds before the stop without an election and without a start of a node. Less than 2
-          counts as 2.
+        description: Seconds for which the cluster must be stable before the stop, with no election and no start of a
+          node. Less than 2 counts as 2.
         type: float
         default: 1.0
       wait:
@@ -198,10 +201,11 @@ options:
         type: float
         default: 120.0
       calm:
-        description: Seconds after a restart with one leader, one epoch, and no start and no exit of a node. A node that
-          rejoins can cause elections, and these can end other nodes.
+        description: Seconds for which the cluster must be stable after a restart, with one leader, one epoch, and no
+          start and no exit of a node. A node that rejoins can cause elections, after which other nodes can exit.
         type: float
         default: 2.0
+        version_added: 2.0.0
       override:
         description: The cluster's name again, typed by the operator, to skip the check of the quorum. The cluster may
           lose its quorum.
@@ -213,7 +217,7 @@ options:
         description:
           - The name of the operation, such as a playbook, for which the nodes are stopped.
           - With O(state=stopped), the module first checks that the service could start again. The nodes then stay
-            stopped, also over a boot, until a task with the same name starts them. Other tasks are refused.
+            stopped, also after a reboot, until a task with the same name starts them. Other tasks are refused.
           - Not on Windows.
         type: str
         version_added: 2.1.0
@@ -230,16 +234,18 @@ options:
             C(preflight_look).
           - If nothing is known of any node, nodes without data are started.
         type: dict
+        version_added: 2.1.0
       new:
         description: The cluster's name again, typed by the operator, to start nodes without data although others may
           have some. Nodes that return later delete their data.
         type: str
+        version_added: 2.1.0
       owner:
         description: Owner of the lease. By default, user and process on the controller, and the host of the task.
         type: str
       seen:
         description: RV(seen) of another restart. Accepted and not used, as each stop checks by itself for how long the
-          cluster has settled.
+          cluster has been stable.
         type: dict
         suboptions:
           state:
@@ -254,6 +260,7 @@ options:
             description: Seconds up to now with one leader, one epoch, and no start and no exit of a node.
             type: float
             default: 0.0
+            version_added: 2.0.0
   replaces:
     description:
       - The name of another service that has run this node so far, and that this collection did not write, such as
@@ -275,17 +282,18 @@ options:
       - With V(true), the module removes this file, and the node starts empty and replicates from scratch. First, the
         module queries the endpoints of O(cluster), and refuses the start unless the other nodes have quorum. If the
         node does not start, the file is there again.
-      - If the node does not start because its database is damaged or incomplete, the module moves what is left of it to
-        the directory C(before-restore-TIME), under the same condition, and starts the node again.
+      - If the node does not start because its database is damaged or incomplete, the module moves its remaining files
+        to the directory C(before-restore-TIME), under the same condition, and starts the node again.
     type: bool
     default: false
+    version_added: 2.0.0
   upgrade:
     description:
       - Makes the restart an upgrade to O(version). Between the stop and the start, the staged file of each of
         O(upgrade.files), with C(.) and O(version) after its name, replaces the file if it exists. The replaced file is
         kept, with C(.) and O(upgrade.from) after its name.
-      - If the new version does not start, keeps exiting, or does not join the cluster, the module restores and starts
-        the previous version with its files (see O(upgrade.revive)), and fails with the reason.
+      - If the new version does not start, keeps exiting, or does not join the cluster, the module rolls back to the
+        previous version and its files (see O(upgrade.revive)), starts it, and fails with the reason.
       - Only with O(state=restarted). A stopped service is started.
     type: dict
     suboptions:
@@ -308,10 +316,10 @@ options:
         required: true
       revive:
         description:
-          - Whether to restore and start the previous version if the new version fails. With V(false), the service stays
-            stopped with the files of the new version, which may have opened the database, and a boot starts that
-            version again. Use V(false) for an upgrade that stops all nodes, because an old node next to new ones would
-            form a separate cluster.
+          - Whether to roll back to the previous version and start it if the new version fails. With V(false), the
+            service stays stopped with the files of the new version, which may have opened the database, and a boot
+            starts that version again. Use V(false) for an upgrade that stops all nodes, because an old node next to new
+            ones would form a separate cluster.
           - The service also stays stopped where a leader of the new version has written what the previous one would
             lose, such as the positions of persistent subscriptions from 24.10 to 23.10.7 or earlier.
         type: bool
@@ -414,6 +422,7 @@ codes:
   type: list
   elements: str
   sample: [no-majority]
+  version_added: 2.0.0
 status:
   description: The state as the provider reports it. In check mode the state before the task.
   returned: success
@@ -445,6 +454,7 @@ reload_needed:
   type: list
   elements: str
   sample: ["it serves the certificate 7B0D…, and /etc/eventstore/certs/node.crt contains 1F55…"]
+  version_added: 2.0.0
 stop_all_needed:
   description: Options that differ between the files and the running processes, and that must change on all nodes
     together. A node that is restarted alone could not rejoin the cluster.
@@ -508,6 +518,7 @@ watched:
     in_sync_s: 9.8
     back_s: 9.7
     copied_bytes: 1048576
+  version_added: 2.0.0
 commands:
   description: The commands that changed something, or would have in check mode.
   returned: on Windows, changed

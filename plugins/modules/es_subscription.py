@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: es_subscription
 short_description: Manage the persistent subscriptions of a cluster
-version_added: 2.0.0
+version_added: 2.1.0
 description:
   - Creates, changes and removes persistent subscriptions. Asks the leader over HTTP, from the controller, and changes
     only what differs.
@@ -17,7 +17,7 @@ description:
   - Refuses persistent subscriptions to C($all), which nodes accept only from gRPC clients.
 options:
   subscriptions:
-    description: The persistent subscriptions. Others stay as they are, and so do settings that you do not give. A new
+    description: The persistent subscriptions. Others stay as they are, and so do settings that you do not set. A new
       subscription gets the server's defaults for HTTP, which differ from those of the vendor's clients. It starts at
       the first event, takes at most 10 consumers, and sends an event again after 10 seconds.
     type: list
@@ -50,7 +50,7 @@ options:
         description: How many times an event is sent again before it is parked.
         type: int
       max_subscriber_count:
-        description: The largest number of consumers. Nodes before 3.6 do not show it, so they get it only with another
+        description: The maximum number of consumers. Nodes before 3.6 do not show it, so they get it only with another
           change.
         type: int
       buffer_size:
@@ -63,7 +63,7 @@ options:
         description: The number of events to read at once.
         type: int
       check_point_after_milliseconds:
-        description: The least time between two checkpoints.
+        description: The minimum time between two checkpoints.
         type: int
       min_check_point_count:
         description: The number of handled events that a checkpoint needs.

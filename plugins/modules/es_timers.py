@@ -6,8 +6,8 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: es_timers
-short_description: Let a machine run backups and scavenges on a schedule
-version_added: 2.0.0
+short_description: Internal - Let a machine run backups and scavenges on a schedule
+version_added: 2.1.0
 description:
   - Writes units and timers of systemd, and the file with their settings. They run the built-in manager's program, and
     need no controller and no vault.
@@ -15,10 +15,10 @@ description:
     C(eventstore_backup_schedule), C(eventstore_scavenge_schedule) and C(eventstore_certificates_schedule). A task
     therefore needs no option, except to remove the timers.
   - Every machine starts the job at the same time, but only one node is backed up, and the nodes are scavenged one after
-    the other. If M(eventstore.cluster.es_backup) or M(eventstore.cluster.es_scavenge) would refuse, so does the job,
-    and tries again later. If the first machine makes no backup, the next one does.
+    the other. If M(eventstore.cluster.es_backup) or M(eventstore.cluster.es_scavenge) would refuse to run, the job
+    tries again later. If the first machine makes no backup, the next one does.
   - With a backup or a scavenge there is one more timer, C(resume). It starts a job that a reboot has interrupted, or
-    whose time did not exist in the night in which the clocks went forward.
+    whose time was skipped by the change to daylight saving time.
 extends_documentation_fragment:
   - eventstore.cluster.attributes
   - eventstore.cluster.attributes.files

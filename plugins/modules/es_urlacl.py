@@ -11,8 +11,8 @@ version_added: 1.0.0
 description:
   - A Windows service may listen on an HTTP URL only if the URL is reserved for its account. Event Store needs four
     reservations on each machine, for the internal and the external HTTP URL of the manager and of the node.
-  - Compares rights and accounts, not text, so the language of Windows does not matter. Replaces a wrong reservation,
-    reads the new one, and restores the old one if the new one has no effect.
+  - Compares permissions and accounts, not their names, so the language of Windows does not matter. Replaces a wrong
+    reservation, reads the new one, and restores the old one if the new one has no effect.
   - Runs C(netsh http show urlacl), C(add) and C(delete) through the connection, and needs no Python on the host. The
     account of the connection must be an administrator.
   - Fails on Linux, which has no URL reservations.

@@ -19,6 +19,8 @@ options:
   user:
     description: A user of the group C($admins), who changes the others.
   password: {required: true}
+  cluster_size: {version_added: 2.1.0}
+  cluster: {version_added: 2.1.0}
 extends_documentation_fragment:
   - eventstore.cluster.nodes # first: it says more of the platform
   - eventstore.cluster.nodes.cluster
