@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The controller half of es_backup, which keeps its stops away, and takes a copy if asked."""
+"""The controller half of es_backup: blocks stops meanwhile, and fetches a copy if asked."""
 
 from __future__ import annotations
 
@@ -25,7 +25,9 @@ class ActionModule(ExclusiveAction):
         if path and "position" in result:
             keep = int(self._task.args.get("keep", ARGUMENTS["keep"]["default"]))
             try:
-                made = Fetcher(self._said).fetch(result["directory"], os.path.abspath(os.path.expanduser(path)), keep)
+                made = Fetcher(self._run_command).fetch(
+                    result["directory"], os.path.abspath(os.path.expanduser(path)), keep
+                )
             except (EventStoreError, OSError) as error:
                 raise TaskFailure(
                     f"the backup is in {result['directory']} of the machine, but was not copied to {path}: {error}"
@@ -34,11 +36,11 @@ class ActionModule(ExclusiveAction):
             result["fetched"] = str(made)
         return result
 
-    def _said(self, command: str) -> str:
+    def _run_command(self, command: str) -> str:
         with unlogged(self._play_context, self._connection._play_context):
             return str(self._low_level_execute_command(command)["stdout"])
 
-    def lines(self, result: Result) -> t.Iterator[str]:
+    def describe(self, result: Result) -> t.Iterator[str]:
         if "copied" in result:
             size, copied = (number / 2**20 for number in (result["size"], result["copied"]))
             yield (

@@ -17,7 +17,7 @@ class ActionModule(HostAction):
         if not self._task.args.get("brief"):
             return super().run_on_posix()
         try:
-            found = self.module()
+            found = self.run_module()
         except AnsibleError:
             return {"changed": False}
         return {"changed": False} if found.get("failed") else found

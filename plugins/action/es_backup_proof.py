@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The controller half of es_backup_proof, which says what was proved."""
+"""The controller half of es_backup_proof, which prints what was verified."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import H
 class ActionModule(HostAction):
     """Runs the module es_backup_proof on a POSIX host."""
 
-    def lines(self, result: Result) -> t.Iterator[str]:
+    def describe(self, result: Result) -> t.Iterator[str]:
         if "seconds" in result:
             event = result["event"].partition(" ")[0]
             yield (

@@ -23,7 +23,7 @@ class ActionModule(ControllerAction):
     rules = query.RULES
 
     def work(self, params: Result) -> Result:
-        trust = self.trusted(params["tls"])
+        trust = self.load_trust(params["tls"])
         there = nodes.living(params["endpoints"], trust)
         event = ""
         if not self._task.check_mode:

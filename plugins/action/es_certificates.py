@@ -31,7 +31,7 @@ ANSWER_S = 5.0
 
 
 class ActionModule(HostAction):
-    """One run of the module, and a second one where a CA of this controller signs."""
+    """Runs the module once, or twice if a CA on the controller signs the certificate."""
 
     _supports_async = False
     on_windows_hint = "Copy the certificates there, and name them in eventstore_database_options"
@@ -44,30 +44,32 @@ class ActionModule(HostAction):
         if params["state"] == "tried" and plan["tls"] and not plan["hosts"][host]["certificates"]:
             return {"changed": False, "certificate": served(plan, host), "fault": "", "refused_by": {}}
         if params["state"] == "tried":
-            return self._run_module({"state": "tried", **_of_machine(plan, host)})
+            return self._run_with({"state": "tried", **_make_arguments(plan, host)})
         if params["state"] == "authority":
-            source = self._source(plan)
+            source = self._find_folder(plan)
             refuse_second_authority(os.path.join(source, sets.FOLDER), plan)
             return make_authority(source, plan["cluster_name"], check_mode=self._task.check_mode)
-        folder = Folder(self._source(plan), plan, self._read)
-        advice = _checked(folder.problems())
+        folder = Folder(self._find_folder(plan), plan, self._read)
+        advice = _require_valid(folder.problems())
         if params["state"] == "checked":
             return {"changed": False, "warnings": advice, "keyless": folder.keyless}
-        arguments = {"part": params["part"], **_of_machine(plan, host)}
+        arguments = {"part": params["part"], **_make_arguments(plan, host)}
         return self._replace(folder, arguments, params["renew_days"])
 
-    def _source(self, plan: Plan) -> str:
-        """The folder eventstore_certificates, which need not be there."""
+    def _find_folder(self, plan: Plan) -> str:
+        """Return the path of the folder eventstore_certificates, which may not exist yet."""
         require_cryptography()
         # The variable is the same for all machines, and those without it have other certificates.
-        source = next((each["certificates"]["source"] for each in plan["hosts"].values() if each["certificates"]), "")
+        source = next(
+            (machine["certificates"]["source"] for machine in plan["hosts"].values() if machine["certificates"]), ""
+        )
         try:
             return self._find_needle("files", source)
         except AnsibleError:
             return os.path.abspath(os.path.expanduser(source))
 
     def _read(self, path: str) -> bytes:
-        """The bytes of a file of the controller, in memory only where it is vaulted."""
+        """Read a file of the controller; a vaulted one is decrypted in memory only."""
         content, _is_shown = self._loader._get_file_contents(path)
         return bytes(content)
 
@@ -75,7 +77,7 @@ class ActionModule(HostAction):
         host = self.host
         wanted, key = folder.certificates(host), folder.key(host)
         if folder.signs_for(host):
-            found = self._run_module({**arguments, "state": "tried", "peers": []})
+            found = self._run_with({**arguments, "state": "tried", "peers": []})
             if found.get("failed"):
                 return found
             present = Certificates(**found["present"])
@@ -87,43 +89,43 @@ class ActionModule(HostAction):
             if is_kept and sets.following(present, wanted, arguments["part"]) == present:
                 return found
         given = {"authorities": wanted.authorities, "certificate": wanted.bundle, "key": key}
-        return self._run_module({**arguments, **given})
+        return self._run_with({**arguments, **given})
 
-    def _run_module(self, arguments: Result) -> Result:
-        return {**self.module(arguments), "invocation": {"module_args": self._task.args}}
+    def _run_with(self, arguments: Result) -> Result:
+        return {**self.run_module(arguments), "invocation": {"module_args": self._task.args}}
 
 
 def refuse_second_authority(folder: str, plan: Plan) -> None:
-    """ConfigError where nodes run with certificates, and the folder has no CA: theirs is somewhere else."""
+    """Raise ConfigError if nodes run with certificates and the folder has no CA: theirs is somewhere else."""
     if os.path.isdir(folder) and any(name.endswith(ENDINGS) for name in os.listdir(folder)):
         return
-    for target, certificate in _shown(plan["endpoints"]):
+    for target, certificate in _fetch_certificates(plan["endpoints"]):
         if certificate:
             raise ConfigError(
                 f"{target.label} runs with the {certificate}, whose CA is not in this folder. Nodes do "
-                "not trust those of another CA",
+                "not trust certificates of another CA",
                 where=folder,
-                hint="No CA was made. Run the playbook from the directory that has this folder; or put the root "
-                "certificate that signed the nodes' into it, which a machine has in certs/ca, and run this again",
+                hint="No CA was made. Run the playbook from the directory that has this folder. Or copy the CA "
+                "certificate from certs/ca of a machine into this folder, and run the playbook again",
             )
 
 
-def _shown(endpoints: t.Sequence[t.Any]) -> list[tuple[view.Target, Certificate | None]]:
-    """The certificates that these nodes show to anyone, trusted or not."""
+def _fetch_certificates(endpoints: t.Sequence[t.Any]) -> list[tuple[view.Target, Certificate | None]]:
+    """Return the certificate that each of these nodes serves, trusted or not."""
     targets = query.read_endpoints(endpoints, names=True)
     with sweep.Sweeper(sweep.Access(tls.looking())) as sweeper:
-        answers = sweeper.sweep([sweep.Request(each.address, "/info") for each in targets], timeout_s=ANSWER_S)
+        answers = sweeper.sweep([sweep.Request(target.address, "/info") for target in targets], timeout_s=ANSWER_S)
     return [(target, read(answer.certificate)) for target, answer in zip(targets, answers)]
 
 
 def served(plan: Plan, host: str) -> CertificateFacts | None:
-    """What a node shows whose certificate the operator's own options name."""
-    found = _shown([each for each in plan["endpoints"] if each["host"] == host])
+    """Return the certificate that the node of a machine serves, if the operator's own options name its file."""
+    found = _fetch_certificates([endpoint for endpoint in plan["endpoints"] if endpoint["host"] == host])
     return next((certificate.facts() for _target, certificate in found if certificate), None)
 
 
-def _of_machine(plan: Plan, host: str) -> Result:
-    """What the plan says of a machine, as the module takes it."""
+def _make_arguments(plan: Plan, host: str) -> Result:
+    """Return the arguments of the module that the plan has for a machine."""
     machine = plan["hosts"][host]
     if not machine["certificates"]:
         raise TaskFailure(
@@ -143,11 +145,11 @@ def _of_machine(plan: Plan, host: str) -> Result:
     }
 
 
-def _checked(problems: t.Sequence[Problem]) -> list[str]:
-    """The advice in lines; TaskFailure with all that is wrong, if something is."""
-    wrong = [each for each in problems if each.code not in checks.ADVICE]
-    lines = problem_lines([each.facts() for each in wrong or problems])
+def _require_valid(problems: t.Sequence[Problem]) -> list[str]:
+    """Raise TaskFailure with all problems that are more than advice; otherwise return the advice as lines."""
+    wrong = [problem for problem in problems if problem.code not in checks.ADVICE]
+    lines = problem_lines([problem.facts() for problem in wrong or problems])
     if wrong:
         text = "\n".join(["The certificates were given to no machine:", *lines])
-        raise TaskFailure(text, codes=[each.code for each in wrong])
+        raise TaskFailure(text, codes=[problem.code for problem in wrong])
     return lines

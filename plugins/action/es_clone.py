@@ -20,5 +20,5 @@ class ActionModule(es_restore.ActionModule):
     def subject(self) -> str:
         return str(self._task.args["cluster"]["name"])
 
-    def lines(self, result: Result) -> t.Iterator[str]:
+    def describe(self, result: Result) -> t.Iterator[str]:
         yield from (f"user {line}" for line in result.get("changes", ()))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The controller half of es_collect: what nodes say over HTTP, and one file for all machines of a play."""
+"""The controller half of es_collect: adds the nodes' HTTP answers, and writes one archive for the whole play."""
 
 from __future__ import annotations
 
@@ -34,21 +34,21 @@ ANSWERS = {"info": "/info", "gossip": "/gossip", "stats": "/stats", "options": "
 
 
 class ActionModule(HostAction):
-    """Adds what one machine says to the archive; the first one also what the cluster says."""
+    """Adds the files of one machine to the archive, and for the first machine also the cluster's answers."""
 
     _supports_async = False
 
     def run_on_posix(self) -> Result:
         params, archive = self._begin()
         span = collect.read_span(params["since"], params["before"], datetime.now(timezone.utc))
-        wanted = _wanted(self.plan["hosts"][self.host], self.plan["version"]) | span._asdict()
+        wanted = _list_sources(self.plan["hosts"][self.host], self.plan["version"]) | span._asdict()
         given = {name: value for name, value in params.items() if name not in ("user", "password")}
-        result = self.module({**given, "wanted": wanted})
+        result = self.run_module({**given, "wanted": wanted})
         content = result.pop("content", "")
         if not content:
             return {**result, "archive": archive}
         with tarfile.open(fileobj=io.BytesIO(base64.b64decode(content)), mode="r:gz") as packed:
-            found = [(f"{self.host}/{each.name}", _bytes(packed, each)) for each in packed]
+            found = [(f"{self.host}/{member.name}", _read_member(packed, member)) for member in packed]
         _add(archive, found)
         return {**result, "archive": archive, "files": len(found)}
 
@@ -57,40 +57,40 @@ class ActionModule(HostAction):
 
         params, archive = self._begin()
         span = collect.read_span(params["since"], params["before"], datetime.now(timezone.utc))
-        wanted = _wanted(self.plan["hosts"][self.host], self.plan["version"])
+        wanted = _list_sources(self.plan["hosts"][self.host], self.plan["version"])
         files = logs.gather(host, wanted, span, params["limit"] * 2**20, everything=params["all"])
         found = [(f"{self.host}/{name}", content) for name, content in files]
         _add(archive, found)
         return {"changed": False, "archive": archive, "files": len(found)}
 
     def _begin(self) -> tuple[Result, str]:
-        """The arguments, and the archive with what the cluster says."""
+        """Return the arguments and the path of the archive, to which the first machine adds the cluster's answers."""
         _valid, params = self.validate_argument_spec(ARGUMENTS)
         # The same for all machines of a play: the parent of their workers is ansible-playbook.
         name = f"{self.plan['cluster_name']}-{datetime.now(timezone.utc):%Y%m%d}-{os.getppid()}.zip"
         archive = os.path.join(params["path"], name)
         if params["all"] and self.host == self.variables["ansible_play_batch"][0]:
-            _add(archive, self._cluster(self.plan, params))
+            _add(archive, self._collect_cluster(self.plan, params))
         return params, archive
 
-    def _cluster(self, plan: Plan, params: Result) -> Members:
-        """What is known without the machines; where something fails, its error."""
-        yield "plan.json", _json(collect.masked(plan))
+    def _collect_cluster(self, plan: Plan, params: Result) -> Members:
+        """Yield the plan and the HTTP answers of the cluster, or the error that prevented them."""
+        yield "plan.json", _encode_json(collect.masked(plan))
         try:
             trust = {"ca": self._find_needle("files", plan["tls"]["ca"])} if plan["tls"] else None
             size = plan["cluster_size"]
             gossip = facts.gather(
                 {**facts.DEFAULTS, "endpoints": plan["endpoints"], "cluster_size": size, "tls": trust}
             )
-            yield "cluster.json", _json(gossip)
+            yield "cluster.json", _encode_json(gossip)
             yield "status.txt", "".join(f"{line.text}\n" for line in overview.table(gossip, plan)).encode()
-            yield from self._answers(plan, params)
+            yield from self._collect_answers(plan, params)
         except EventStoreError as error:
             yield "not-collected.txt", f"{error}\n".encode()
 
-    def _answers(self, plan: Plan, params: Result) -> Members:
+    def _collect_answers(self, plan: Plan, params: Result) -> Members:
         targets = nodes.listed(plan["endpoints"])
-        trust = self.trusted(plan["tls"])
+        trust = self.load_trust(plan["tls"])
         admin = Admin(trust, "", "")
         with contextlib.suppress(EventStoreError):  # without a user, what everyone may read
             admin = Admin.of(targets, trust, params["user"], params["password"] or "")
@@ -102,8 +102,8 @@ class ActionModule(HostAction):
                 )
 
 
-def _wanted(machine: MachinePlan, version: str) -> Result:
-    """Where the machine keeps what explains its servers."""
+def _list_sources(machine: MachinePlan, version: str) -> Result:
+    """Return the log directories, data directories, configuration files and services of a machine."""
     manager = machine["manager"]
     # On Windows, nodes log next to their program by default.
     is_windows = machine["platform"] == "windows"
@@ -113,29 +113,29 @@ def _wanted(machine: MachinePlan, version: str) -> Result:
     return {
         "logs": sorted({path for path in logs if path}),
         "data": sorted({path for node in machine["nodes"] for path in node["data"]}),
-        "files": [each["config"] for each in servers(machine)],
-        "services": [each["service"] for each in units(machine)],
+        "files": [server["config"] for server in servers(machine)],
+        "services": [unit["service"] for unit in units(machine)],
     }
 
 
-def _bytes(packed: tarfile.TarFile, member: tarfile.TarInfo) -> bytes:
+def _read_member(packed: tarfile.TarFile, member: tarfile.TarInfo) -> bytes:
     stream = packed.extractfile(member)
     return stream.read() if stream else b""
 
 
-def _json(value: object) -> bytes:
+def _encode_json(value: object) -> bytes:
     return json.dumps(value, indent=2, default=str).encode()
 
 
 def _add(archive: str, members: Members) -> None:
-    """Add to the file, one machine after the other. Only the operator may read it: logs name streams and users."""
+    """Add files to the archive, under a lock. Only the operator may read it: logs name streams and users."""
     found = list(members)
     if not found:
         return
     try:
         descriptor = os.open(os.path.expanduser(archive), os.O_RDWR | os.O_CREAT, 0o600)
     except OSError as error:
-        raise TaskFailure(f"{archive} cannot be written: {error.strerror}. Give another directory") from None
+        raise TaskFailure(f"{archive} cannot be written: {error.strerror}. Set path to another directory") from None
     with open(descriptor, "r+b") as stream:
         fcntl.flock(stream, fcntl.LOCK_EX)
         with zipfile.ZipFile(stream, "a", zipfile.ZIP_DEFLATED) as packed:

@@ -16,7 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import H
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
 
-# What only POSIX knows of files.
+# The options for files that have no effect on Windows.
 _POSIX = {name: {"type": "raw"} for name in FILE_COMMON_ARGUMENTS}
 
 
@@ -32,11 +32,11 @@ class ActionModule(HostAction):
         from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import files
         from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import refuse_options
 
-        params = self.checked({**_POSIX, **self.task.ARGUMENTS}, **self.task.RULES)
+        params = self.read_arguments({**_POSIX, **self.task.ARGUMENTS}, **self.task.RULES)
         refuse_options(params, *_POSIX)
         given, hidden, module = each_file(params), secret.given(params), files.Task(host, params)
-        listed = ((each.get("options") or {}).get("WatchdogConfig") for each in given)
-        files.prefetch(host, [*(each["path"] for each in given), *(str(path) for path in listed if path)])
+        listed = ((file.get("options") or {}).get("WatchdogConfig") for file in given)
+        files.prefetch(host, [*(file["path"] for file in given), *(str(path) for path in listed if path)])
         try:
             result = self.task.run(module, files)
         except EventStoreError as error:

@@ -9,9 +9,9 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.definitions imp
 
 
 class ActionModule(DefinitionsAction):
-    """Sets the rights of streams that have none of their own."""
+    """Sets the ACL of streams that have none of their own."""
 
     spec = NODES | streams.ACL
 
-    def wanted(self, params: Result) -> list[streams.DefaultAcl]:
+    def read_definitions(self, params: Result) -> list[streams.DefaultAcl]:
         return [streams.DefaultAcl(params)]

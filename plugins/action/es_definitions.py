@@ -28,10 +28,10 @@ class ActionModule(ControllerAction):
     rules = query.RULES
 
     def act(self) -> Result:
-        keys.require_known(self._unknown_keys())
+        keys.require_known(self._find_unknown_keys())
         return super().act()
 
-    def _unknown_keys(self) -> t.Iterator[str]:
+    def _find_unknown_keys(self) -> t.Iterator[str]:
         for name, option in DEFINED.items():
             yield from keys.unknown(self._task.args.get(name), option["options"], name, streams.SERVER_NAMES)
 
@@ -43,7 +43,7 @@ class ActionModule(ControllerAction):
         wanted += map(streams.Subscription, params["subscriptions"])
         if not wanted_users and not wanted:
             return {"changed": False, "changes": []}
-        context = self.trusted(params["tls"])
+        context = self.load_trust(params["tls"])
         login = users.Wanted(params["user"], params["password"] or "")
         living = nodes.living(params["endpoints"], context)
         return everything.bring(living, context, login, wanted_users, wanted, check=self._task.check_mode)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The controller half of es_distribution: brings the archive and the programs to a host that needs them."""
+"""The controller half of es_distribution: transfers the archive and the programs to a host that needs them."""
 
 from __future__ import annotations
 
@@ -23,42 +23,43 @@ if t.TYPE_CHECKING:
 
 
 class ActionModule(HostAction):
-    """Asks the host first; one module run where all is there already."""
+    """Runs the module to learn which files the host needs, and again only if it needs some."""
 
     _supports_async = False
 
     def run_on_posix(self) -> Result:
         try:
-            return self._bring_what_is_needed(self.checked(ARGUMENTS, **RULES))
+            return self._run_with_transfers(self.read_arguments(ARGUMENTS, **RULES))
         except (EventStoreError, OSError) as error:
             raise TaskFailure(f"On the controller: {error}") from None
 
-    def _bring_what_is_needed(self, params: Result) -> Result:
+    def _run_with_transfers(self, params: Result) -> Result:
         if params["url"]:
             check_url(params["url"])  # before it is sent anywhere
-        for program in [] if params["remote_src"] else params["programs"]:
-            program["src"] = self._find(program["src"])
-            program["checksum"] = program["checksum"] or checksum(program["src"])
+        if not params["remote_src"]:
+            for program in params["programs"]:
+                program["src"] = self._find(program["src"])
+                program["checksum"] = program["checksum"] or checksum(program["src"])
         args = {**self._task.args, "programs": params["programs"]}
-        result = self.module(args)
+        result = self.run_module(args)
         needs = result.pop("needs", [])
         if "archive" in needs:
-            args["src"], entries = self._archive(params)
+            args["src"], entries = self._check_archive(params)
             result["diff"]["after"]["entries"] = entries
         if not needs or self._task.check_mode:
             return result
         args["remote_src"] = True
         if "archive" in needs:
-            args["src"] = self._bring(args["src"], "archive")
+            args["src"] = self._transfer(args["src"], "archive")
         for number, program in enumerate(args["programs"]):
             if program["dest"] in needs:
-                program["src"] = self._bring(program["src"], f"program-{number}")
-        # As the user wrote it: the temporary files are no one's business.
+                program["src"] = self._transfer(program["src"], f"program-{number}")
+        # Report the arguments as the user wrote them, not the temporary files.
         invocation = result.get("invocation")
-        return {**self.module(args), "invocation": invocation}
+        return {**self.run_module(args), "invocation": invocation}
 
-    def _archive(self, params: Result) -> tuple[str, list[str]]:
-        """Path and top-level entries of an archive that the host would accept."""
+    def _check_archive(self, params: Result) -> tuple[str, list[str]]:
+        """Check the archive as the host would, and return its path and its top-level entries."""
         path = self._find(params["src"])
         check_checksum(path, params["checksum"].lower())
         with open_archive(path) as archive:
@@ -72,8 +73,8 @@ class ActionModule(HostAction):
         except AnsibleError as error:
             raise TaskFailure(f"Put the file there, or fix the path: {error}") from None
 
-    def _bring(self, path: str, name: str) -> str:
-        """Transfer a file of the controller to the task's temporary directory on the host; its path there."""
+    def _transfer(self, path: str, name: str) -> str:
+        """Transfer a file of the controller to the task's temporary directory on the host; return its path there."""
         if not self._connection._shell.tmpdir:
             self._make_tmp_path()
         remote: str = self._connection._shell.join_path(self._connection._shell.tmpdir, name)
@@ -84,5 +85,5 @@ class ActionModule(HostAction):
     def on_windows(self, host: Host) -> Result:
         from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import distribution
 
-        params = self.checked(ARGUMENTS, **RULES)
+        params = self.read_arguments(ARGUMENTS, **RULES)
         return distribution.Distribution(host, params, self._find).bring_to(params["state"])

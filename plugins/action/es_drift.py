@@ -36,7 +36,7 @@ class ActionModule(ControllerAction):
     def _compare(self, targets: list[view.Target], params: Result, compared: list[str]) -> t.Iterator[Problem]:
         plan: Plan = self.plan
         named = {f"{host}/{node['name']}": node for host, machine in plan["hosts"].items() for node in machine["nodes"]}
-        admin = Admin.of(targets, self.trusted(plan["tls"]), params["user"], params["password"] or "")
+        admin = Admin.of(targets, self.load_trust(plan["tls"]), params["user"], params["password"] or "")
         for target, answer in zip(targets, admin.get(targets, "/info/options")):
             if answer.status == 401:
                 raise admin.refusal(target, "read the options of nodes")
@@ -46,7 +46,7 @@ class ActionModule(ControllerAction):
 
 
 class Answering(ActionModule):
-    """es_drift without the nodes that were ``silent`` a moment ago: one that hangs would cost 10 s."""
+    """Runs es_drift without the nodes that were ``silent`` a moment ago: one that hangs would cost 10 s."""
 
     def __init__(self, silent: t.Container[str], **given: t.Any) -> None:
         super().__init__(**given)

@@ -46,7 +46,7 @@ class ActionModule(HostAction):
             with contextlib.suppress(AnsibleError):  # the error of the query says more
                 params["tls"]["ca"] = self._find_needle("files", params["tls"]["ca"])
         if params["cluster"] and self.plan and self.plan.get("endpoints") == params["endpoints"]:
-            params["options"] = _address_options(self.plan)
+            params["options"] = _name_address_options(self.plan)
         progress = Progress()
 
         def tell(cluster: ClusterView) -> None:
@@ -61,8 +61,8 @@ class ActionModule(HostAction):
             return {"failed": True, "msg": str(error)}
 
 
-def _address_options(plan: Plan) -> dict[str, str]:
-    """The options that set the HTTP address of each node: three versions have three names, and no node may answer."""
+def _name_address_options(plan: Plan) -> dict[str, str]:
+    """Map each node to the options that set its HTTP address; their names depend on the version."""
     found = {}
     for host, machine in plan["hosts"].items():
         for node in machine["nodes"]:

@@ -35,14 +35,14 @@ class ActionModule(ControllerAction):
         # In an upgrade, the plan can have other addresses than those of the nodes that still run.
         answering = {member["address"] for member in gossip["members"] if member["answers"]}
         endpoints = query.read_endpoints(plan["endpoints"], names=True)
-        nodes = [each for each in endpoints if str(each.address) in answering]
+        nodes = [endpoint for endpoint in endpoints if str(endpoint.address) in answering]
         leader = next((node for node in nodes if gossip["master"] and node.name == gossip["master"]["name"]), None)
-        context = self.trusted(plan["tls"])
-        # Over TLS only: later nodes without it have no users, and of earlier ones no fault of projections is known.
+        context = self.load_trust(plan["tls"])
+        # The password is sent over TLS only. Later nodes without TLS have no users, and earlier ones no known faults.
         admin = Admin(context, params["user"], (params["password"] or "") if context else "")
         health = look(nodes, leader, admin, plan, [] if self._task.check_mode else params["enable"])
         health.needs_user &= context is not None
-        health.problems += _of_machines(self.variables, plan, {node.name for node in nodes})
+        health.problems += _find_machine_problems(self.variables, plan, {node.name for node in nodes})
         missing = requested_version.missing(plan, gossip)
         if missing:  # the rest was found with the ports and the access of another version
             gossip, health.problems = {**gossip, "problems": []}, [missing]
@@ -58,11 +58,11 @@ class ActionModule(ControllerAction):
         }
 
 
-def _of_machines(task_vars: t.Mapping[str, t.Any], plan: Plan, answering: t.Container[str]) -> list[Problem]:
-    """Why nodes do not run, and whether all have one database, if playbook status has looked."""
+def _find_machine_problems(task_vars: t.Mapping[str, t.Any], plan: Plan, answering: t.Container[str]) -> list[Problem]:
+    """Report stopped nodes with their reasons, and two databases, if playbook status has inspected them."""
     machines = task_vars["hostvars"]
     nodes = identity.seen({host: machines[host].get("status_services") or {} for host in plan["hosts"]})
     two = two_databases(nodes, plan)
-    # The last word about a node can be older than its last start.
+    # The reason for which a node exited can be older than its last start.
     silent_nodes = {name: node for name, node in nodes.items() if name not in answering}
     return [*start_failures.problems(silent_nodes), *([two] if two else [])]

@@ -22,25 +22,41 @@ class ActionModule(ControllerAction):
     spec: t.ClassVar = {"registered": {"type": "str"}, "table": {"type": "bool", "default": False}}
 
     def work(self, params: Result) -> Result:
-        hosts, hostvars = self.plan["hosts"], self.variables["hostvars"]
-        registered = {host: hostvars[host].get(params["registered"] or "", {}) for host in hosts}
-        registered = {host: result.get("noted", result) for host, result in registered.items()}  # of es_servers
-        found = {host: result for host, result in registered.items() if "jobs" in result}
+        hosts = self.plan["hosts"]
+        infos = self._read_registered(params["registered"] or "")
         scheduled = {host: self._find_jobs(host) for host in hosts}
-        problems = list(backups.find_problems(found))
-        for host, machine in found.items():
-            for job, last in machine["jobs"].items():
-                if last["code"] and job in scheduled[host]:  # the note stays when a timer is removed
-                    problems.append(results.problem(job, last["text"], host, settings.prefix(hosts[host])))
-        unread = [host for host in hosts if host not in found]
-        problems += self._ask([host for host in unread if scheduled[host] or not params["registered"]])
+        unread = [host for host in hosts if host not in infos]
+        problems = [
+            *backups.find_problems(infos),
+            *self._find_failed_jobs(infos, scheduled),
+            *self._ask([host for host in unread if scheduled[host] or not params["registered"]]),
+        ]
         is_scheduled = any(units.BACKUP in jobs for jobs in scheduled.values())
-        summary = backups.summarize(found, unread, is_scheduled=is_scheduled)
+        summary = backups.summarize(infos, unread, is_scheduled=is_scheduled)
         facts = [problem.facts() for problem in problems]
         if params["table"]:
-            for line in (*backups.tabulate(found), *problem_lines(facts)):
+            for line in (*backups.tabulate(infos), *problem_lines(facts)):
                 show(line)
         return {"changed": False, "problems": facts, "backups": [fact._asdict() for fact in summary]}
+
+    def _read_registered(self, variable: str) -> backups.Found:
+        """Return the result of es_backup_info of each machine that has registered one in this variable."""
+        infos = {}
+        for host in self.plan["hosts"]:
+            result = self.variables["hostvars"][host].get(variable, {})
+            info = result.get("noted", result)  # es_servers returns it as noted
+            if "jobs" in info:
+                infos[host] = info
+        return infos
+
+    def _find_failed_jobs(
+        self, infos: backups.Found, scheduled: t.Mapping[str, t.Collection[str]]
+    ) -> t.Iterator[Problem]:
+        """Yield a problem for each scheduled job whose last run was refused or failed."""
+        for host, info in infos.items():
+            for job, last in info["jobs"].items():
+                if last["code"] and job in scheduled[host]:  # the result stays when a timer is removed
+                    yield results.problem(job, last["text"], host, settings.prefix(self.plan["hosts"][host]))
 
     def _find_jobs(self, host: str) -> t.Collection[str]:
         """Return the jobs that the inventory, or the play, gives to a machine."""
@@ -53,8 +69,12 @@ class ActionModule(ControllerAction):
     def _ask(self, hosts: t.Collection[str]) -> list[Problem]:
         """Return the failed jobs that the managers and exporters of these machines serve."""
         plan = self.plan
-        managers = {each["host"]: each["address"] for each in plan["endpoints"] if each["kind"] == "manager"}
-        exporters = {host: each["exporter"]["listen"] for host, each in plan["hosts"].items() if each["exporter"]}
+        managers = {
+            endpoint["host"]: endpoint["address"] for endpoint in plan["endpoints"] if endpoint["kind"] == "manager"
+        }
+        exporters = {
+            host: machine["exporter"]["listen"] for host, machine in plan["hosts"].items() if machine["exporter"]
+        }
         listening = {host: addresses[0] for host, addresses in exporters.items() if addresses}
         served = {host: address for host, address in {**listening, **managers}.items() if host in hosts}
         requests = [sweep.Request(Endpoint.parse(address), "/metrics") for address in served.values()]

@@ -1,5 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Brings one machine to the plan: the work of several modules as one task, which prints one line."""
+"""Brings one machine to the plan: the work of several modules as one task, which prints one line.
+
+Each module costs a transfer and a start of Python on the machine. To save about one second in each run of playbook
+site, the calls of es_distribution and es_config are queued, and merged with the first call of es_service: the module
+es_machine then runs all three in one process, in the same order.
+
+- Calls are queued only if a service is started afterwards, and the software and the account exist already.
+- A call of any other module first runs the queued ones one by one, so the order never changes.
+- If es_distribution needs a file from the controller, the merged call stops there, and all three run one by one.
+"""
 
 from __future__ import annotations
 
@@ -20,27 +29,27 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.zipapp import m
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import MachinePlan, ManagerPlan
 
-# What can wait until es_service runs, and is then done in its process.
-CAN_WAIT = ("es_distribution", "es_config")
+# The modules whose calls can be queued and merged with es_service. No part uses their results.
+QUEUED_MODULES = ("es_distribution", "es_config")
 # The exporter is a built-in manager, whose options are those of 5.x with any version of the nodes.
 EXPORTER_VERSION = "5.0.11"
 
 
 class ActionModule(Action):
-    """The whole of es_machine. Each part is the module that does it, with its arguments from the plan."""
+    """Calls the module for each part, with its arguments from the plan."""
 
     def act(self) -> Result:
         result: Result = {}
-        self._done: list[Result] = []
+        self._results: list[Result] = []  # of the modules that have run
         self._machine: MachinePlan = self.plan["hosts"][self.host]
         _valid, params = self.validate_argument_spec(ARGUMENTS)
-        self._waiting: dict[str, Result] = {}
-        self._joins = self._can_join(params)
+        self._queue: dict[str, Result] = {}  # module -> its arguments
+        self._is_queuing = self._can_merge(params)
         parts = {
-            "software": lambda: self._software(params["copy_of"]),
-            "certificates": self._certificates,
-            "files": lambda: self._files(params["suffix"]),
-            "services": lambda: self._services(params["cluster"], start_empty=params["start_empty"]),
+            "software": lambda: self._install_software(params["copy_of"]),
+            "certificates": self._install_certificates,
+            "files": lambda: self._write_files(params["suffix"]),
+            "services": lambda: self._start_services(params["cluster"], start_empty=params["start_empty"]),
         }
         try:
             if "certificates" in params["parts"]:
@@ -49,54 +58,53 @@ class ActionModule(Action):
                 result.update(parts[name]() or {})
         except _PartFailed as error:
             return {**result, **error.result}
-        diffs = [each["diff"] for each in self._done if each.get("diff")]
-        commands = [command for each in self._done for command in each.get("commands", ())]
-        return {
-            **result,
-            "changed": any(each.get("changed") for each in self._done),
-            "diff": [each for diff in diffs for each in (diff if isinstance(diff, list) else [diff])],
-            "warnings": [warning for each in self._done for warning in each.get("warnings", ())],
-            **({"commands": commands} if commands else {}),
-        }
+        return {**result, **_combine(self._results)}
 
-    def _can_join(self, params: Result) -> bool:
-        """Whether one process can do it all: where the software is there, hardly anything has to be brought."""
+    def _can_merge(self, params: Result) -> bool:
+        """Tell whether to queue calls: a service will be started, and probably no file has to be transferred."""
         look = self.variables.get("preflight_look") or {}
         is_there = look.get("software_installed") and not look.get("absent_user") and not look.get("absent_group")
         starts = "services" in params["parts"] and not params["start_empty"] and services(self._machine)
         return bool(is_there and starts and self._machine["platform"] == "linux")
 
-    def _do(self, name: str, arguments: Result) -> Result:
-        """The result of a module without the arguments that are None; _PartFailed ends the task with its error."""
-        given = {option: value for option, value in arguments.items() if value is not None}
-        if self._joins and name in CAN_WAIT:
-            self._waiting[name] = self.with_defaults(f"eventstore.cluster.{name}", given)
+    def _call(self, name: str, arguments: Result) -> Result:
+        """Run a module without the arguments that are None, or queue the call; a queued call returns nothing."""
+        arguments = {option: value for option, value in arguments.items() if value is not None}
+        if self._is_queuing and name in QUEUED_MODULES:
+            self._queue[name] = self.apply_defaults(f"eventstore.cluster.{name}", arguments)
             return {}
-        waiting, self._waiting = self._waiting, {}
+        queued, self._queue = self._queue, {}
         if name == "es_service":
-            self._joins = False
-            if waiting and self._together(waiting, given):
-                return self._done[-1]
-        for each, its in waiting.items():
-            self._run(each, its)
-        return self._run(name, given)
+            self._is_queuing = False  # no later call is sure to empty the queue
+            result = self._run_merged(queued, arguments) if queued else None
+            if result is not None:
+                return result
+        for queued_name, queued_arguments in queued.items():
+            self._run_alone(queued_name, queued_arguments)
+        return self._run_alone(name, arguments)
 
-    def _run(self, name: str, given: Result, **how: t.Any) -> Result:
-        result = self.step(name, given, **how)
-        if result.get("failed") or result.get("unreachable"):
-            raise _PartFailed(result)
-        self._done.append(result)
+    def _run_alone(self, name: str, arguments: Result) -> Result:
+        """Run one module now, and record its result; raise _PartFailed if it fails."""
+        result = self.run_step(name, arguments)
+        _require_success(result)
+        self._results.append(result)
         return result
 
-    def _together(self, waiting: dict[str, Result], given: Result) -> bool:
-        """Run es_service after what waits for it; False if that needs something of the controller first."""
-        result = self._run("es_service", given, make=functools.partial(_Joined, waiting))
-        self._done.pop()
-        *before, last = result.pop("results", [None])
-        self._done += [*before, {**result, **last}] if last else []
-        return last is not None
+    def _run_merged(self, queued: dict[str, Result], arguments: Result) -> Result | None:
+        """Run the queued modules and es_service in one process, record their results, and return that of es_service.
 
-    def _software(self, copy_of: str | None) -> None:
+        Return None if es_distribution needs a file from the controller, in which case the others have not run.
+        """
+        merged = self.run_step("es_service", arguments, make=functools.partial(_MergedAction, queued))
+        _require_success(merged)
+        if "results" not in merged:
+            return None
+        *queued_results, service_result = merged.pop("results")
+        result = {**merged, **service_result}  # with the warnings of the process
+        self._results += [*queued_results, result]
+        return result
+
+    def _install_software(self, copy_of: str | None) -> None:
         if not services(self._machine):  # it leaves the cluster
             return
         software, owner = self._machine["software"], self._machine["user"] or None
@@ -111,9 +119,9 @@ class ActionModule(Action):
             "checksum": software["checksum"] or None,
             "executable": software["executable"],
         }
-        self._account(wanted)
-        program = self._manager()
-        self._do(
+        self._create_account(wanted)
+        program = self._find_manager_path()
+        self._call(
             "es_distribution",
             {
                 **wanted,
@@ -126,49 +134,49 @@ class ActionModule(Action):
             },
         )
 
-    def _account(self, software: Result) -> None:
+    def _create_account(self, software: Result) -> None:
         """Create the account of the services, where preflight has found none."""
         look = self.variables.get("preflight_look") or {}
         user, group = look.get("absent_user"), look.get("absent_group")
         if (user or group) and (software["url"] or software["package"]):
-            self._do("es_distribution", software)  # checks the archive before anything else is created
+            self._call("es_distribution", software)  # checks the archive before anything else is created
         if group:
-            self._do("ansible.builtin.group", {"name": group, "system": True})
+            self._call("ansible.builtin.group", {"name": group, "system": True})
         if user:
             account = {"name": user, "group": self._machine["group"] or user, "home": look["absent_home"]}
-            self._do(
+            self._call(
                 "ansible.builtin.user",
                 {**account, "system": True, "create_home": False, "shell": "/usr/sbin/nologin"},
             )
 
-    def _manager(self) -> str:
-        """Where the built-in manager is installed; on Windows the vendor's archive holds the manager."""
-        needed = self._machine["manager"] or self._machine["exporter"] or settings.schedules(self._variables())
+    def _find_manager_path(self) -> str:
+        """Return the path of the built-in manager; empty if unused, as on Windows, which has the vendor's."""
+        needed = self._machine["manager"] or self._machine["exporter"] or settings.schedules(self._read_schedules())
         return settings.program(self._machine) if needed and self._machine["platform"] == "linux" else ""
 
-    def _variables(self) -> Result:
-        """Those of the inventory for the timers, also without a time, which removes them."""
+    def _read_schedules(self) -> Result:
+        """Return the schedules that the inventory sets, also the empty ones, which remove their timers."""
         given = {name: self.variables[name] for name in settings.SCHEDULES.values() if name in self.variables}
         return t.cast("Result", self._templar.template(given))
 
-    def _certificates(self) -> None:
+    def _install_certificates(self) -> None:
         if self._machine["certificates"]:
-            self._do("es_certificates", {})
+            self._call("es_certificates", {})
 
     def _require_trust(self) -> None:
-        """_PartFailed where no running node would accept the certificate of the one that is about to start here."""
+        """Raise _PartFailed if no running node would accept the certificate of the node that is about to start."""
         look = self.variables.get("preflight_look") or {}
         seen = self.variables.get("ansible_facts", {}).get("es_gossip") or {}
         runs_here = any(node["running"] for node in look.get("nodes", ()))
         runs_elsewhere = any(member["answers"] for member in seen.get("members", ()))
         if runs_here or not runs_elsewhere or not self._machine["certificates"]:
             return
-        found = self.step("es_certificates", {}, check=True)
-        if not found.get("changed"):
-            found = self.step("es_certificates", {"state": "tried"})
-        refused = found.get("refused_by") or {}
+        trial = self.run_step("es_certificates", {}, check=True)
+        if not trial.get("changed"):
+            trial = self.run_step("es_certificates", {"state": "tried"})
+        refused = trial.get("refused_by") or {}
         if refused and all(refused.values()):
-            others = ",".join(dict.fromkeys(each.partition("/")[0] for each in refused))
+            others = ",".join(dict.fromkeys(node.partition("/")[0] for node in refused))
             text = (
                 f"the node of {self.host} could not join the cluster with the certificate planned for it: "
                 f"{'; '.join(map(' '.join, refused.items()))}. Nothing was changed on {self.host}. Run playbook "
@@ -177,15 +185,15 @@ class ActionModule(Action):
             )
             raise _PartFailed({"failed": True, "msg": text})
 
-    def _files(self, suffix: str) -> None:
+    def _write_files(self, suffix: str) -> None:
         if services(self._machine):
             given = {"version": self.plan["version"], "files": files(self._machine, suffix), "backup": not suffix}
-            self._do("es_config", given)
+            self._call("es_config", given)
         if self._machine["urlacls"]:
-            self._do("es_urlacl", {"urls": self._machine["urlacls"]})
+            self._call("es_urlacl", {"urls": self._machine["urlacls"]})
 
-    def _services(self, cluster: Result | None, *, start_empty: bool) -> Result:
-        """Start them, then reload what needs no restart, and set up what goes with them."""
+    def _start_services(self, cluster: Result | None, *, start_empty: bool) -> Result:
+        """Start the services, reload what needs no restart, and set up the exporter and the timers."""
         common = {
             "provider": self.plan["provider"],
             "version": self.plan["version"],
@@ -195,55 +203,76 @@ class ActionModule(Action):
             "timeout": self._machine["timeout"],
             "cluster": cluster,
         }
-        found = []
-        for each in services(self._machine):
-            given = {name: value for name, value in each.items() if name != "files"}
-            done = self._do("es_service", {**common, **given, "start_empty": start_empty})
+        results = []
+        for service in services(self._machine):
+            given = {name: value for name, value in service.items() if name != "files"}
+            done = self._call("es_service", {**common, **given, "start_empty": start_empty})
             if done.get("reload_needed"):
-                done = {**done, **self._do("es_service", {**common, **given, "state": "reloaded"})}
-            found.append({**done, "item": each["name"]})
+                done = {**done, **self._call("es_service", {**common, **given, "state": "reloaded"})}
+            results.append({**done, "item": service["name"]})
         if self._machine["exporter"]:
-            self._exporter(self._machine["exporter"], {**common, "version": EXPORTER_VERSION, "cluster": None})
-        if found and self._variables():
-            self._do("es_timers", {})
-        units = [each["item"] for each in found if each.get("unit")]
+            self._set_up_exporter(self._machine["exporter"], {**common, "version": EXPORTER_VERSION, "cluster": None})
+        if results and self._read_schedules():
+            self._call("es_timers", {})
+        units = [result["item"] for result in results if result.get("unit")]
         if not units:
-            return {"results": found}
-        # Updates that no one asked for stay away from them.
-        patched = self._do("es_patch", {"update": False, "services": units})
-        return {"results": found, "unattended_reboot": patched.get("unattended_reboot", "")}
+            return {"results": results}
+        # Keep automatic updates from restarting these services.
+        patched = self._call("es_patch", {"update": False, "services": units})
+        return {"results": results, "unattended_reboot": patched.get("unattended_reboot", "")}
 
-    def _exporter(self, exporter: ManagerPlan, common: Result) -> None:
+    def _set_up_exporter(self, exporter: ManagerPlan, common: Result) -> None:
         """Start the exporter of metrics, or remove it where it has no port."""
         config, listed = exporter["config"], exporter["watchdog"]
         given = {**common, "name": exporter["service"], "kind": "manager", "config": config}
         if not exporter["listen"]:
-            self._do("es_service", {**given, "state": "absent"})
+            self._call("es_service", {**given, "state": "absent"})
             for path in (config, listed["path"]):
-                self._do("ansible.builtin.file", {"path": path, "state": "absent"})
+                self._call("ansible.builtin.file", {"path": path, "state": "absent"})
             return
-        self._do("es_watchdog", dict(listed))
+        self._call("es_watchdog", dict(listed))
         # es_config refuses the port 0, with which a server would not start.
-        self._do("ansible.builtin.copy", {"content": to_nice_yaml(exporter["options"]), "dest": config, "mode": "0644"})
+        self._call(
+            "ansible.builtin.copy", {"content": to_nice_yaml(exporter["options"]), "dest": config, "mode": "0644"}
+        )
         started = {**given, "executable": exporter["program"]}
-        if self._do("es_service", started).get("restart_needed"):  # it runs no node
-            self._do("es_service", {**started, "state": "restarted"})
+        if self._call("es_service", started).get("restart_needed"):  # it runs no node
+            self._call("es_service", {**started, "state": "restarted"})
 
 
-class _Joined(es_service.ActionModule):
-    """es_service, with the work of the modules ``before`` it in the same process."""
+def _require_success(result: Result) -> None:
+    if result.get("failed") or result.get("unreachable"):
+        raise _PartFailed(result)
 
-    def __init__(self, before: dict[str, Result], **given: t.Any) -> None:
+
+def _combine(results: t.Sequence[Result]) -> Result:
+    """Return changed, diff, warnings and commands of the task, from the results of its modules."""
+    diffs: list[Result] = []
+    warnings: list[str] = []
+    commands: list[str] = []
+    for result in results:
+        diff = result.get("diff") or []
+        diffs += diff if isinstance(diff, list) else [diff]
+        warnings += result.get("warnings", ())
+        commands += result.get("commands", ())
+    combined = {"changed": any(result.get("changed") for result in results), "diff": diffs, "warnings": warnings}
+    return {**combined, "commands": commands} if commands else combined
+
+
+class _MergedAction(es_service.ActionModule):
+    """The action of es_service, which sends the ``queued`` calls and its own to the module es_machine."""
+
+    def __init__(self, queued: dict[str, Result], **given: t.Any) -> None:
         super().__init__(**given)
-        self._before = before
+        self._queued = queued
 
-    def module(self, arguments: Result | None = None, **how: t.Any) -> Result:
+    def run_module(self, arguments: Result | None = None, **how: t.Any) -> Result:
         del arguments
-        for program in self._before.get("es_distribution", {}).get("programs", ()):
+        for program in self._queued.get("es_distribution", {}).get("programs", ()):
             program["checksum"] = checksum(program["src"])
-        steps = json.dumps({**self._before, "es_service": self._task.args})
+        steps = json.dumps({**self._queued, "es_service": self._task.args})
         given = {"parts": ["services"], "steps": steps}
-        return super().module(given, module_name="eventstore.cluster.es_machine", **how)
+        return super().run_module(given, module_name="eventstore.cluster.es_machine", **how)
 
 
 class _PartFailed(Exception):

@@ -17,7 +17,7 @@ if t.TYPE_CHECKING:
 
 
 class ActionModule(ControllerAction):
-    """Makes another node the leader, or says which machine has to be restarted for that."""
+    """Makes another node the leader, or returns the machine that has to be restarted for that."""
 
     spec = (
         query.PARTS
@@ -29,7 +29,7 @@ class ActionModule(ControllerAction):
     rules = query.RULES
 
     def work(self, params: Result) -> Result:
-        trust = self.trusted(params["tls"])
+        trust = self.load_trust(params["tls"])
         look = nodes.Look(params["endpoints"], params["cluster_size"], trust)
         cluster = election.awaited(look)
         if cluster.master is None or not (cluster.has_quorum and cluster.agreed):
@@ -41,9 +41,9 @@ class ActionModule(ControllerAction):
         if cluster.master in wanted:
             return {"changed": False, "before": before, "after": before, "restart": ""}
         if not cluster.is_modern:
-            return self._by_restart(cluster, wanted)
+            return self._plan_restart(cluster, wanted)
         post = nodes.operator(cluster, trust, params["user"], params["password"] or "")
-        show(f"{before} {'would hand' if self._task.check_mode else 'hands'} over: {nodes.RESIGN_COST}")
+        show(f"{before} {'would resign' if self._task.check_mode else 'resigns'}: {nodes.RESIGN_COST}")
         if self._task.check_mode:
             return {"changed": True, "before": before, "after": "", "restart": ""}
         to = [node.key for node in wanted] if params["machine"] else []
@@ -56,7 +56,7 @@ class ActionModule(ControllerAction):
             "warnings": result.warnings,
         }
 
-    def _by_restart(self, cluster: ClusterView, wanted: list[ServerView]) -> Result:
+    def _plan_restart(self, cluster: ClusterView, wanted: list[ServerView]) -> Result:
         problem = nodes.restart_refusal(cluster, wanted)
         if problem:
             raise ServiceError.of(problem)

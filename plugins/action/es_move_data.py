@@ -13,6 +13,7 @@ class ActionModule(HostAction):
 
     on_windows_hint = "Stop the node, copy its data, change eventstore_data_dir, and run eventstore.cluster.site"
 
-    def lines(self, result: Result) -> t.Iterator[str]:
-        for each in result["moves"] if self._task.check_mode else ():
-            yield f"the data of {each['from']} would move to {each['to']}"
+    def describe(self, result: Result) -> t.Iterator[str]:
+        if self._task.check_mode:
+            for move in result["moves"]:
+                yield f"the data of {move['from']} would move to {move['to']}"

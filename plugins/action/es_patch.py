@@ -33,7 +33,7 @@ class ActionModule(HostAction):
             )
         return result
 
-    def lines(self, result: Result) -> t.Iterator[str]:
+    def describe(self, result: Result) -> t.Iterator[str]:
         if not self._task.args.get("update", True):
             return
         updates, reboot = result["updates"], result["reboot"]

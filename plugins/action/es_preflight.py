@@ -34,28 +34,28 @@ if t.TYPE_CHECKING:
 
 
 class ActionModule(HostAction):
-    """Sends the time and the plan without its secrets, looks at the archive, and names the host in the problems."""
+    """Sends the time and the plan without its secrets, checks the archive, and names the host in the problems."""
 
     _supports_async = False
 
     def act(self) -> Result:
-        return self._together() if "together" in self._task.args else super().act()
+        return self._check_all_machines() if "together" in self._task.args else super().act()
 
-    def _together(self) -> Result:
-        """Ask the nodes, and check what all machines together say against a change."""
+    def _check_all_machines(self) -> Result:
+        """Ask the nodes, and fail if their answers and the results of all machines forbid a change."""
         _valid, params = self.validate_argument_spec(ARGUMENTS, **RULES)
         given, plan = params["together"], self.plan
         hosts, hostvars = self.variables["ansible_play_hosts_all"], self.variables["hostvars"]
         self._refuse_holds(given.pop("hold"), given.pop("release_hold"))
         warnings = []
-        if given.pop("certificates") and any(each["certificates"] for each in plan["hosts"].values()):
-            warnings = self.step("es_certificates", {"state": "checked"})["warnings"]
+        if given.pop("certificates") and any(machine["certificates"] for machine in plan["hosts"].values()):
+            warnings = self.run_step("es_certificates", {"state": "checked"})["warnings"]
         cluster = es_running_plan(plan, hostvars)["cluster"]
-        found = self.step("es_gossip_facts", {"cluster": cluster, "await_election": True})
+        found = self.run_step("es_gossip_facts", {"cluster": cluster, "await_election": True})
         if not found.get("failed"):
             problems = es_machine_problems(found["ansible_facts"]["es_gossip"], plan, hosts, hostvars, **given)
             if problems:
-                raise TaskFailure("\n".join(problem_lines(problems)), codes=[each["code"] for each in problems])
+                raise TaskFailure("\n".join(problem_lines(problems)), codes=[problem["code"] for problem in problems])
         return {**found, "warnings": warnings}
 
     def _refuse_holds(self, operation: str, release_hold: str) -> None:
@@ -72,28 +72,28 @@ class ActionModule(HostAction):
         if found:
             raise TaskFailure("\n".join(problem_lines(problem.facts() for problem in found)), codes=[holds.HELD])
 
-    def _key_problem(self) -> t.Iterator[ProblemFacts]:
-        """Why the machine's own key does not fit, where the controller has none for it."""
+    def _check_key(self) -> t.Iterator[ProblemFacts]:
+        """Yield a problem if the controller has no key for the machine, and the machine's own does not match."""
         with contextlib.suppress(TaskFailure):  # what is wrong on the controller is said once, for all machines
-            if self.host in self.step("es_certificates", {"state": "checked"})["keyless"]:
-                found = self.step("es_certificates", {"part": "authorities"}, check=True)  # its certificate stays
+            if self.host in self.run_step("es_certificates", {"state": "checked"})["keyless"]:
+                found = self.run_step("es_certificates", {"part": "authorities"}, check=True)  # its certificate stays
                 if found.get("failed"):
                     yield Problem("no-key", f"the certificates cannot be used: {found['msg']}", "").facts()
 
     def run_on_posix(self) -> Result:
-        params = self.checked(ARGUMENTS, **RULES)
-        plan = _without_secrets(params["plan"])
-        result = self.module({"plan": plan, "controller_time": time.time()})
+        params = self.read_arguments(ARGUMENTS, **RULES)
+        plan = _strip_secrets(params["plan"])
+        result = self.run_module({"plan": plan, "controller_time": time.time()})
         if "python" in result:
-            result["problems"] = [_unfit(**result.pop("python")).facts()]
+            result["problems"] = [_describe_unfit_python(**result.pop("python")).facts()]
         if params["certificates"] and plan.get("certificates"):
-            result["problems"] += self._key_problem()
-        return self._named(result, params["plan"])
+            result["problems"] += self._check_key()
+        return self._complete_problems(result, params["plan"])
 
     def on_windows(self, host: Host) -> Result:
         from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import preflight
 
-        plan = self.checked(ARGUMENTS, **RULES)["plan"]
+        plan = self.read_arguments(ARGUMENTS, **RULES)["plan"]
         result = preflight.inspect(host, plan)
         given = {name: self.variables.get(name) for name in settings.SCHEDULES.values()}
         for name, schedule in self._templar.template(given).items():
@@ -102,17 +102,17 @@ class ActionModule(HostAction):
                 result["problems"].append(
                     Problem("not-for-windows", f"{name} is set, and Windows has no timers", hint).facts()
                 )
-        return self._named(result, plan)
+        return self._complete_problems(result, plan)
 
-    def _named(self, result: Result, plan: Result) -> Result:
-        """The result with what is wrong with an archive that the host needs, and the host in all problems."""
+    def _complete_problems(self, result: Result, plan: Result) -> Result:
+        """Add the problems of an archive that the host needs, and name the host in all problems."""
         if result.get("software_installed") is False:
-            result["problems"] += self._archive_problems(plan["software"])
+            result["problems"] += self._check_archive(plan["software"])
         for problem in [*result.get("problems", []), *result.get("unreached_peers", [])]:
             problem["where"] = ": ".join(filter(None, (self.host, problem["where"])))
         return result
 
-    def _archive_problems(self, software: t.Mapping[str, t.Any]) -> t.Iterator[ProblemFacts]:
+    def _check_archive(self, software: t.Mapping[str, t.Any]) -> t.Iterator[ProblemFacts]:
         given = str(software.get("archive") or "")
         if not given or "://" in given:
             return
@@ -133,8 +133,8 @@ class ActionModule(HostAction):
             ).facts()
 
 
-def _unfit(path: str, version: str, is_old: bool) -> Problem:
-    """Why the machine's Python runs no module of this collection."""
+def _describe_unfit_python(path: str, version: str, is_old: bool) -> Problem:
+    """Return the reason why the machine's Python cannot run the modules of this collection."""
     if is_old:
         return Problem(
             "python-old",
@@ -148,18 +148,18 @@ def _unfit(path: str, version: str, is_old: bool) -> Problem:
     )
 
 
-def _without_secrets(plan: Result) -> Result:
-    """The plan as the module needs it: options can hold passwords, and so can the environment and a URL."""
+def _strip_secrets(plan: Result) -> Result:
+    """Return only what the module needs of the plan: options, the environment and a URL can hold passwords."""
     software = plan.get("software") or {}
     return {
         **plan,
         "software": {**software, "archive": bool(software.get("archive"))},
-        "nodes": [_service(node, "database", software) for node in plan.get("nodes") or []],
-        "manager": _service(plan["manager"], "manager", software) if plan.get("manager") else None,
+        "nodes": [_strip_service(node, "database", software) for node in plan.get("nodes") or []],
+        "manager": _strip_service(plan["manager"], "manager", software) if plan.get("manager") else None,
     }
 
 
-def _service(service: Result, kind: str, software: t.Mapping[str, t.Any]) -> Result:
+def _strip_service(service: Result, kind: str, software: t.Mapping[str, t.Any]) -> Result:
     known = option_set(kind, ntpath.basename(software["home"]))
     needed = {*planned.WHERE, *in_use.together(known)}
     options = {name: value for name, value in service["options"].items() if name in needed}

@@ -17,5 +17,5 @@ class ActionModule(DefinitionsAction):
         "reset": {"type": "list", "elements": "str", "default": []},
     }
 
-    def wanted(self, params: Result) -> list[queries.Query]:
+    def read_definitions(self, params: Result) -> list[queries.Query]:
         return wanted_projections(self, params["projections"], params["reset"])

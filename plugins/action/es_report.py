@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Shows a cluster, or lines, in the terminal and writes a page; on the controller, without a connection to the host."""
+"""Shows a cluster, or lines, in the terminal and writes the HTML report; runs on the controller only."""
 
 from __future__ import annotations
 
@@ -64,31 +64,36 @@ class ActionModule(ControllerAction):
     def work(self, params: Result) -> Result:
         result: Result = {"changed": False}
         if params["path"] and not (params["gossip"] or params["wait"]):
-            raise TaskFailure("path needs gossip or wait: the page shows a cluster")
+            raise TaskFailure("path needs gossip or wait: the HTML report shows a cluster")
         if params["wait"]:
-            result = self._waited(params)
+            result = self._wait_and_summarize(params)
             if not (params["wait"]["show"] or params["failure"]):
                 return {**result, "lines": []}
-        gossip = params["gossip"]
-        plan: t.Any = self.plan if gossip else None
-        *notes, done = params["outcome"] or [""]
-        is_idle = params["wait"] and gossip["healthy"] and not _changes(self.variables)
-        if is_idle and done and all(line.startswith("- ") for line in notes):
-            lines = [*map(overview.Line, notes), *overview.sentence(gossip, done)]
-        else:
-            lines = [*(self._table(params, plan) if gossip else []), *map(overview.Line, params["outcome"])]
+        lines = self._compose_lines(params)
         lines += [overview.Line(f"{fact['name']}: {fact['value']}", fact["tone"]) for fact in params.get("backups", ())]
         for line in lines:
-            show(line.text, color=_colour(line.tone))
+            show(line.text, color=_choose_colour(line.tone))
         if params["path"]:
-            page = render(gossip, plan, failure=params["failure"], **_of_the_play(params, self.variables))
-            show(f"Page written to {_write(params['path'], page)}")
+            page = render(
+                params["gossip"], self.plan, failure=params["failure"], **_collect_play_details(params, self.variables)
+            )
+            show(f"HTML report written to {_write(params['path'], page)}")
         if params["failure"]:
             raise TaskFailure(params["failure"])
         return {**result, "lines": [line.text for line in lines]}
 
-    def _waited(self, params: Result) -> Result:
-        """Wait for the cluster, and add what there is to say of it and of the play to ``params``."""
+    def _compose_lines(self, params: Result) -> list[overview.Line]:
+        """Return the table and the outcome; one sentence in their place if the cluster is healthy and unchanged."""
+        gossip = params["gossip"]
+        *notes, done = params["outcome"] or [""]
+        is_idle = params["wait"] and gossip["healthy"] and not _has_changes(self.variables)
+        if is_idle and done and all(line.startswith("- ") for line in notes):
+            return [*map(overview.Line, notes), *overview.sentence(gossip, done)]
+        table = self._make_table(params, self.plan) if gossip else []
+        return [*table, *map(overview.Line, params["outcome"])]
+
+    def _wait_and_summarize(self, params: Result) -> Result:
+        """Wait for the cluster, and add its state and the summary of the play to ``params``."""
         plan, wait, check = self.plan, params["wait"], bool(self._task.check_mode)
         asked = {
             "cluster": plan["cluster"],
@@ -99,18 +104,18 @@ class ActionModule(ControllerAction):
             "copying": True,  # a new or emptied node can take hours
             "fail": False,  # the table comes first, then an error of one sentence
         }
-        found = self.step("es_gossip_facts", asked)
-        if found.get("failed"):
-            raise TaskFailure(found["msg"])
+        answer = self.run_step("es_gossip_facts", asked)
+        if answer.get("failed"):
+            raise TaskFailure(answer["msg"])
         known = self.variables
-        known["ansible_facts"] = {**known["ansible_facts"], **found["ansible_facts"]}
+        known["ansible_facts"] = {**known["ansible_facts"], **answer["ansible_facts"]}
         looked = {name: wait[name] for name in ("user", "password", "enable") if wait[name]}
-        result = self.step("es_health", {**looked, "support": wait["status"]})
+        result = self.run_step("es_health", {**looked, "support": wait["status"]})
         gossip = result["ansible_facts"]["es_gossip"]
         if wait["status"]:
-            jobs = self.step("es_jobs", {"registered": "status_services"})
+            jobs = self.run_step("es_jobs", {"registered": "status_services"})
             params["backups"] = jobs.get("backups", [])
-            gossip["problems"] += [*self._more_problems(gossip, wait), *jobs["problems"], *wait["problems"]]
+            gossip["problems"] += [*self._find_drift(gossip, wait), *jobs["problems"], *wait["problems"]]
         hosts, left = known["ansible_play_hosts_all"], wait["finished"]
         told = summary(
             gossip,
@@ -120,7 +125,7 @@ class ActionModule(ControllerAction):
             known["hostvars"],
             done=wait["done"],
             check=check,
-            not_met=found.get("not_met", ""),
+            not_met=answer.get("not_met", ""),
             version=wait["version"],
         )
         params["gossip"] = gossip
@@ -134,32 +139,36 @@ class ActionModule(ControllerAction):
             params["failure"] = f"{verdict}. Not healthy: {codes}. The remedies are listed above."
         return result
 
-    def _more_problems(self, gossip: Result, wait: Result) -> t.Iterator[Result]:
-        """Options of running nodes that differ from the plan."""
+    def _find_drift(self, gossip: Result, wait: Result) -> t.Iterator[Result]:
+        """Yield a problem for each option of a running node that differs from the plan."""
         # A node that does not answer is a problem already, and so is a wrong password.
         is_refused = any(problem["code"] == "options-unknown" for problem in gossip["problems"])
         if wait["password"] and not is_refused and any(member["answers"] for member in gossip["members"]):
             given = {name: wait[name] for name in ("user", "password") if wait[name]}
             silent = [member["name"] for member in gossip["members"] if not member["answers"]]
-            yield from self.step("es_drift", given, make=functools.partial(es_drift.Answering, silent))["problems"]
+            yield from self.run_step("es_drift", given, make=functools.partial(es_drift.Answering, silent))["problems"]
 
-    def _table(self, params: Result, plan: t.Any) -> list[overview.Line]:
-        if self._task.check_mode and params["outcome"] and overview.is_new(params["gossip"], _running(self.variables)):
+    def _make_table(self, params: Result, plan: t.Any) -> list[overview.Line]:
+        if (
+            self._task.check_mode
+            and params["outcome"]
+            and overview.is_new(params["gossip"], _find_running(self.variables))
+        ):
             return [overview.Line(f"{plan['cluster_name']}: no server runs yet")]
         is_status = bool(params["wait"]) and params["wait"]["status"]
         return overview.table(params["gossip"], plan, brief=is_status and params["gossip"]["healthy"])
 
 
-def _changes(variables: Result) -> bool:
-    """Whether the play has changed a machine, or would in check mode."""
-    every = variables["hostvars"]
-    return any(every[host].get(REGISTERED, {}).get("changed") for host in variables["ansible_play_hosts_all"])
+def _has_changes(variables: Result) -> bool:
+    """Tell whether the play has changed a machine, or would in check mode."""
+    hostvars = variables["hostvars"]
+    return any(hostvars[host].get(REGISTERED, {}).get("changed") for host in variables["ansible_play_hosts_all"])
 
 
-def _running(variables: Result) -> dict[str, bool]:
-    """Whether a server runs, for each machine that preflight has looked at."""
-    every = variables.get("hostvars", {})
-    looks = {host: every[host].get("preflight_look") or {} for host in variables.get("ansible_play_hosts_all", [])}
+def _find_running(variables: Result) -> dict[str, bool]:
+    """Map each machine that preflight has inspected to whether a server runs there."""
+    hostvars = variables.get("hostvars", {})
+    looks = {host: hostvars[host].get("preflight_look") or {} for host in variables.get("ansible_play_hosts_all", [])}
     return {
         host: bool(look.get("running")) or any(node.get("running") for node in look["nodes"])
         for host, look in looks.items()
@@ -167,19 +176,19 @@ def _running(variables: Result) -> dict[str, bool]:
     }
 
 
-def _colour(tone: str) -> str | None:
+def _choose_colour(tone: str) -> str | None:
     return getattr(constants, _COLOURS[tone]) if tone in _COLOURS else None
 
 
-def _of_the_play(params: Result, variables: Result) -> Result:
-    """What the hosts of this play have registered: notes of preflight, and what happened in each turn."""
+def _collect_play_details(params: Result, variables: Result) -> Result:
+    """Return the arguments of ``render`` that the hosts have registered: notes, and their restarts."""
     hosts, after = variables.get("ansible_play_hosts_all", []), params["gossip"].get("watched")
-    found = {str(host): variables["hostvars"][host] for host in hosts}
-    looks = {host: values["preflight_look"] for host, values in found.items() if "preflight_look" in values}
+    machines = {str(host): variables["hostvars"][host] for host in hosts}
+    looks = {host: values["preflight_look"] for host, values in machines.items() if "preflight_look" in values}
     notes = note_lines({host: look.get("notes", []) for host, look in looks.items()})
-    timeline = spans(found)
-    # The page has the notes below, and the timeline in place of the table of the turns; its last line is the sum.
-    shown = [*notes, *(turns(found, after)[:-1] if after else [])]
+    timeline = spans(machines)
+    # The HTML report has the notes below, and a timeline in place of the table of restarts, whose last line is the sum.
+    shown = [*notes, *(turns(machines, after)[:-1] if after else [])]
     return {
         "asked": datetime.now(timezone.utc),
         "notes": notes,
@@ -190,13 +199,13 @@ def _of_the_play(params: Result, variables: Result) -> Result:
 
 
 def _write(path: str, page: str) -> str:
-    """Where the page is."""
+    """Write the HTML report, and return its absolute path."""
     full = os.path.abspath(os.path.expanduser(path))
     try:
         atomic.write(full, page.encode(), mode=0o644, durable=False)
     except OSError as error:
         raise TaskFailure(
-            f"The page was not written to {path}: {error.strerror}. "
-            "Give as eventstore_report a file in a directory that exists on the controller."
+            f"The HTML report was not written to {path}: {error.strerror}. "
+            "Set eventstore_report to a file in a directory that exists on the controller."
         ) from None
     return full

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The controller half of es_scavenge: no stop of this controller in the same cluster at the same time."""
+"""The controller half of es_scavenge: blocks the stops of this controller in the same cluster meanwhile."""
 
 from __future__ import annotations
 
@@ -10,10 +10,10 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.turns import Ex
 class ActionModule(ExclusiveAction):
     """Runs the module es_scavenge on a POSIX host."""
 
-    on_windows_hint = "Nothing was begun. Send POST /admin/scavenge to the node as user ops, one node after the other"
+    on_windows_hint = "Nothing was started. Send POST /admin/scavenge as user ops to one node after the other"
     work = "scavenge"
 
-    def lines(self, result: Result) -> list[str]:
+    def describe(self, result: Result) -> list[str]:
         if "after" not in result:
             return [f"scavenge: {note}" for note in result["notes"]]
         before, after = (size // 2**20 for size in (result["before"], result["after"]))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The controller half of es_servers: says so of a Windows host, where the module cannot run."""
+"""The controller half of es_servers: limits the time for one machine, and refuses a Windows host."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import n
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.limits import TimeIsUp, limited, patience
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.relays import last_words
 
-# A look takes about 1 s. With this, playbook status shows its table within 30 s beside a machine that hangs.
+# An inspection takes about 1 s. With this, playbook status shows its table within 30 s beside a machine that hangs.
 LOOK_S = 12.0
 _LAST_LOOK = "seconds of a look"
 
@@ -31,17 +31,17 @@ class ActionModule(HostAction):
         machine = self.plan["hosts"][self.host]
         manager = machine["manager"] and {"service": machine["manager"]["service"]}
         services = {"manager": manager, "run_dir": machine["run_dir"], "provider": self.plan["provider"]}
-        given = [{**_without_secrets(node), **services} for node in nodes]
-        found = self._look({"nodes": given})
+        given = [{**_strip_secrets(node), **services} for node in nodes]
+        found = self._inspect({"nodes": given})
         if "nodes" not in found:
             problem = Problem(
                 "not-looked-at",
-                f"the machine was not looked at: {last_words(str(found.get('msg')))}",
-                "Why a node does not run there, and which database it has, is not known. Check the machine, the login "
-                "and the password for sudo",
+                f"the machine could not be inspected: {last_words(str(found.get('msg')))}",
+                "Check the machine, the login and the password for sudo. Until then, status cannot tell why a node "
+                "does not run there, or which database it has",
             )
             found = {"problems": [problem.facts()]}
-        problems = [{**each, "where": self.host} for each in found.get("problems", [])]
+        problems = [{**problem, "where": self.host} for problem in found.get("problems", [])]
         return {
             "changed": False,
             "problems": problems,
@@ -49,18 +49,18 @@ class ActionModule(HostAction):
             "noted": found.get("noted", {}),
         }
 
-    def _look(self, arguments: Result) -> Result:
-        """The result of the module, or ``msg``: playbook status shows its table without this machine, too."""
+    def _inspect(self, arguments: Result) -> Result:
+        """Return the result of the module, or only ``msg``: playbook status also works without this machine."""
         why = notes.why_down(self.host)
         if why:
             return {"msg": why}
         began = time.monotonic()
         try:
-            with limited(LOOK_S, _limit_of_a_busy_controller):
-                found = self.module(arguments)
+            with limited(LOOK_S, _extend_limit):
+                found = self.run_module(arguments)
                 if found.get("nodes"):  # in the same task and time, so that status stays short
                     asked = {"cluster": self.plan["cluster_name"], "data": arguments["nodes"][0]["options"]["Db"]}
-                    found["noted"] = self.step("es_backup_info", {**asked, "brief": True})
+                    found["noted"] = self.run_step("es_backup_info", {**asked, "brief": True})
         except TimeIsUp:
             self._connection._shell.tmpdir = None  # Ansible would log in again to remove it
             notes.mark_slow(self.host)
@@ -72,12 +72,12 @@ class ActionModule(HostAction):
         return found
 
 
-def _limit_of_a_busy_controller() -> float:
-    """There all looks are slow: twice the time of the last one that ended tells more than LOOK_S."""
+def _extend_limit() -> float:
+    """Return the limit for a busy controller, where all machines are slow: at most twice the last duration."""
     last_s = notes.read(_LAST_LOOK)
     return min(LOOK_S * patience(), 2 * last_s if last_s else float("inf"))
 
 
-def _without_secrets(node: Result) -> Result:
+def _strip_secrets(node: Result) -> Result:
     options = {name: value for name, value in node["options"].items() if name in planned.WHERE}
     return {**node, "options": options, "environment": planned.where_of(node["environment"])}

@@ -28,10 +28,10 @@ class ActionModule(HostAction):
     """Runs the module es_service, or on Windows does its work from here."""
 
     def run_on_posix(self) -> Result:
-        return self._one_stop_at_a_time(super().run_on_posix)
+        return self._run_exclusively(super().run_on_posix)
 
     def on_windows(self, host: Host) -> Result:
-        return self._one_stop_at_a_time(lambda: self._run_from_here(host))
+        return self._run_exclusively(lambda: self._run_from_here(host))
 
     def _run_from_here(self, host: Host) -> Result:
         from ansible_collections.eventstore.cluster.plugins.module_utils.service.task import (
@@ -41,14 +41,14 @@ class ActionModule(HostAction):
         )
         from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import service
 
-        params = self.checked(ARGUMENTS, **RULES)
+        params = self.read_arguments(ARGUMENTS, **RULES)
         service.refuse_unsupported(params)
         return service.WindowsService(host, params).bring_to(params["state"], cluster_of(params))
 
-    def _one_stop_at_a_time(self, run: t.Callable[[], Result]) -> Result:
-        """Run the module as the only stop in its cluster that this user's plays do."""
-        given = self._with_authorities()
-        known = _data(given, self.variables)
+    def _run_exclusively(self, run: t.Callable[[], Result]) -> Result:
+        """Run the module, and let no other play of this user stop a node of the cluster meanwhile."""
+        given = self._inline_authorities()
+        known = _describe_data(given, self.variables)
         if known:
             self._task.args["cluster"] = given = {"data": known, **given}
         restarts = self._task.args.get("state") == "restarted" or bool(self._task.args.get("replaces"))
@@ -64,7 +64,9 @@ class ActionModule(HostAction):
         with stop_lock(given, owner, shared=bool(given.get("override"))), contextlib.ExitStack() as during:
             operator = Operator(self.variables, self._templar)
             canary = during.enter_context(pulse(given, operator)) if restarts and operator.has_canary else None
-            handed = hand_over(given, self.host, operator, self._leaving(restarts) if given.get("override") else ())
+            handed = hand_over(
+                given, self.host, operator, self._list_leaving(restarts) if given.get("override") else ()
+            )
             if restarts:  # a node that is stopped for good makes no progress
                 during.enter_context(progress_shown(given, self.host))
             self._task.args["cluster"] = {"owner": owner, **given}
@@ -77,12 +79,12 @@ class ActionModule(HostAction):
             self._report(result)
             return result
 
-    def _leaving(self, restarts: bool) -> list[str]:
-        """The machines that are away at the same time as this one: those of a batch restart, those of a play stop."""
+    def _list_leaving(self, restarts: bool) -> list[str]:
+        """Return the machines that are down together with this one: the batch of a restart, the play of a stop."""
         return list(self.variables.get("ansible_play_batch" if restarts else "ansible_play_hosts", ()))
 
     def _report(self, result: Result) -> None:
-        """What the cluster went through during a restart: in a line, and as warnings where data may be lost."""
+        """Print the events in the cluster during a restart as one line, and warn if data may be lost."""
         seen = result.get("seen")
         watched = seen.pop("watched", None) if seen else None
         if watched:
@@ -91,10 +93,10 @@ class ActionModule(HostAction):
             result.setdefault("warnings", []).extend(f"{self.host}: {line}" for line in alarms(watched))
 
 
-def _data(cluster: object, task_vars: t.Mapping[str, t.Any]) -> dict[str, bool | str | None]:
-    """Which nodes of the cluster have data, and of which database, as es_preflight has seen it in this play."""
+def _describe_data(cluster: object, task_vars: t.Mapping[str, t.Any]) -> dict[str, bool | str | None]:
+    """Map each node to whether it has data, and of which database, as es_preflight has seen it in this play."""
     endpoints = (cluster.get("endpoints") or ()) if isinstance(cluster, dict) else ()
-    hosts = {str(each["host"]) for each in endpoints if isinstance(each, dict) and each.get("host")}
-    every = task_vars.get("hostvars", {})
-    looks = {host: every[host].get("preflight_look") or {} for host in hosts if host in every}
+    hosts = {str(entry["host"]) for entry in endpoints if isinstance(entry, dict) and entry.get("host")}
+    hostvars = task_vars.get("hostvars", {})
+    looks = {host: hostvars[host].get("preflight_look") or {} for host in hosts if host in hostvars}
     return {name: identity.describe(node) for name, node in identity.seen(looks).items()}

@@ -15,5 +15,5 @@ class ActionModule(DefinitionsAction):
         "subscriptions": {"type": "list", "elements": "dict", "required": True, "options": streams.SUBSCRIPTION},
     }
 
-    def wanted(self, params: Result) -> list[streams.Subscription]:
+    def read_definitions(self, params: Result) -> list[streams.Subscription]:
         return [streams.Subscription(entry) for entry in params["subscriptions"]]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The controller half of es_timers: what the jobs need to know of the plan and the inventory."""
+"""The controller half of es_timers: fills in the settings of the jobs from the plan and the inventory."""
 
 from __future__ import annotations
 
@@ -18,18 +18,18 @@ class ActionModule(HostAction):
         given = {name: self.variables[name] for name in settings.VARIABLES if name in self.variables}
         variables = decrypted(self._templar.template(given))
         machine, wanted = self.plan["hosts"][self.host], self._task.args.get("schedules", settings.schedules(variables))
-        return self.module(
+        return self.run_module(
             {
                 "name": settings.prefix(machine),
                 "schedules": wanted,
                 "program": settings.program(machine),
                 "config": join(machine["config_dir"], "jobs.json"),
-                "settings": settings.settings(self.plan, self.host, variables, self._peers()) if wanted else {},
+                "settings": settings.settings(self.plan, self.host, variables, self._find_peers()) if wanted else {},
                 **self._task.args,
             }
         )
 
-    def _peers(self) -> list[str] | None:
+    def _find_peers(self) -> list[str] | None:
         """Return the machines whose backup timer runs together with this one; None if the inventory does not say."""
         name, hostvars = settings.SCHEDULES[units.BACKUP], self.variables["hostvars"]
         own = hostvars[self.host].get(name)

@@ -15,17 +15,17 @@ if t.TYPE_CHECKING:
 
 
 class ActionModule(HostAction):
-    """Brings the reservations to their state and proves it; on POSIX the module says that there are none."""
+    """Brings the reservations to their state and verifies it; on POSIX the module says that there are none."""
 
     def on_windows(self, host: Host) -> Result:
-        params = self.checked(ARGUMENTS, **RULES)
+        params = self.read_arguments(ARGUMENTS, **RULES)
         given = params["urls"] if params["url"] is None else [params["url"]]
         wanted = list({url.key: url for url in (urlacl.parse_url(text) for text in given)}.values())
-        sddl = None if params["state"] == "absent" else _sddl(host, params)
+        sddl = None if params["state"] == "absent" else _make_sddl(host, params)
         existing = _read(host)
         steps = urlacl.plan(wanted, sddl, existing)
         if steps:
-            _take(host, steps)
+            _apply(host, steps)
         conflicts = urlacl.conflicts(wanted, sddl, existing)
         return {
             "changed": bool(steps),
@@ -37,15 +37,15 @@ class ActionModule(HostAction):
                 "after": "".join(f"{step.url} {step.after}\n" for step in steps if step.after),
             },
             "warnings": [
-                f"{each['url']} is reserved as well ({each['reason']}): {each['sddl']}. If nothing needs it, "
-                f"remove it: es_urlacl with url: {each['url']} and state: absent"
-                for each in conflicts
+                f"{conflict['url']} is reserved as well ({conflict['reason']}): {conflict['sddl']}. If nothing "
+                f"needs it, remove it: es_urlacl with url: {conflict['url']} and state: absent"
+                for conflict in conflicts
                 if sddl
             ],
         }
 
 
-def _sddl(host: Host, params: Result) -> str:
+def _make_sddl(host: Host, params: Result) -> str:
     if params["sddl"] is not None:
         return urlacl.check_sddl(params["sddl"])
     user = params["user"]
@@ -64,8 +64,8 @@ def _read(host: Host) -> list[urlacl.Reservation]:
     return urlacl.parse_show(ran.output)
 
 
-def _take(host: Host, steps: list[urlacl.Step]) -> None:
-    """Change the prefixes, read them back, and put the old reservation of each back that has not the new one."""
+def _apply(host: Host, steps: list[urlacl.Step]) -> None:
+    """Change the reservations and read them back; roll back each one that is not as wanted, and then fail."""
     commands = [command for step in steps for command in step.commands]
     rans = host.change_all(commands, then=[script.run(*urlacl.SHOW)])
     if host.check_mode:
@@ -75,7 +75,7 @@ def _take(host: Host, steps: list[urlacl.Step]) -> None:
     if not failed:
         return
     printed = "; ".join(f"exit code {ran.code}: {ran.output}" for ran in rans if ran.code)
-    left = " ".join(f"{step.url}: {_put_back(host, step)}." for step in failed)
+    left = " ".join(f"{step.url}: {_roll_back(host, step)}." for step in failed)
     raise HostError(
         f"the reservation is wrong after netsh exited ({printed or 'with 0'}). {left}",
         where=f"{host.name}, {', '.join(str(step.url) for step in failed)}",
@@ -83,8 +83,8 @@ def _take(host: Host, steps: list[urlacl.Step]) -> None:
     )
 
 
-def _put_back(host: Host, step: urlacl.Step) -> str:
-    """Make the prefix what it was; what has become of it, in words."""
+def _roll_back(host: Host, step: urlacl.Step) -> str:
+    """Restore the old reservation of a prefix, and return a sentence about its state."""
     if step.before in ("", urlacl.UNKNOWN):
         return f"Check it: {' '.join(urlacl.SHOW)}"
     old = urlacl.parse_url(step.stored)

@@ -24,7 +24,7 @@ class ActionModule(ControllerAction):
 
     def work(self, params: Result) -> Result:
         wanted = users.read(params["users"], params["user"])
-        context = self.trusted(params["tls"])
+        context = self.load_trust(params["tls"])
         living = nodes.living(params["endpoints"], context)
         own = users.Wanted(params["user"], params["password"])
         users.require_readable([own, *wanted], versions(living, context))

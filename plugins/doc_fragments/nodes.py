@@ -64,7 +64,7 @@ options:
             required: true
 """
 
-    # The same and two more, as one text: ansible-test and others read it without running this file.
+    # CLUSTER with more options, written out: ansible-test and others read it without running this file.
     EXCLUSIVE = r"""
 options:
   name:
@@ -108,7 +108,7 @@ options:
         type: str
 """
 
-    # Of the modules that start one alone with a backup.
+    # For the modules that start a single node with a backup.
     ALONE = r"""
 options:
   path:

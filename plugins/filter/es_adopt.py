@@ -46,7 +46,7 @@ _value:
   type: str
 """
 
-# No machine knows them, so they stay as they were given: how it is reached, and where this computer has certificates.
+# No machine knows this variable, nor those of its connection, so they are copied from the given inventory.
 CERTIFICATES = "eventstore_certificates"
 # Variables with this prefix that Ansible makes itself.
 _MADE = re.compile(
@@ -63,20 +63,14 @@ def es_adopt(
     name: str = "",
 ) -> str:
     """Write the inventory."""
-    running = {str(host): _plain(hostvars[host]["adopt_found"]["servers"]) for host in hosts}
-    found = addresses.find(unplaced(running), hostvars)
-    inventory, unknown = adopt(running, name, {host: own for host, own in found.items() if isinstance(own, str)})
+    running = {str(host): _to_plain(hostvars[host]["adopt_found"]["servers"]) for host in hosts}
+    resolved = addresses.find(unplaced(running), hostvars)
+    inventory, unknown = adopt(running, name, {host: own for host, own in resolved.items() if isinstance(own, str)})
     group = inventory["eventstore"]
-    kept = {host: _kept(hostvars[host], unknown) for host in group["hosts"]}
-    shared = {key: value for key, value in common(kept.values()).items() if key != "ansible_host"}
-    for host, values in group["hosts"].items():
-        values.update({key: value for key, value in kept[host].items() if key not in shared})
-    trusts = any(each.get("authorities") for host in hosts for each in hostvars[host]["adopt_found"]["servers"])
-    if trusts and not any(CERTIFICATES in each for each in kept.values()):
-        cluster = group["vars"].get("eventstore_cluster_name", "cluster1")
-        shared[CERTIFICATES] = f"{{{{ inventory_dir }}}}/{cluster}-certificates"  # where the playbook puts them
-    if group["hosts"]:
-        group["vars"] = {**shared, **group["vars"]}
+    has_ca = any(server.get("authorities") for servers in running.values() for server in servers)
+    shared = _add_kept_variables(
+        group, {host: _read_connection(hostvars[host], unknown) for host in group["hosts"]}, has_ca=has_ca
+    )
     known = {**shared, **next(iter(group["hosts"].values()), {})}
     unknown = [line for line in dict.fromkeys(unknown) if line.partition(":")[0] not in known]
     lines = [*(f"- {' '.join(line.split())}" for line in unknown), *problem_lines(differing)]
@@ -85,21 +79,34 @@ def es_adopt(
     return f"# Made from the running cluster. Not known, to be checked by you:\n{comments}---\n{text}"
 
 
-def _kept(variables: t.Mapping[str, t.Any], unknown: list[str]) -> dict[str, t.Any]:
-    """How a machine is reached, as its variables say. A password stays where it is, and is named."""
+def _add_kept_variables(group: t.Any, kept: t.Mapping[str, dict[str, t.Any]], *, has_ca: bool) -> dict[str, t.Any]:
+    """Add the ``kept`` variables to each host, or to the group if all hosts share them; return the shared ones."""
+    shared = {key: value for key, value in common(kept.values()).items() if key != "ansible_host"}
+    for host, values in group["hosts"].items():
+        values.update({key: value for key, value in kept[host].items() if key not in shared})
+    if has_ca and not any(CERTIFICATES in variables for variables in kept.values()):
+        cluster = group["vars"].get("eventstore_cluster_name", "cluster1")
+        shared[CERTIFICATES] = f"{{{{ inventory_dir }}}}/{cluster}-certificates"  # where the playbook puts them
+    if group["hosts"]:
+        group["vars"] = {**shared, **group["vars"]}
+    return shared
+
+
+def _read_connection(variables: t.Mapping[str, t.Any], unknown: list[str]) -> dict[str, t.Any]:
+    """Return the connection variables of a machine. A password is not copied, but named in ``unknown``."""
     facts = variables.get("ansible_facts") or {}
     found = {}
     for name in sorted(map(str, variables)):
         is_connection = name.startswith("ansible_") and not _MADE.fullmatch(name) and name[8:] not in facts
         if is_connection and tells_of_secret(name):
-            unknown.append(f"{name}: give it again, unless group_vars or host_vars next to this file have it")
+            unknown.append(f"{name}: set it again, unless group_vars or host_vars next to this file have it")
         elif is_connection or name in (CERTIFICATES, router.VARIABLE):
-            found[name] = _plain(variables[name])
+            found[name] = _to_plain(variables[name])
     return found
 
 
-def _plain(value: t.Any) -> t.Any:
-    """The value without Ansible's own kinds of dictionary, list and text, which YAML cannot write."""
+def _to_plain(value: t.Any) -> t.Any:
+    """Return the value without Ansible's own types of dictionary, list and string, which YAML cannot write."""
     return json.loads(json.dumps(value))
 
 

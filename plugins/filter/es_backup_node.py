@@ -45,7 +45,7 @@ _value:
 
 
 def es_backup_node(gossip: ClusterFacts, hosts: Hosts) -> str:
-    """The node to back up; AnsibleFilterError if none is in sync."""
+    """Return the node to back up; raise AnsibleFilterError if none is in sync."""
     try:
         return choose(gossip, hosts)["name"]
     except EventStoreError as error:

@@ -84,10 +84,10 @@ def es_machine_problems(
     accepted: str = "",
     new_cluster: object = "",
 ) -> list[ProblemFacts]:
-    """Why nothing may be changed."""
+    """Return the problems that forbid a change of the machines."""
     looks = looks_of(hosts, hostvars)
     refused = refusal(plan, gossip, looks, accepted)
-    if refused:  # what else there is was found for another version
+    if refused:  # the other problems were found for another version
         return [refused.facts()]
     found = all_machines.problems(
         gossip, plan, looks, last_version=str(last_version), other_version=other_version, only_version=only_version
@@ -95,7 +95,7 @@ def es_machine_problems(
     nodes, is_new = identity.seen(looks), new_cluster == plan["cluster_name"]
     starts = any(not node["running"] for node in nodes.values()) and not is_new
     more = [summary.two_databases(nodes, plan) if starts else None]
-    if not only_version:  # else nothing is written, and who starts nodes has an order for them
+    if not only_version:  # else nothing is written, and the playbook starts the nodes in its own order
         more += [] if other_version else in_use.problems(plan, looks)
         more += scaling.successors(plan, t.cast("t.Any", gossip), nodes)
         more += [None if is_new else recovery.new_nodes(gossip, plan, looks)]

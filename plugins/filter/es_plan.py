@@ -24,12 +24,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.variables 
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import addresses
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.vaulted import decrypted, is_vaulted
 
-# Before, a template with something undefined stays as it is; from then on braces that are left are text.
+# Before 2.19, a template with an undefined variable stays as it is. From 2.19 on, remaining braces are literal.
 UNDEFINED_STAY = tuple(int(part) for part in ANSIBLE_VERSION.split(".")[:2]) < (2, 19)
 
 DEFINITIONS = frozenset(f"{PREFIX}{name}" for name in ("default_acl", "projections", "subscriptions"))
 
-# What a template names that needs the module setup: ansible_default_ipv4, or default_ipv4 of ansible_facts.
+# The error of a template that needs the module setup: ansible_default_ipv4, or default_ipv4 of ansible_facts.
 FACT = re.compile(
     r"'ansible_(?!host'|port'|user'|connection')\w+' is undefined"
     r"|has no attribute '(default_ipv[46]|all_ipv[46]_addresses|fqdn|hostname|nodename|interfaces)'"
@@ -86,14 +86,14 @@ def es_plan(
     tls: str = "",
     with_leaving: bool = False,
 ) -> Plan:
-    """Plan the cluster of these hosts; AnsibleFilterError if there is no plan to make."""
+    """Plan the cluster of these hosts; raise AnsibleFilterError if their variables cannot be read."""
     if not isinstance(hosts, (list, tuple)):
         raise AnsibleFilterError(
             "es_plan: expected a list of hosts, such as groups['eventstore'] | eventstore.cluster.es_plan(hostvars)"
         )
     try:
         other = {f"{PREFIX}{name}": str(value) for name, value in (("version", version), ("tls", tls)) if value}
-        machines = {str(host): {**_variables(host, hostvars), **other} for host in hosts}
+        machines = {str(host): {**_read_variables(host, hostvars), **other} for host in hosts}
         unclear = addresses.complete(machines, hostvars)
         made = plan(machines, with_leaving=with_leaving)
         made["problems"] = addresses.explained(made["problems"], unclear)
@@ -105,7 +105,7 @@ def es_plan(
     return made
 
 
-def _variables(host: str, hostvars: t.Mapping[str, t.Mapping[str, t.Any]]) -> dict[str, t.Any]:
+def _read_variables(host: str, hostvars: t.Mapping[str, t.Mapping[str, t.Any]]) -> dict[str, t.Any]:
     if host not in hostvars:
         raise TopologyError(f"there is no host {host!r} in the inventory", hint="Use host names of the inventory")
     variables = hostvars[host]
@@ -114,12 +114,12 @@ def _variables(host: str, hostvars: t.Mapping[str, t.Mapping[str, t.Any]]) -> di
     wanted = [
         name for name in variables if (name.startswith(PREFIX) and name not in unread) or name in ANSIBLE_VARIABLES
     ]
-    return {str(name): _value(host, name, variables) for name in wanted}
+    return {str(name): _read_value(host, name, variables) for name in wanted}
 
 
-def _value(host: str, name: str, variables: t.Mapping[str, t.Any]) -> t.Any:
+def _read_value(host: str, name: str, variables: t.Mapping[str, t.Any]) -> t.Any:
     try:
-        return _plain(variables[name])
+        return _to_plain(variables[name])
     except Exception as error:  # a template can raise anything, and the operator has to know which one did
         problem, where = str(error.__cause__ or error), f"{host}: {name}"
         hint = "Fix the variable in the inventory"
@@ -131,14 +131,14 @@ def _value(host: str, name: str, variables: t.Mapping[str, t.Any]) -> t.Any:
         raise TopologyError(problem, where=where, hint=hint) from None
 
 
-def _plain(value: t.Any) -> t.Any:
-    """The value with all its templates resolved, as plain text also where it was vaulted or !unsafe."""
+def _to_plain(value: t.Any) -> t.Any:
+    """Return the value with all its templates resolved, and with plain strings for vaulted and !unsafe ones."""
     if is_vaulted(value):
         return decrypted(value)
     if isinstance(value, t.Mapping):
-        return {str(key): _plain(item) for key, item in value.items()}
+        return {str(key): _to_plain(item) for key, item in value.items()}
     if isinstance(value, (list, tuple)):
-        return [_plain(item) for item in value]
+        return [_to_plain(item) for item in value]
     is_template = UNDEFINED_STAY and isinstance(value, str) and not getattr(value, "__UNSAFE__", False)
     template = re.search("{{.*?}}|{%.*?%}", value, re.DOTALL) if is_template else None
     if template:

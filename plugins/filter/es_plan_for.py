@@ -43,7 +43,7 @@ _value:
 
 
 def es_plan_for(plan: Plan, playbook: str, hosts: t.Sequence[str]) -> Plan:
-    """The plan, for a playbook and the hosts of its play."""
+    """Return the plan, with a refusal as its only problem if the playbook does not run on one of the hosts."""
     machines = [host for host, machine in plan["hosts"].items() if host in hosts and machine["platform"] == "windows"]
     refusal = support.refusal(playbook, machines)
     return {**plan, "problems": [refusal.facts()]} if refusal else plan

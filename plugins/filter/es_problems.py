@@ -38,9 +38,9 @@ _value:
 
 
 def es_problems(problems: t.Sequence[ProblemFacts] | t.Mapping[str, t.Any]) -> str:
-    """Problems as text, each once; or the messages of a failed task."""
+    """Format problems as text, each once; or the messages of a failed task."""
     if isinstance(problems, t.Mapping):
-        return "; ".join(str(each["msg"]) for each in problems.get("results", [problems]) if each.get("failed"))
+        return "; ".join(str(result["msg"]) for result in problems.get("results", [problems]) if result.get("failed"))
     return "\n".join(problem_lines(problems))
 
 

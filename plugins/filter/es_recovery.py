@@ -52,13 +52,14 @@ def es_recovery(
     results: t.Mapping[str, t.Sequence[t.Mapping[str, t.Any]]],
     hostvars: t.Mapping[str, t.Mapping[str, t.Any]] | None = None,
 ) -> dict[str, t.Any]:
-    """Which machines of a cluster without quorum to start; ``results``: the checkpoints that each machine has read."""
+    """Choose the machines to start in a cluster without quorum. ``results``: the checkpoints of each machine."""
     checkpoints: dict[str, dict[str, dict[str, str]]] = {}
     for host, read in results.items():
         for result in read:
             node, file = result["item"]
             checkpoints.setdefault(str(host), {}).setdefault(str(node), {})[str(file)] = str(result.get("content", ""))
-    for host, look in (looks_of(results, hostvars) if hostvars else {}).items():
+    looks = looks_of(results, hostvars) if hostvars else {}
+    for host, look in looks.items():
         for seen in look["nodes"]:
             for name, content in seen.get("checkpoints", {}).items():
                 checkpoints.setdefault(host, {}).setdefault(str(seen["name"]), {})[str(name)] = str(content or "")

@@ -44,7 +44,7 @@ _value:
 
 
 def es_roll(plan: Plan, hosts: Hosts, hostvars: HostVars, all: object = "") -> dict[str, t.Any]:
-    """A rolling restart."""
+    """Plan a rolling restart from what the hosts have registered."""
     found = {
         host: {
             "services_results": hostvars[host].get("services_results", {}),

@@ -39,7 +39,7 @@ _value:
 
 
 def es_running_plan(plan: Plan, hostvars: HostVars) -> Plan:
-    """The plan of what runs."""
+    """Return the plan with the version and the TLS setting of the running nodes."""
     runs = encryption.as_it_runs(plan, looks_of(plan["hosts"], hostvars))
     return planned(list(plan["hosts"]), hostvars, runs.get("version", ""), runs.get("tls", "")) if runs else plan
 

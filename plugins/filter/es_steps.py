@@ -62,7 +62,7 @@ _value:
 def es_steps(
     gossip: GossipFacts, plan: Plan, hosts: Hosts, hostvars: HostVars, *, lost: str = "", stop_cluster: str = ""
 ) -> dict[str, t.Any]:
-    """The next step of a cluster that grows or shrinks."""
+    """Plan the next step of a cluster that grows or shrinks."""
     looks = looks_of(hosts, hostvars)
     nodes = identity.seen(looks)
     problems = [problem.facts() for problem in scaling.problems(plan, gossip, nodes, lost=lost, confirmed=stop_cluster)]

@@ -69,7 +69,7 @@ _value:
 def es_upgrade_check(
     gossip: ClusterFacts, plan: Plan, hosts: Hosts, hostvars: HostVars, **asked: t.Any
 ) -> dict[str, t.Any]:
-    """Whether the next hop may begin."""
+    """Tell whether the next hop may begin."""
     return refusals.check(gossip, plan, looks_of(hosts, hostvars), refusals.Asked(**asked))
 
 

@@ -84,7 +84,7 @@ def es_upgrade_plan(
     versions = [*(member["es_version"] for member in gossip["members"]), *(hop["to"] for hop in found["hops"])]
     told = [note for hop in found["hops"] for note in hop["notes"]]  # among them the defects of what is to come
     advice = support.problems(versions, datetime.now(timezone.utc).date())
-    new = problem_lines([each.facts() for each in advice if f"{each.text}. {each.hint}" not in told])
+    new = problem_lines([problem.facts() for problem in advice if f"{problem.text}. {problem.hint}" not in told])
     # As the lines above them, which fit next to what Ansible puts before them.
     return {
         **found,

@@ -42,7 +42,7 @@ _value:
 
 # An entry in meta/runtime.yml would warn in every play, as Ansible loads all filters of a collection at once.
 def es_upgrade_stand(*arguments: t.Any, **named: t.Any) -> dict[str, t.Any]:
-    """The former es_upgrade_status, with the state of the machines as an argument."""
+    """Do the work of es_upgrade_status under its former name, with the machines' state as an argument."""
     Display().deprecated(
         "The filter es_upgrade_stand is deprecated. Use eventstore.cluster.es_upgrade_status",
         version="4.0.0",

@@ -137,24 +137,24 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
 
     def parse(self, inventory: t.Any, loader: t.Any, path: str, cache: bool = True) -> None:
         super().parse(inventory, loader, path, cache=cache)
-        self._warn_of_slips(self._read_config_data(path), path)
-        gossip = self._gossip(path, cache)
+        self._warn_of_unknown_options(self._read_config_data(path), path)
+        gossip = self._load_gossip(path, cache)
         group = inventory.add_group(self._sanitize_group_name(self.get_option("group")))
         inventory.set_variable(group, "es_gossip", gossip)
-        names = self._known_names()
+        names = self._map_known_hosts()
         for machine in machines(gossip):
             self._add(machine, group, names.get(machine.host))
 
-    def _warn_of_slips(self, given: t.Iterable[str], path: str) -> None:
-        """Ansible passes over names that are no options."""
+    def _warn_of_unknown_options(self, given: t.Iterable[str], path: str) -> None:
+        """Warn of names that are not options, which Ansible would ignore in silence."""
         known = self.get_options()
         for name in (str(name) for name in given if name not in known):
             close = difflib.get_close_matches(name, known, 1)
             meant = f"Did you mean {close[0]}?" if close else "It is ignored."
-            self.display.warning(f"{path}: {name} is no option of {self.NAME}. {meant}")
+            self.display.warning(f"{path}: {name} is not an option of {self.NAME}. {meant}")
 
-    def _gossip(self, path: str, may_read: bool) -> GossipFacts:
-        """The fact ``es_gossip``; ``may_read`` is false with ``--flush-cache``, which is to fill the cache again."""
+    def _load_gossip(self, path: str, may_read: bool) -> GossipFacts:
+        """Return the fact ``es_gossip``. ``may_read`` is false with ``--flush-cache``, which fills the cache again."""
         key, is_cached = self.get_cache_key(path), bool(self.get_option("cache"))
         if may_read and is_cached and key in self._cache:
             return t.cast("GossipFacts", self._cache[key])
@@ -163,7 +163,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
                 self.get_option("endpoints"),
                 nameservers=self.get_option("nameservers"),
                 timeout_s=self.get_option("timeout"),
-                access=self._access(path),
+                access=self._read_access(path),
             )
         except EventStoreError as error:
             raise AnsibleParserError(str(error)) from error
@@ -171,26 +171,26 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
             self._cache[key] = gossip
         return gossip
 
-    def _access(self, path: str) -> dict[str, t.Any]:
-        """How the nodes are asked. ``path``: of this file, where relative ones begin."""
+    def _read_access(self, path: str) -> dict[str, t.Any]:
+        """Return the options tls, user and password. ``path``: this file, where a relative path of the CA begins."""
         trust = self.get_option("tls")
         if trust is not None and not (isinstance(trust, dict) and set(trust) == {"ca"} and trust["ca"]):
-            raise AnsibleParserError("tls: expected ca with the path of the CA's certificate")
+            raise AnsibleParserError("tls: expected ca with the path of the CA certificate")
         authority = os.path.join(os.path.dirname(path), os.path.expanduser(str(trust["ca"]))) if trust else ""
         user, password = (str(self.get_option(name) or "") for name in ("user", "password"))
         return {"tls": {"ca": authority} if trust else None, "user": user, "password": password}
 
-    def _known_names(self) -> dict[str, str]:
-        """Address -> host of an earlier inventory source."""
+    def _map_known_hosts(self) -> dict[str, str]:
+        """Map each address to its host in an earlier inventory source."""
         names: dict[str, str] = {}
         for name, host in self.inventory.hosts.items():
-            known = self._variables_of(host)
-            address = next((known[each] for each in _ADDRESSES if each in known), name)
+            known = self._read_variables(host)
+            address = next((known[variable] for variable in _ADDRESSES if variable in known), name)
             names.setdefault(str(address), name)
         return names
 
-    def _variables_of(self, host: t.Any) -> dict[str, t.Any]:
-        """What earlier sources say of a host's address, with their host_vars, which Ansible itself reads later."""
+    def _read_variables(self, host: t.Any) -> dict[str, t.Any]:
+        """Return a host's variables from earlier sources, with their host_vars, which Ansible itself reads later."""
         sources = getattr(self.inventory, "processed_sources", [])
         beside = get_vars_from_inventory_sources(self.loader, sources, [host], "all")
         known = {**host.vars, **beside}

@@ -88,7 +88,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
 
 
 def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
-    """The result of the module."""
+    """Verify the backup, record the result next to the data, and return the result of the module."""
     backups = store.Store(params["path"], params["cluster"])
     backup = backups.find(params["backup"])
     if backup is None:

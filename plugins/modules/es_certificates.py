@@ -167,7 +167,7 @@ RULES: dict[str, t.Any] = {
 
 
 def run(module: AnsibleModule) -> dict[str, t.Any]:
-    """Read what is there, or replace it by what is given."""
+    """Try the installed certificate on the other nodes, or replace it with the one of the task."""
     params = module.params
     if params["state"] in ("checked", "authority"):
         raise ConfigError("this state needs a plan", where="state", hint="Run the role preflight first")
@@ -178,11 +178,11 @@ def run(module: AnsibleModule) -> dict[str, t.Any]:
     present, fault = Certificates.of(there), installed.fault(directory, params["key_password"])
     return {
         "changed": False,
-        "certificate": _facts(present),
+        "certificate": _describe(present),
         "present": present._asdict(),
         "fault": fault if present.leaf else "",
-        "is_usable": not fault and installed.is_private(directory, _owner(module)),
-        "refused_by": {} if fault else _tried(module, directory),
+        "is_usable": not fault and installed.is_private(directory, _find_owner(module)),
+        "refused_by": {} if fault else _try_on_peers(module, directory),
     }
 
 
@@ -200,45 +200,45 @@ def _replace(module: AnsibleModule, directory: str, there: dict[str, str]) -> di
             hint=f"Nothing was changed. Put {sets.KEY} next to {sets.BUNDLE} on the controller",
         )
     files = {**wanted.files(), sets.KEY: key}
-    changed = files != there or not installed.is_private(directory, _owner(module))
+    changed = files != there or not installed.is_private(directory, _find_owner(module))
     return {
         "changed": changed,
-        "certificate": _facts(wanted),
-        "refused_by": _put(module, directory, files, is_usable=is_usable) if changed else {},
+        "certificate": _describe(wanted),
+        "refused_by": _install(module, directory, files, is_usable=is_usable) if changed else {},
         "diff": {"before": present.lines(), "after": wanted.lines()},
     }
 
 
-def _put(module: AnsibleModule, directory: str, files: dict[str, str], *, is_usable: bool) -> dict[str, str]:
-    """Try the files and put them in place; why running nodes refuse them, if they refuse those of now, too."""
+def _install(module: AnsibleModule, directory: str, files: dict[str, str], *, is_usable: bool) -> dict[str, str]:
+    """Try the files and install them. Return the refusals of nodes that also refuse the present certificate."""
     parent, name = os.path.split(directory)
     if module.check_mode:
         parent = module.tmpdir
     else:
         installed.refuse(directory)
-    with installed.staged(parent, name, files, (-1, -1) if module.check_mode else _owner(module)) as fresh:
+    with installed.staged(parent, name, files, (-1, -1) if module.check_mode else _find_owner(module)) as fresh:
         fault = installed.fault(fresh, module.params["key_password"]).replace(fresh, directory)
         if fault:
             raise ConfigError(
                 f"its node would not start: {fault}",
                 where=directory,
-                hint="Nothing was changed. Without a key on the controller, the machine keeps its own",
+                hint="Nothing was changed. Without a key on the controller, the machine keeps its own key",
             )
-        refused = _tried(module, fresh)
+        refused = _try_on_peers(module, fresh)
         if is_usable and any(refused.values()):
-            _refuse_worse(_tried(module, directory), refused)
+            _refuse_worse(_try_on_peers(module, directory), refused)
         if not module.check_mode:
             installed.use(directory, fresh)
     return refused
 
 
-def _tried(module: AnsibleModule, directory: str) -> dict[str, str]:
+def _try_on_peers(module: AnsibleModule, directory: str) -> dict[str, str]:
     params = module.params
     return trial.refusals(directory, module.tmpdir, params["peers"], params["key_password"])
 
 
 def _refuse_worse(before: dict[str, str], after: dict[str, str]) -> None:
-    """ConfigError where a node takes the present certificate and not the new one."""
+    """Raise ConfigError if a node accepts the present certificate, but not the new one."""
     for name, why in after.items():
         if why and before.get(name) == "":
             raise ConfigError(
@@ -248,11 +248,11 @@ def _refuse_worse(before: dict[str, str], after: dict[str, str]) -> None:
             )
 
 
-def _owner(module: AnsibleModule) -> tuple[int, int]:
+def _find_owner(module: AnsibleModule) -> tuple[int, int]:
     return accounts.numbers(module.params["owner"], module.params["group"], check_mode=module.check_mode)
 
 
-def _facts(certificates: Certificates) -> CertificateFacts | None:
+def _describe(certificates: Certificates) -> CertificateFacts | None:
     return certificates.leaf.facts() if certificates.leaf else None
 
 

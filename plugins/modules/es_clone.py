@@ -117,8 +117,8 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
 
 
 def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
-    """The result of the module."""
-    access = access_of(params)
+    """Make a copy of the backup with the users of the new cluster, and return the result of the module."""
+    access = read_access(params)
     backups = store.Store(params["path"], params["source"])
     backup = choice.found(backups, params["backup"])
     require_readable(backup, params["version"])
@@ -130,8 +130,8 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     return {"changed": True, "backup": made.name, "changes": changes}
 
 
-def access_of(params: t.Mapping[str, t.Any]) -> clone.Access | None:
-    """How the users are changed; None where the nodes have none: from 20.6 on without certificates."""
+def read_access(params: t.Mapping[str, t.Any]) -> clone.Access | None:
+    """Return the logins for changing the users; None for nodes without users (from 20.6 on, without TLS)."""
     given = params["cluster"]
     if server_traits.traits(params["version"]).tls and not given["tls"]:
         return None
@@ -143,7 +143,9 @@ def access_of(params: t.Mapping[str, t.Any]) -> clone.Access | None:
         )
     wanted = [users.Wanted(params["user"], params["password"]), *users.read(params["users"], params["user"])]
     users.require_readable(wanted, [params["version"]])
-    node = next(each for each in query.read_endpoints(given["endpoints"], names=True) if each.name == params["name"])
+    node = next(
+        target for target in query.read_endpoints(given["endpoints"], names=True) if target.name == params["name"]
+    )
     return clone.Access(
         admin=wanted[0],
         password=params["backup_password"] or params["password"],

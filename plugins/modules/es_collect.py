@@ -100,12 +100,12 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
 
 
 def gather(params: t.Mapping[str, t.Any]) -> bytes:
-    """A compressed tar file. ``wanted``: logs, files, services, data, and the two ends of the time span."""
+    """Return a compressed tar file. ``wanted``: logs, files, services, data, and the two ends of the time span."""
     wanted, budget = params["wanted"], params["limit"] * 2**20
     span = collect.Span(float(wanted["since"]), float(wanted["until"]))
-    members = [collect.logs(wanted["logs"], span, budget)]
+    sources = [collect.logs(wanted["logs"], span, budget)]
     if params["all"]:
-        members += [
+        sources += [
             collect.configuration(wanted["files"]),
             collect.machine([*wanted["data"], *wanted["logs"]], wanted["files"]),
             collect.journal(wanted["services"], span, budget),
@@ -113,8 +113,8 @@ def gather(params: t.Mapping[str, t.Any]) -> bytes:
     hidden = collect.secrets(wanted["files"])
     target = io.BytesIO()
     with gzip.open(target, "wb") as packed, tarfile.open(fileobj=packed, mode="w") as archive:
-        for each in members:
-            for name, text in each:
+        for source in sources:
+            for name, text in source:
                 data = collect.without(text, hidden)
                 member = tarfile.TarInfo(name.lstrip("/"))
                 member.size = len(data)

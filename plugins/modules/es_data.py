@@ -94,26 +94,26 @@ def remove_logs(module: AnsibleModule) -> dict[str, t.Any]:
     found = sorted(directory.path for directory in removal.look(module.params["directories"]))
     for path in found:
         gate.require_no_database(path)
-    for path in () if module.check_mode else found:
-        gate.remove_without_database(path)
+    if not module.check_mode:
+        for path in found:
+            gate.remove_without_database(path)
     diff = {"before": {"logs": found}, "after": {"logs": []}}
     return {"changed": bool(found), "removed": found, "kept": [], "left": [], "diff": diff}
 
 
 def run(module: AnsibleModule) -> dict[str, t.Any]:
-    """Remove what is there, and return the result of the module."""
+    """Remove the files of the databases, or the logs, and return the result of the module."""
     if module.params["content"] == "logs":
         return remove_logs(module)
     for node in module.params["nodes"]:
-        db, index = node["data"][0], node["data"][-1] if node["data"][1:] else os.path.join(node["data"][0], "index")
-        data.require_own(node["config"], db, index, refused="Nothing was removed")
-    found = removal.look(module.params["directories"])
-    named = {directory.real for directory in found}
+        _require_own_directories(node)
+    directories = removal.look(module.params["directories"])
+    named = {directory.real for directory in directories}
     left = []
-    for directory in found:
+    for directory in directories:
         foreign = [name for name in directory.content.foreign if f"{directory.real}/{name}" not in named]
         left += [os.path.join(directory.path, name) for name in foreign]
-    wanted = [one for one in found if one.content.known or not (one.stays or one.content.foreign)]
+    wanted = [directory for directory in directories if _has_something_to_remove(directory)]
     if not module.check_mode:
         for directory in wanted:
             gate.require_unused(directory.path)
@@ -125,10 +125,22 @@ def run(module: AnsibleModule) -> dict[str, t.Any]:
     return {
         "changed": bool(removed),
         "removed": removed,
-        "kept": sorted(directory.path for directory in found if directory.stays),
+        "kept": sorted(directory.path for directory in directories if directory.stays),
         "left": sorted(set(left)),
         "diff": {"before": {"data": removed}, "after": {"data": []}},
     }
+
+
+def _require_own_directories(node: t.Mapping[str, t.Any]) -> None:
+    """Fail unless the planned directories of a node are those in which it had its data."""
+    db = node["data"][0]
+    index = node["data"][-1] if node["data"][1:] else os.path.join(db, "index")
+    data.require_own(node["config"], db, index, refused="Nothing was removed")
+
+
+def _has_something_to_remove(directory: removal.Directory) -> bool:
+    """Tell whether a directory has files of a database, or is empty and need not stay."""
+    return bool(directory.content.known) or not (directory.stays or directory.content.foreign)
 
 
 def main() -> None:

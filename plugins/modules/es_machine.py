@@ -1,7 +1,7 @@
 #!/usr/bin/python
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The work of several modules on one machine, in one process."""
+"""Runs the calls that the action plugin es_machine has queued and merged, in one process; that plugin says why."""
 
 from __future__ import annotations
 
@@ -87,8 +87,8 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
 
 
 def run(module: DiscreetModule) -> dict[str, t.Any]:
-    """The result of each module; only ``needs`` where es_distribution needs something of the controller first."""
-    # Here, as the controller takes the arguments above and does none of the work.
+    """Run each module and return all results; only ``needs`` if es_distribution needs a file of the controller."""
+    # Imported here, because the controller imports this file for ARGUMENTS only.
     from ansible_collections.eventstore.cluster.plugins.module_utils.files import task as files
     from ansible_collections.eventstore.cluster.plugins.module_utils.service import task as service
     from ansible_collections.eventstore.cluster.plugins.module_utils.software import task as software
@@ -97,18 +97,18 @@ def run(module: DiscreetModule) -> dict[str, t.Any]:
     results: list[dict[str, t.Any]] = []
     for name, work in (("es_distribution", software), ("es_config", files), ("es_service", service)):
         if name in steps:
-            part = _part(module, work, steps[name])
+            part = _copy_with_arguments(module, work, steps[name])
             results.append(work.run(part))
             if results[-1].get("needs"):
                 return {"changed": False, "needs": results[-1]["needs"]}
             if not module._diff:
                 results[-1].pop("diff", None)
     shown = {"module_args": secret.shown(part.params)}
-    return {"changed": any(each["changed"] for each in results), "results": results, "invocation": shown}
+    return {"changed": any(result["changed"] for result in results), "results": results, "invocation": shown}
 
 
-def _part(module: DiscreetModule, work: t.Any, arguments: dict[str, t.Any]) -> DiscreetModule:
-    """The module as another one, with the arguments of that."""
+def _copy_with_arguments(module: DiscreetModule, work: t.Any, arguments: dict[str, t.Any]) -> DiscreetModule:
+    """Return a copy of ``module`` with the validated ``arguments`` of another module, ``work``."""
     checked = ArgumentSpecValidator(work.ARGUMENTS, **work.RULES).validate(arguments)
     if checked.error_messages:
         module.fail_json(msg="; ".join(checked.error_messages))

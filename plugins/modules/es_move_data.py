@@ -84,25 +84,37 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
 
 
 def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
-    """The result of the module."""
+    """Copy the data to the planned directories, and return the result of the module."""
     movers = [mover for node in params["nodes"] if (mover := moving.of(node)) and mover.rooms]
     if movers:
         moving.require_same(params["files"], params["version"])
     size = sum(mover.look() for mover in movers)
-    places = [planned.place(node) for node in params["nodes"]]
-    in_use = [path for place in places for path in (place.db, place.index)]
-    in_use += [path for node in params["nodes"] for path in (node["config"], *node.get("directories", ()))]
+    in_use = _list_paths_in_use(params["nodes"])
     former = [line for mover in movers for line in mover.advise(in_use)]
-    for mover in () if check else movers:
-        mover.copy()
+    if not check:
+        for mover in movers:
+            mover.copy()
     moves = [{"from": str(room.old), "to": str(room.new)} for mover in movers for room in mover.rooms]
     return {
         "changed": bool(movers),
         "moves": moves,
         "former": former,
         "size": size,
-        "diff": {name: {"data": [each[end] for each in moves]} for name, end in (("before", "from"), ("after", "to"))},
+        "diff": {
+            "before": {"data": [move["from"] for move in moves]},
+            "after": {"data": [move["to"] for move in moves]},
+        },
     }
+
+
+def _list_paths_in_use(nodes: t.Sequence[t.Any]) -> list[str]:
+    """Return the paths that the nodes need after the move, which the operator must not be advised to remove."""
+    paths: list[str] = []
+    for place in map(planned.place, nodes):
+        paths += [place.db, place.index]
+    for node in nodes:
+        paths += [node["config"], *node.get("directories", ())]
+    return paths
 
 
 def main() -> None:

@@ -103,7 +103,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
 
 
 def run(module: AnsibleModule) -> dict[str, t.Any]:
-    """The result of the module."""
+    """Install the updates, and report why the machine must reboot."""
     ask = module.run_command
     held, files = vendor.database_packages(ask), patches.unprotected(module.params["services"])
     found = patches.look(ask) if module.params["update"] else patches.Updates([])
@@ -136,7 +136,7 @@ def run(module: AnsibleModule) -> dict[str, t.Any]:
 
 
 def _refuse_unfinished(reasons: t.Sequence[str], not_booted: str) -> None:
-    """DistributionError if updates are installed and not in use."""
+    """Raise DistributionError if installed updates are not in use yet."""
     if not_booted:
         raise DistributionError(
             f"the machine has booted kernel {os.uname().release}, although {not_booted} is installed",

@@ -130,7 +130,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
 
 
 def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
-    """The result of the module."""
+    """Bring the data of the node to ``state``, and return the result of the module."""
     db, config, name = params["data"], params["config"], params["history"]
     index = params["index"] or os.path.join(db, copying.INDEX)
     if params["state"] == "finished":
@@ -171,10 +171,10 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
 
 
 def put(restorer: restoring.Restorer, params: t.Mapping[str, t.Any]) -> str:
-    """Put the copy in the place of the data and mark it; return where the old data are."""
+    """Replace the data with the copy and record its history; return the directory of the old data."""
     db, config, name = params["data"], params["config"], params["history"]
     mark = history.read_mark(db)
-    if not name:  # the other nodes give it their log, so its history stays
+    if not name:  # the node gets its log from the others, so its history stays
         kept = mark or next(iter(history.read_noted(config) if config else ()), None)
         previous = restorer.put()
         if kept:
@@ -183,7 +183,7 @@ def put(restorer: restoring.Restorer, params: t.Mapping[str, t.Any]) -> str:
     if config:
         history.note_unfinished(config, name)
     if data.find(db) and (not mark or mark.history == identity.ANY_HISTORY):
-        # Who copies the old data back then replaces the new mark, too.
+        # If the operator copies the old data back, this mark replaces the new one.
         history.record(config, db, history.make_mark(identity.ORIGINAL, params["version"]))
     previous = restorer.put()
     history.record(config, db, history.make_mark(name, params["version"]))
@@ -191,7 +191,7 @@ def put(restorer: restoring.Restorer, params: t.Mapping[str, t.Any]) -> str:
 
 
 def require_stopped(params: t.Mapping[str, t.Any], backup: store.Backup) -> None:
-    """ServiceError where a server runs that would use or replace the data."""
+    """Raise ServiceError if a running server would use or replace the data."""
     pids = procfs.writers(params["data"], procfs.all_pids())
     if pids:
         raise ServiceError(
@@ -201,7 +201,7 @@ def require_stopped(params: t.Mapping[str, t.Any], backup: store.Backup) -> None
         )
     given = params["cluster"]
     targets, sweeper = query.read_endpoints(given["endpoints"], names=True), query.sweeper(given["tls"])
-    host = next((each.host for each in targets if each.name == params["name"]), "")
+    host = next((target.host for target in targets if target.name == params["name"]), "")
     size = given["cluster_size"]
     cluster = election.awaited(lambda: view.ClusterView(query.ask(targets, SWEEP_TIMEOUT_S, sweeper), size))
     choice.require_restorable(cluster, host, backup.position)

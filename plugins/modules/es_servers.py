@@ -109,6 +109,18 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.running
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.search import find
 
 
+def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
+    """Find the servers with an address, or inspect the planned nodes."""
+    nodes = params["nodes"]
+    if nodes is None:
+        return {"changed": False, **find(params["ip"], search=params["search"]), "stopped": stopped()}
+    return {
+        "changed": False,
+        "problems": [problem.facts() for problem in seconds(nodes)],
+        "nodes": [*inspect_nodes(t.cast("t.Any", {"nodes": nodes, **nodes[0]}))] if nodes else [],
+    }
+
+
 def main() -> None:
     module = AnsibleModule(
         argument_spec={
@@ -120,19 +132,7 @@ def main() -> None:
         supports_check_mode=True,
     )
     require_yaml(module)
-    ip, nodes = module.params["ip"], module.params["nodes"]
-    finish(
-        module,
-        lambda: (
-            {"changed": False, **find(ip, search=module.params["search"]), "stopped": stopped()}
-            if nodes is None
-            else {
-                "changed": False,
-                "problems": [problem.facts() for problem in seconds(nodes)],
-                "nodes": [*inspect_nodes(t.cast("t.Any", {"nodes": nodes, **nodes[0]}))] if nodes else [],
-            }
-        ),
-    )
+    finish(module, lambda: run(module.params))
 
 
 if __name__ == "__main__":

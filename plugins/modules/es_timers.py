@@ -94,6 +94,13 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
 }
 
 
+class Change(t.NamedTuple):
+    """The content of a file before and after the task; None if the file does not exist."""
+
+    before: str | None
+    after: str | None
+
+
 class TimersModule(DiscreetModule):
     """A module that shows neither the password nor the send command. ``settings`` has them, ``params`` does not."""
 
@@ -111,7 +118,7 @@ class TimersModule(DiscreetModule):
 
 
 def run(module: TimersModule) -> dict[str, t.Any]:
-    """The result of the module."""
+    """Write, enable or remove the timers, and return the result of the module."""
     params = module.params
     schedules = {job: str(when or "") for job, when in params["schedules"].items()}
     _require_valid(schedules, module)
@@ -119,24 +126,30 @@ def run(module: TimersModule) -> dict[str, t.Any]:
     texts = units.units(params["name"], command, schedules)
     wanted = {str(UNITS / name): texts.get(name) for name in units.unit_files(params["name"])}
     settings = json.dumps(module.settings, indent=1, sort_keys=True) + "\n" if texts else None
-    changes = {
-        path: (before, after)
-        for path, after in {params["config"]: settings, **wanted}.items()
-        for before in [atomic.read_text(path)]
-        if before != after
-    }
+    changes = _find_changes({params["config"]: settings, **wanted})
     timers = sorted(name for name in texts if name.endswith(".timer"))
     if changes and not module.check_mode:
         _apply(changes, secret=params["config"], module=module)
     # They are new, or a run that was killed has written and not enabled them.
     idle = [name for name in timers if module.run_command(["systemctl", "is-enabled", "--quiet", name])[0]]
     if idle and not module.check_mode:
-        _systemctl(module, "enable", "--now", *idle)
+        _run_systemctl(module, "enable", "--now", *idle)
     diff = [
-        {"before_header": path, "after_header": path, "before": _shown(path, before), "after": _shown(path, after)}
+        {
+            "before_header": path,
+            "after_header": path,
+            "before": _mask_settings(path, before),
+            "after": _mask_settings(path, after),
+        }
         for path, (before, after) in changes.items()
     ]
     return {"changed": bool(changes or idle), "timers": timers, "diff": diff}
+
+
+def _find_changes(wanted: t.Mapping[str, str | None]) -> dict[str, Change]:
+    """Return the change of each file that differs from its wanted content."""
+    changes = {path: Change(atomic.read_text(path), content) for path, content in wanted.items()}
+    return {path: change for path, change in changes.items() if change.before != change.after}
 
 
 def _require_valid(schedules: t.Mapping[str, str], module: DiscreetModule) -> None:
@@ -151,16 +164,16 @@ def _require_valid(schedules: t.Mapping[str, str], module: DiscreetModule) -> No
             status, _output, errors = module.run_command(["systemd-analyze", "calendar", when])
             if status:
                 raise ConfigError(
-                    f"{when!r} is no time for systemd: {errors.strip().splitlines()[0]}",
+                    f"{when!r} is not a valid time for systemd: {errors.strip().splitlines()[0]}",
                     where=f"eventstore_{job}_schedule",
                     hint="Nothing was changed. Write a time as in OnCalendar=, such as 02:30 or Sun 04:00",
                 )
 
 
-def _apply(changes: t.Mapping[str, tuple[str | None, str | None]], *, secret: str, module: DiscreetModule) -> None:
+def _apply(changes: t.Mapping[str, Change], *, secret: str, module: DiscreetModule) -> None:
     timers = {os.path.basename(path): after for path, (_before, after) in changes.items() if path.endswith(".timer")}
     for name in (name for name, after in timers.items() if after is None):
-        _systemctl(module, "disable", "--now", name)
+        _run_systemctl(module, "disable", "--now", name)
     for name in timers:  # or a new time that has passed since the last run would start the job at once
         (STAMPS / f"stamp-{name}").unlink(missing_ok=True)
     for path, (_before, after) in changes.items():
@@ -168,18 +181,18 @@ def _apply(changes: t.Mapping[str, tuple[str | None, str | None]], *, secret: st
             Path(path).unlink()
         else:
             atomic.write(Path(path), after.encode(), mode=0o600 if path == secret else 0o644)
-    _systemctl(module, "daemon-reload")
+    _run_systemctl(module, "daemon-reload")
     for name in (name for name, after in timers.items() if after is not None):
-        _systemctl(module, "restart", name)  # which the new time needs
+        _run_systemctl(module, "restart", name)  # which the new time needs
 
 
-def _systemctl(module: DiscreetModule, *arguments: str) -> None:
+def _run_systemctl(module: DiscreetModule, *arguments: str) -> None:
     status, output, errors = module.run_command(["systemctl", *arguments])
     if status:
         raise ServiceError((errors or output).strip(), where=f"systemctl {' '.join(arguments)}")
 
 
-def _shown(path: str, text: str | None) -> str:
+def _mask_settings(path: str, text: str | None) -> str:
     return (text or "") if path.startswith(str(UNITS)) else "(settings)\n" if text else ""
 
 

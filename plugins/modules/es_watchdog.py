@@ -92,11 +92,11 @@ RULES: dict[str, t.Any] = {"required_if": [("state", "present", ("nodes",))]}
 
 
 def run(module: t.Any, place: t.Any = posix) -> dict[str, t.Any]:
-    """Bring the file to its state; the result of the module. ``place``: the functions for the files of the host."""
+    """Bring the file to its state, and return the result. ``place``: the functions for the files of the host."""
     path, nodes = module.params["path"], module.params["nodes"]
     if module.params["state"] == "absent":
         return dict(place.remove(module, path))
-    commands.wanted(nodes)  # what was asked for is refused before what is there
+    commands.wanted(nodes)  # bad arguments are reported before a damaged file
     before, damaged = place.current(module, path, functools.partial(refuse_damaged_watchdog, where=path))
     (result,) = place.replace(module, [desire_watchdog(path, nodes, before, damaged=damaged)])
     return dict(result)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""The controller half that modules share: which platform the host is, what runs there, and what runs here."""
+"""The base classes of the action plugins, which decide what runs on the host and what on the controller."""
 
 from __future__ import annotations
 
@@ -56,7 +56,9 @@ class Action(ActionBase):
         self._task.args = decrypted(self._task.args)
         result: Result = super().run(tmp, task_vars)
         try:
-            with routed(Inventory(self._target, self.variables.get("hostvars", {}), self._endpoints), self.query_from):
+            with routed(
+                Inventory(self._target, self.variables.get("hostvars", {}), self._list_endpoints), self.query_from
+            ):
                 result.update(self.act())
         except EventStoreError as error:
             raise TaskFailure(str(error), codes=error.codes) from None
@@ -65,7 +67,7 @@ class Action(ActionBase):
         return result
 
     def act(self) -> Result:
-        """The result of the task; errors of the collection become those of the task."""
+        """Do the task and return its result; ``run`` turns errors of the collection into failures of the task."""
         raise NotImplementedError
 
     @property
@@ -78,12 +80,12 @@ class Action(ActionBase):
         return str(self._task.delegate_to or self.host)
 
     def query_from(self) -> object:
-        """Who sends the requests of this task to the nodes; None if the inventory does not say."""
+        """Return the value of eventstore_query_from, which says who sends the requests to the nodes; None if unset."""
         name = router.VARIABLE
         return self._templar.template(self.variables[name]) if name in self.variables else None
 
-    def _endpoints(self) -> list[t.Any]:
-        """The servers that this task may ask, as the option endpoints has them."""
+    def _list_endpoints(self) -> list[t.Any]:
+        """Return the servers that this task may ask, in the form of the option endpoints."""
         arguments = self._task.args
         cluster = arguments.get("cluster")
         given = (cluster if isinstance(cluster, dict) else arguments).get("endpoints")
@@ -94,10 +96,10 @@ class Action(ActionBase):
     def plan(self) -> t.Any:
         """The variable preflight_plan. As an argument callbacks could show it, and it holds secrets."""
         plan = self.variables.get("preflight_plan")
-        return self._templar.template(plan) if isinstance(plan, str) else plan  # a text is a template of the play
+        return self._templar.template(plan) if isinstance(plan, str) else plan  # a string is a template of the play
 
-    def module(self, arguments: Result | None = None, **how: t.Any) -> Result:
-        """The result of the module on the host; by default with the arguments of the task."""
+    def run_module(self, arguments: Result | None = None, **how: t.Any) -> Result:
+        """Run the module on the host and return its result; by default with the arguments of the task."""
         return t.cast("Result", self._execute_module(module_args=arguments, task_vars=self.variables, **how))
 
     def validate_argument_spec(self, *given: t.Any, **rules: t.Any) -> tuple[t.Any, dict[str, t.Any]]:
@@ -107,7 +109,7 @@ class Action(ActionBase):
             raise TaskFailure(error.message) from None
 
     def _find_needle(self, dirname: str, needle: str) -> str:
-        """A file of the controller, where Ansible looks for it, or seen from where the play was started.
+        """Find a file of the controller where Ansible looks for it, or relative to the current directory.
 
         For a playbook of a collection, Ansible looks next to that playbook only, where no operator has a file. Last
         come the directory of the inventory and the one above it, for plays that are started from elsewhere.
@@ -122,7 +124,7 @@ class Action(ActionBase):
                     return os.path.abspath(path)
             raise
 
-    def step(
+    def run_step(
         self,
         name: str,
         arguments: Result,
@@ -130,14 +132,14 @@ class Action(ActionBase):
         check: bool = False,
         make: t.Callable[..., ActionBase] | None = None,
     ) -> Result:
-        """The result of another action or module on the same host, as a part of this task; by default one of these.
+        """Run another action or module on the same host, as a part of this task. A short name is one of ours.
 
         ``check``: in check mode anyway. ``make``: makes the action, in place of the one of that name.
         """
         name = name if "." in name else f"eventstore.cluster.{name}"
         task = self._task.copy(exclude_tasks=True)
         task.action, task.check_mode = name, check or task.check_mode
-        task.args = self.with_defaults(name, arguments)
+        task.args = self.apply_defaults(name, arguments)
         actions = self._shared_loader_obj.action_loader
         found = name if actions.has_plugin(name) else "ansible.builtin.normal"  # which runs the module
         action = (make or functools.partial(actions.get, found))(
@@ -152,15 +154,15 @@ class Action(ActionBase):
             action.plan = self.plan  # a template would be planned again
         return t.cast("Result", action.run(task_vars=self.variables))
 
-    def with_defaults(self, name: str, arguments: Result) -> Result:
-        """The arguments of a module with the module_defaults of the play, as for a task of its own."""
+    def apply_defaults(self, name: str, arguments: Result) -> Result:
+        """Add the module_defaults of the play to the arguments of a module, as for a task of its own."""
         if not any(self._task.module_defaults or ()):
             return arguments
-        given = self._with_all_defaults(name, arguments)
+        given = self._apply_all_defaults(name, arguments)
         parts = query.PARTS if "cluster" in arguments else ()  # a default for one of them is for tasks without it
         return {option: value for option, value in given.items() if option in arguments or option not in parts}
 
-    def _with_all_defaults(self, name: str, arguments: Result) -> Result:
+    def _apply_all_defaults(self, name: str, arguments: Result) -> Result:
         apply = getattr(module_common, "_apply_action_arg_defaults", None)  # from ansible-core 2.19 on
         if apply is not None:
             return t.cast("Result", apply(name, self._task, arguments, self._templar))
@@ -171,8 +173,8 @@ class Action(ActionBase):
         omit = self.variables.get("omit")
         return {option: value for option, value in given.items() if omit is None or value != omit}
 
-    def trusted(self, trust: t.Mapping[str, t.Any] | None) -> ssl.SSLContext | None:
-        """The CAs of the option ``tls``; None for plain HTTP."""
+    def load_trust(self, trust: t.Mapping[str, t.Any] | None) -> ssl.SSLContext | None:
+        """Load the CAs of the option ``tls``; return None for plain HTTP."""
         if not trust:
             return None
         path = trust["ca"]
@@ -200,8 +202,8 @@ class HostAction(Action):
             self.variables = {**self.variables, "ansible_python_interpreter": "auto_silent"}
         return self.run_on_posix()
 
-    def _with_authorities(self) -> t.Any:
-        """The option ``cluster`` with the certificates themselves, which are public, where it names their file."""
+    def _inline_authorities(self) -> t.Any:
+        """Replace the path in the option ``cluster.tls.ca`` with the CA certificates, and return ``cluster``."""
         cluster: t.Any = self._task.args.get("cluster")
         trust = cluster.get("tls") if isinstance(cluster, dict) else None
         if isinstance(trust, dict) and trust.get("ca"):
@@ -210,25 +212,26 @@ class HostAction(Action):
         return cluster
 
     def run_on_posix(self) -> Result:
-        """Run the module with the arguments of the task, and show what there is to say of it."""
-        result = self.module(wrap_async=self._task.async_val and not self._connection.has_native_async)
-        for line in () if result.get("failed") or self._task.async_val else self.lines(result):
-            show(f"{self.subject}: {line}")
+        """Run the module with the arguments of the task, and print the lines that describe its result."""
+        result = self.run_module(wrap_async=self._task.async_val and not self._connection.has_native_async)
+        if not result.get("failed") and not self._task.async_val:
+            for line in self.describe(result):
+                show(f"{self.subject}: {line}")
         return result
 
     @property
     def subject(self) -> str:
-        """What the lines are about."""
+        """The name with which each printed line begins."""
         return str(self._task.args.get("name") or self.host)
 
-    def lines(self, result: Result) -> t.Iterable[str]:
-        """What an operator reads of a result at once."""
+    def describe(self, result: Result) -> t.Iterable[str]:
+        """Return the lines about a result that are printed for the operator."""
         del result
         return ()
 
     def run_on_windows(self) -> Result:
         """Do the work of the module from here: a Python module cannot run there."""
-        # Who has no Windows hosts does not load what they need.
+        # Imported here, so that a play without Windows hosts does not load it.
         from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
 
         host = Host(self, self.host, bool(self._task.check_mode))
@@ -237,13 +240,13 @@ class HostAction(Action):
         return {**result, "commands": host.commands} if host.commands else result
 
     def on_windows(self, host: Host) -> Result:
-        """The module's work on a Windows host."""
+        """Do the module's work for a Windows host."""
         name = type(self).__module__.rpartition(".")[2]
         raise HostError(f"{name} does not run on Windows", where=host.name, hint=self.on_windows_hint)
 
-    def checked(self, spec: Spec, **rules: t.Any) -> Result:
-        """The task's arguments, as the module reads them. Paths stay as they are: the controller has another HOME."""
-        return self.validate_argument_spec({name: _as_text(option) for name, option in spec.items()}, **rules)[1]
+    def read_arguments(self, spec: Spec, **rules: t.Any) -> Result:
+        """Validate and return the task's arguments. Paths are not expanded: the controller has another HOME."""
+        return self.validate_argument_spec({name: _keep_paths(option) for name, option in spec.items()}, **rules)[1]
 
 
 class ControllerAction(Action):
@@ -261,15 +264,15 @@ class ControllerAction(Action):
         return self.work(query.in_parts(params))
 
     def work(self, params: Result) -> Result:
-        """The result of the module."""
+        """Do the module's work and return its result."""
         raise NotImplementedError
 
 
-def _as_text(option: Result) -> Result:
-    """The spec of an option with texts in place of paths, also in its own options."""
+def _keep_paths(option: Result) -> Result:
+    """Return the spec of an option with the type str in place of path, also in its suboptions."""
     found = {name: "str" if kind == "path" else kind for name, kind in option.items()}
     if "options" in option:
-        found["options"] = {name: _as_text(each) for name, each in option["options"].items()}
+        found["options"] = {name: _keep_paths(suboption) for name, suboption in option["options"].items()}
     return found
 
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Puts together what es_backup_info has found on the machines, for playbooks status and backups, and for the page."""
+"""Combines what es_backup_info has found on the machines, for playbooks status and backups and the HTML report."""
 
 from __future__ import annotations
 

@@ -38,7 +38,7 @@ AUTHORITY, AUTHORITY_KEY = "ca.crt", "ca.key"
 
 
 class Folder:
-    """``read(path)``: the bytes of a file, decrypted."""
+    """The certificates and keys in the folder. ``read(path)`` returns the bytes of a file, decrypted."""
 
     def __init__(self, root: str, plan: Plan, read: t.Callable[[str], bytes]) -> None:
         self._root = root
@@ -46,27 +46,27 @@ class Folder:
         self._machines = {host: machine for host, machine in plan["hosts"].items() if machine["certificates"]}
         self._cluster_dns = {endpoint["host"]: endpoint.get("cluster_dns", "") for endpoint in plan["endpoints"]}
         self._read = read
-        files = self._files(FOLDER)
+        files = self._list_files(FOLDER)
         self._authority_key = files.pop(AUTHORITY_KEY, "")
         self._authorities = {path: read(path) for name, path in files.items() if name.endswith(certificates.ENDINGS)}
-        self._nodes = {host: given for host in self._machines for given in self._given(host)}
+        self._nodes = {host: given for host in self._machines for given in self._read_node_files(host)}
 
-    def _files(self, folder: str) -> dict[str, str]:
+    def _list_files(self, folder: str) -> dict[str, str]:
         path = os.path.join(self._root, folder)
         return {name: os.path.join(path, name) for name in sorted(os.listdir(path))} if os.path.isdir(path) else {}
 
-    def _given(self, host: str) -> t.Iterator[Given]:
-        files = self._files(host)
+    def _read_node_files(self, host: str) -> t.Iterator[Given]:
+        files = self._list_files(host)
         if BUNDLE in files:
             key = self._read(files[KEY]) if KEY in files else None
-            node = self._node(host, os.path.join(self._root, host))
+            node = self._describe_node(host, os.path.join(self._root, host))
             password = str(self._machines[host]["nodes"][0]["options"].get("CertificatePrivateKeyPassword") or "")
             yield Given(node, self._read(files[BUNDLE]), key, password)
 
-    def _node(self, host: str, where: str) -> checks.Node:
+    def _describe_node(self, host: str, where: str) -> checks.Node:
         machine = self._machines[host]
         options, planned = machine["nodes"][0]["options"], machine["certificates"]
-        client_names = (str(each["options"].get("AdvertiseHostToClientAs") or "") for each in machine["nodes"])
+        client_names = (str(node["options"].get("AdvertiseHostToClientAs") or "") for node in machine["nodes"])
         return checks.Node(
             where=where,
             names=tuple(planned["names"]) if planned else (),
@@ -77,20 +77,19 @@ class Folder:
         )
 
     def problems(self) -> list[Problem]:
-        """What is wrong with the folder, for all machines."""
+        """Check the certificates of all machines, and return the problems."""
         missing = sorted(self._machines.keys() - self._nodes.keys())
         if missing and not self._authority_key:
             text = f"there is no certificate for {', '.join(missing)}"
             hint = (
                 f"Put {BUNDLE} and {KEY} into a directory for each machine there; or {FOLDER}/{AUTHORITY_KEY}, the key "
-                "of your CA, to have them signed. The playbook eventstore.cluster.certificates can make an "
-                "authority"
+                "of your CA, to have them signed. The playbook eventstore.cluster.certificates can create a CA"
             )
             return [Problem("certificate-missing", text, hint, self._root)]
-        return checks.problems(self._cluster())
+        return checks.problems(self._describe_cluster())
 
     def certificates(self, host: str, own: str = "") -> Certificates:
-        """What the machine gets. Its own certificate is that of the folder, or ``own``.
+        """Return the certificates that a machine gets. Its own one is that of the folder, or ``own``.
 
         The bundle has the intermediate CAs of all nodes: the others send none when they connect (measured).
         """
@@ -99,13 +98,13 @@ class Folder:
             for path, raw in self._authorities.items()
         }
         bundles = {
-            each: certificates.text_of(certificates.certificates(given.certificate))
-            for each, given in self._nodes.items()
+            name: certificates.text_of(certificates.certificates(given.certificate))
+            for name, given in self._nodes.items()
         }
         return Certificates(roots, joined(bundles.get(host, own), *map(intermediates, bundles.values())))
 
     def key(self, host: str) -> str | None:
-        """The key of the machine's certificate; None if the folder has none."""
+        """Return the key of the machine's certificate; None if the folder has none."""
         key = self._nodes[host].key if host in self._nodes else None
         return None if key is None else key.decode("ascii", "replace")
 
@@ -115,22 +114,22 @@ class Folder:
         return [host for host, given in self._nodes.items() if given.key is None]
 
     def signs_for(self, host: str) -> bool:
-        """Whether the machine has no certificate here, and gets one that the CA signs."""
+        """Tell whether the machine has no certificate here, and gets one that the CA signs."""
         return host not in self._nodes
 
     def is_current(self, host: str, present: Certificates, days: int) -> bool:
-        """Whether the certificate of a machine is still what the CA would sign for it."""
+        """Tell whether a machine can keep its certificate: this CA signed it, it is valid, and does not expire soon."""
         leaf = present.leaf
         if leaf is None:
             return False
-        cluster = self._cluster(host, present.bundle)
+        cluster = self._describe_cluster(host, present.bundle)
         authority = certificates.parsed(self._signer)
         is_long = leaf.ends - time.time() > days * 86400 or leaf.ends >= authority.ends
-        found = {each.code for each in checks.problems(cluster) if each.where in ("", host)}
+        found = {problem.code for problem in checks.problems(cluster) if problem.where in ("", host)}
         return is_long and authority.thumbprint in cluster.nodes[-1].leaf.signers and found <= {checks.ENDS_SOON}
 
     def sign(self, host: str) -> Pair:
-        """A new certificate for a machine; ConfigError if it would not do."""
+        """Sign a new certificate for a machine; raise ConfigError if the nodes would not accept it."""
         key = certificates.private_key(self._read(self._authority_key), self._authority_key)
         if key.public_key() != self._signer.public_key():
             raise ConfigError(
@@ -138,18 +137,20 @@ class Folder:
                 where=self._authority_key,
                 hint="Put the certificate of this CA there, or remove the key",
             )
-        node = self._node(host, host)
-        shared = next((certificates.common_name(each.certificate) for each in self._nodes.values()), checks.COMMON_NAME)
+        node = self._describe_node(host, host)
+        shared = next(
+            (certificates.common_name(given.certificate) for given in self._nodes.values()), checks.COMMON_NAME
+        )
         names = [*dict.fromkeys([*node.names, *node.client_names])]
         pair = certificates.sign(self._signer, key, names, node.reserved_name or shared)
-        for problem in checks.problems(self._cluster(host, pair.certificate)):
+        for problem in checks.problems(self._describe_cluster(host, pair.certificate)):
             if problem.code not in checks.ADVICE:
                 raise ConfigError.of(problem)
         return pair
 
-    def _cluster(self, host: str = "", bundle: str = "") -> checks.Cluster:
-        """All nodes of the folder, and one more, whose certificate the CA has signed."""
-        signed = [Given(self._node(host, host), bundle.encode(), None)] if host else []
+    def _describe_cluster(self, host: str = "", bundle: str = "") -> checks.Cluster:
+        """Return all nodes of the folder for the checks, and ``host`` with a ``bundle`` that the CA has signed."""
+        signed = [Given(self._describe_node(host, host), bundle.encode(), None)] if host else []
         found = certificates.cluster(self._version, self._authorities, [*self._nodes.values(), *signed])
         signer = certificates.parsed(self._signer).thumbprint if self._authority_key else ""
         return replace(found, signer=signer)
@@ -169,7 +170,7 @@ class Folder:
 
 
 def make_authority(root: str, cluster: str, *, check_mode: bool) -> dict[str, t.Any]:
-    """Make a CA in the folder if it has the key of none; the result of the task."""
+    """Create a CA in the folder unless it has one with its key, and return the result of the task."""
     folder = os.path.join(os.path.abspath(root), FOLDER)
     key, certificate = (os.path.join(folder, name) for name in (AUTHORITY_KEY, AUTHORITY))
     if os.path.exists(key) and os.path.exists(certificate):

@@ -37,7 +37,7 @@ AUTHORITY_DAYS = 10 * 365
 
 
 class Given(t.NamedTuple):
-    """The files that one node is given, and the node, without its bundle. ``key``: None if its machine has it."""
+    """The files that one node gets, and the node, without its bundle. ``key``: None if only its machine has it."""
 
     node: checks.Node
     certificate: bytes
@@ -53,7 +53,7 @@ class Pair(t.NamedTuple):
 
 
 def require_cryptography() -> None:
-    """ConfigError where the library is missing."""
+    """Raise ConfigError if the library cryptography is missing or too old."""
     if not HAS_CRYPTOGRAPHY:
         raise ConfigError(
             "certificates need the Python library cryptography, 40 or newer, on the controller, where it is missing",
@@ -65,7 +65,7 @@ def require_cryptography() -> None:
 
 
 def certificates(raw: bytes) -> list[x509.Certificate]:
-    """The certificates of a file in PEM or DER form; none if it has none, or one that cannot be read."""
+    """Return the certificates of a file in PEM or DER form; none if it has none, or one that cannot be read."""
     try:
         if b"-----BEGIN" in raw:
             return x509.load_pem_x509_certificates(raw)
@@ -74,101 +74,101 @@ def certificates(raw: bytes) -> list[x509.Certificate]:
         return []
 
 
-def text_of(found: t.Iterable[x509.Certificate]) -> str:
-    """Certificates in PEM form, and nothing else that was in their file."""
-    return "".join(each.public_bytes(serialization.Encoding.PEM).decode() for each in found)
+def text_of(chain: t.Iterable[x509.Certificate]) -> str:
+    """Return certificates in PEM form, without anything else that was in their file."""
+    return "".join(cert.public_bytes(serialization.Encoding.PEM).decode() for cert in chain)
 
 
 def cluster(version: str, authorities: t.Mapping[str, bytes], nodes: t.Sequence[Given]) -> checks.Cluster:
-    """What the checks need, from the files of the folder ca, by path, and those of each node."""
+    """Build the input of the checks from the files of the folder ca, by path, and from those of each node."""
     roots = {path: certificates(raw) for path, raw in authorities.items() if path.endswith(ENDINGS)}
     bundles = [certificates(given.certificate) for given in nodes]
-    every = {each for found in (*roots.values(), *bundles) for each in found}
+    known = {cert for chain in (*roots.values(), *bundles) for cert in chain}
     return checks.Cluster(
         version=version,
         now=time.time(),
-        authorities={path: tuple(_seen(each, every) for each in found) for path, found in roots.items()},
+        authorities={path: tuple(_describe(cert, known) for cert in chain) for path, chain in roots.items()},
         nodes=tuple(
             replace(
                 given.node,
-                bundle=tuple(_seen(each, every) for each in bundle),
-                key_fault=_key_fault(given, bundle[0], version) if bundle else "",
+                bundle=tuple(_describe(cert, known) for cert in bundle),
+                key_fault=_find_key_fault(given, bundle[0], version) if bundle else "",
             )
             for given, bundle in zip(nodes, bundles)
         ),
     )
 
 
-def _seen(one: x509.Certificate, every: t.Collection[x509.Certificate]) -> checks.Seen:
-    key = one.public_key()
+def _describe(cert: x509.Certificate, known: t.Collection[x509.Certificate]) -> checks.Seen:
+    key = cert.public_key()
     return checks.Seen(
-        certificate=parsed(one),
-        common_name=_common_name(one),
+        certificate=parsed(cert),
+        common_name=_read_common_name(cert),
         bits=key.key_size if isinstance(key, rsa.RSAPublicKey) else 0,
-        digest=_digest(one),
-        signers=frozenset(parsed(each).thumbprint for each in every if _has_signed(each, one)),
+        digest=_read_digest(cert),
+        signers=frozenset(parsed(signer).thumbprint for signer in known if _has_signed(signer, cert)),
     )
 
 
-def parsed(one: x509.Certificate) -> certificate.Certificate:
-    return certificate.parse(one.public_bytes(serialization.Encoding.DER))
+def parsed(cert: x509.Certificate) -> certificate.Certificate:
+    return certificate.parse(cert.public_bytes(serialization.Encoding.DER))
 
 
-def _has_signed(signer: x509.Certificate, one: x509.Certificate) -> bool:
-    """Whether OpenSSL takes the one for the signer of the other, too: it compares the identifiers of their keys."""
-    own, named = _extension(signer, x509.SubjectKeyIdentifier), _extension(one, x509.AuthorityKeyIdentifier)
+def _has_signed(signer: x509.Certificate, cert: x509.Certificate) -> bool:
+    """Tell whether ``signer`` has signed ``cert``, also for OpenSSL, which compares the identifiers of their keys."""
+    own, named = _find_extension(signer, x509.SubjectKeyIdentifier), _find_extension(cert, x509.AuthorityKeyIdentifier)
     if own and named and named.key_identifier not in (None, own.digest):
         return False
-    if _digest(one) in checks.WEAK_DIGESTS:  # the library verifies none of them, and another rule refuses it
-        return one.issuer == signer.subject
+    if _read_digest(cert) in checks.WEAK_DIGESTS:  # the library verifies none of them, and another rule refuses it
+        return cert.issuer == signer.subject
     try:
-        one.verify_directly_issued_by(signer)
+        cert.verify_directly_issued_by(signer)
     except (ValueError, TypeError, InvalidSignature):
         return False
     return True
 
 
-def _extension(one: x509.Certificate, kind: type[Extension]) -> Extension | None:
+def _find_extension(cert: x509.Certificate, kind: type[Extension]) -> Extension | None:
     try:
-        return one.extensions.get_extension_for_class(kind).value
+        return cert.extensions.get_extension_for_class(kind).value
     except (x509.ExtensionNotFound, ValueError):
         return None
 
 
-def _common_name(one: x509.Certificate) -> str:
-    names = one.subject.get_attributes_for_oid(NameOID.COMMON_NAME)
+def _read_common_name(cert: x509.Certificate) -> str:
+    names = cert.subject.get_attributes_for_oid(NameOID.COMMON_NAME)
     return str(names[0].value) if names else ""
 
 
-def _digest(one: x509.Certificate) -> str:
-    return one.signature_hash_algorithm.name if one.signature_hash_algorithm else ""
+def _read_digest(cert: x509.Certificate) -> str:
+    return cert.signature_hash_algorithm.name if cert.signature_hash_algorithm else ""
 
 
-def _key_fault(given: Given, owner: x509.Certificate, version: str) -> str:
-    """Why a node with this certificate does not start with its key; "" if it does."""
+def _find_key_fault(given: Given, owner: x509.Certificate, version: str) -> str:
+    """Return why a node with this certificate does not start with its key; "" if it does."""
     if given.key is None:
         return ""
     fault = checks.key_fault(given.key.decode("ascii", "replace"), version)
     if fault:
         return fault
     try:
-        # The numbers of an operator's own key need no proof, which takes 50 ms.
+        # The numbers of an operator's own key need no validation, which takes 50 ms.
         password = given.key_password.encode() or None
         key = serialization.load_pem_private_key(given.key, password, unsafe_skip_rsa_key_validation=True)
     except TypeError:
-        return "has no password, but one is given" if given.key_password else "needs CertificatePrivateKeyPassword"
+        return "has no password, but one is set" if given.key_password else "needs CertificatePrivateKeyPassword"
     except ValueError:
-        return "cannot be read, or its password is another one"
+        return "cannot be read, or its password is wrong"
     if not isinstance(key, rsa.RSAPrivateKey):
         return "is not an RSA key"
-    return "" if key.public_key() == owner.public_key() else "does not fit the certificate"
+    return "" if key.public_key() == owner.public_key() else "does not match the certificate"
 
 
 # --- signing ---
 
 
 def private_key(raw: bytes, where: str) -> t.Any:
-    """The key of a CA; ConfigError if it cannot be read."""
+    """Load the key of a CA; raise ConfigError if it cannot be read."""
     try:
         return serialization.load_pem_private_key(raw, None)
     except (ValueError, TypeError):
@@ -180,49 +180,49 @@ def private_key(raw: bytes, where: str) -> t.Any:
 
 
 def common_name(raw: bytes) -> str:
-    """That of the first certificate of a file."""
-    return _common_name(certificates(raw)[0])
+    """Return the common name of the first certificate of a file."""
+    return _read_common_name(certificates(raw)[0])
 
 
 def sign(authority: x509.Certificate, key: t.Any, names: t.Sequence[str], common_name: str) -> Pair:
-    """A node's certificate that all versions accept, with a new key."""
+    """Create a key, and sign a node's certificate for it that all versions accept."""
     own = rsa.generate_private_key(65537, checks.MIN_BITS)
     # That of the vendor's es-gencert-cli is no SHA-1 of the key, as the library would make it.
-    identifier = _extension(authority, x509.SubjectKeyIdentifier)
+    identifier = _find_extension(authority, x509.SubjectKeyIdentifier)
     named = (
         x509.AuthorityKeyIdentifier.from_issuer_subject_key_identifier(identifier)
         if identifier
         else x509.AuthorityKeyIdentifier.from_issuer_public_key(key.public_key())
     )
     builder = (
-        _builder(common_name, authority.subject, own, VALID_DAYS, until=authority)
+        _start_certificate(common_name, authority.subject, own, VALID_DAYS, until=authority)
         .add_extension(x509.BasicConstraints(ca=False, path_length=None), critical=True)
-        .add_extension(_usage(digital_signature=True, key_encipherment=True), critical=True)
+        .add_extension(_make_key_usage(digital_signature=True, key_encipherment=True), critical=True)
         .add_extension(
             x509.ExtendedKeyUsage([ExtendedKeyUsageOID.SERVER_AUTH, ExtendedKeyUsageOID.CLIENT_AUTH]), critical=False
         )
-        .add_extension(x509.SubjectAlternativeName(list(map(_general_name, names))), critical=False)
+        .add_extension(x509.SubjectAlternativeName(list(map(_make_general_name, names))), critical=False)
         .add_extension(named, critical=False)
     )
-    return _signed(builder, key, own)
+    return _sign_pair(builder, key, own)
 
 
 def new_authority(name: str) -> Pair:
-    """A root certificate and its key, for those who have no CA."""
+    """Create a root certificate and its key, for operators who have no CA."""
     key = rsa.generate_private_key(65537, 3072)
     subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name)])
     builder = (
-        _builder(name, subject, key, AUTHORITY_DAYS)
+        _start_certificate(name, subject, key, AUTHORITY_DAYS)
         .add_extension(x509.BasicConstraints(ca=True, path_length=None), critical=True)
-        .add_extension(_usage(key_cert_sign=True, crl_sign=True), critical=True)
+        .add_extension(_make_key_usage(key_cert_sign=True, crl_sign=True), critical=True)
     )
-    return _signed(builder, key, key)
+    return _sign_pair(builder, key, key)
 
 
-def _builder(
+def _start_certificate(
     common_name: str, issuer: x509.Name, key: rsa.RSAPrivateKey, days: int, *, until: x509.Certificate | None = None
 ) -> x509.CertificateBuilder:
-    """Valid since yesterday, as clocks differ, and not longer than the CA."""
+    """Return a builder of a certificate that is valid since yesterday, as clocks differ, and not beyond the CA."""
     now = datetime.now(timezone.utc).replace(microsecond=0)
     ends = now + timedelta(days=days)
     if until:
@@ -239,14 +239,14 @@ def _builder(
     )
 
 
-def _signed(builder: x509.CertificateBuilder, signer: t.Any, key: rsa.RSAPrivateKey) -> Pair:
+def _sign_pair(builder: x509.CertificateBuilder, signer: t.Any, key: rsa.RSAPrivateKey) -> Pair:
     text = key.private_bytes(
         serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
     )
     return Pair(text_of([builder.sign(signer, hashes.SHA256())]), text.decode())
 
 
-def _usage(**given: bool) -> x509.KeyUsage:
+def _make_key_usage(**given: bool) -> x509.KeyUsage:
     names = (
         "digital_signature",
         "content_commitment",
@@ -261,7 +261,7 @@ def _usage(**given: bool) -> x509.KeyUsage:
     return x509.KeyUsage(**{name: given.get(name, False) for name in names})
 
 
-def _general_name(name: str) -> x509.GeneralName:
+def _make_general_name(name: str) -> x509.GeneralName:
     try:
         return x509.IPAddress(ipaddress.ip_address(name))
     except ValueError:

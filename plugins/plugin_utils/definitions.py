@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""What modules share that define something in the database, on the controller."""
+"""The base class of the modules that define something in the database; they run on the controller."""
 
 from __future__ import annotations
 
@@ -16,17 +16,17 @@ NODES: Spec = {**query.PARTS, **USER}
 
 
 class DefinitionsAction(ControllerAction):
-    """Changes what differs from ``wanted``, on the leader."""
+    """Changes what differs from ``read_definitions``, on the leader."""
 
     rules = query.RULES
 
-    def wanted(self, params: Result) -> t.Sequence[Definition]:
-        """What the task defines; ConfigError for what no node would take."""
+    def read_definitions(self, params: Result) -> t.Sequence[Definition]:
+        """Return the definitions of the task; raise ConfigError for one that no node would accept."""
         raise NotImplementedError
 
     def work(self, params: Result) -> Result:
-        wanted = self.wanted(params)
-        context = self.trusted(params["tls"])
+        wanted = self.read_definitions(params)
+        context = self.load_trust(params["tls"])
         living = nodes.living(params["endpoints"], context)
         admin = Admin.of(living, context, params["user"], params["password"] or "")
         done = bring(living[0], admin, wanted, check=self._task.check_mode)

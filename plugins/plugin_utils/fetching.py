@@ -26,14 +26,14 @@ SENT_PIECE_MIB = 64
 
 
 class Fetcher:
-    """``run``: runs a command for the shell of the machine, and gives its output."""
+    """Copies a backup to the controller. ``run`` runs a shell command on the machine, and returns its output."""
 
     def __init__(self, run: t.Callable[[str], str]) -> None:
         self._run = run
 
     def fetch(self, directory: str, path: str, keep: int) -> Path:
-        """Copy the backup in ``directory``, and keep so many in ``path``. Files of the last one are linked."""
-        new = store.read(b"".join(self._pieces(f"{directory}/{store.MANIFEST}")))
+        """Copy the backup in ``directory`` to ``path``, and keep ``keep`` there. Unchanged files are linked."""
+        new = store.read(b"".join(self._read_pieces(f"{directory}/{store.MANIFEST}")))
         backups = store.Store(path, new.cluster)
         backups.create()
         with copying.locked(backups.path, "another backup is being fetched"):
@@ -50,11 +50,12 @@ class Fetcher:
     def _copy(self, directory: str, name: str, target: Path, file: store.File) -> None:
         checksum, left = 0, file.used
         with open(target, "xb") as stream:
-            for piece in self._pieces(f"{directory}/{name}") if left else ():
-                checksum = zlib.crc32(piece[:left], checksum)
-                left -= stream.write(piece[:left])
-                if not left:
-                    break
+            if left:
+                for piece in self._read_pieces(f"{directory}/{name}"):
+                    checksum = zlib.crc32(piece[:left], checksum)
+                    left -= stream.write(piece[:left])
+                    if not left:
+                        break
             stream.flush()
             os.ftruncate(stream.fileno(), file.size)
             os.fsync(stream.fileno())
@@ -71,8 +72,8 @@ class Fetcher:
         with contextlib.suppress(ServiceError):
             self._run(f"umask 077; mkdir -p {notes} && echo {shlex.quote(name)} >>{note}")
 
-    def _pieces(self, path: str) -> t.Iterator[bytes]:
-        """The content of a file. With a terminal, messages of sudo come before the mark."""
+    def _read_pieces(self, path: str) -> t.Iterator[bytes]:
+        """Yield the content of a file in pieces. With a terminal, messages of sudo come before the mark ">"."""
         number, piece = 0, b""
         while not number or len(piece) == PIECE_MIB * MIB:
             where = f"if={shlex.quote(path)} bs={MIB} skip={number * PIECE_MIB} count={PIECE_MIB}"
@@ -82,7 +83,7 @@ class Fetcher:
 
 
 class Sender:
-    """``run``: runs a command on the machine, and gives its output; ``put``: copies a local file to a path there."""
+    """Copies a backup to a machine. ``run`` runs a command there and returns its output; ``put`` transfers a file."""
 
     def __init__(self, run: t.Callable[[str], str], put: t.Callable[[str, str], object]) -> None:
         self._run, self._put = run, put
@@ -126,7 +127,7 @@ class Sender:
             )
 
     def _send(self, source: Path, target: str, scratch: str, file: store.File) -> None:
-        """Only the part that is used: the rest of the last chunk is a hole."""
+        """Transfer the used part of a file, and extend it to its size: the rest of the last chunk is a hole."""
         to, piece_bytes = shlex.quote(target), SENT_PIECE_MIB * MIB
         with open(source, "rb") as stream:
             for start in range(0, file.used or 1, piece_bytes):
@@ -140,7 +141,7 @@ class Sender:
 
 
 def _link(last: store.Backup, new: store.Backup, name: str) -> bool:
-    """Whether the last backup has the same file, so that it can be linked."""
+    """Link a file of the last backup into the new one if it is the same; tell whether that was done."""
     with contextlib.suppress(OSError):  # also where the file system has no links
         file = new.files[name]
         if last.files.get(name) == file and (not copying.has_failed(last) or copying.is_sound(last.path / name, file)):

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""A cluster as one page of HTML: status first, readable on a phone, without a script and without other files.
+"""The HTML report of a cluster: status first, readable on a phone, without a script and without other files.
 
 ``view`` decides everything that the page says and gives plain data; the template only places it and escapes it.
 """
@@ -29,7 +29,7 @@ View = dict[str, t.Any]
 Names = t.Mapping[str, str]  # a node's name -> its name in the page: the machine's where that is enough
 
 BAR = 1000  # width of a bar's viewBox
-_AFTER, QUIET = "After the last turn", "nothing else happened"
+_AFTER, QUIET = "After the last restart", "nothing else happened"
 # The parts of a turn, as Watch marks them: name of the part, tone, and the mark with which it ends.
 _PARTS = (
     ("checks", PLAIN, "stopped_s"),
@@ -41,7 +41,7 @@ _TIME = "%Y-%m-%dT%H:%M:%SZ"
 
 
 def render(gossip: ClusterFacts, plan: Plan, *, asked: datetime, **more: t.Any) -> str:
-    """The page; arguments as those of ``view``."""
+    """Return the HTML report; the arguments are those of ``view``."""
     environment = jinja2.Environment(
         autoescape=True, undefined=jinja2.StrictUndefined, trim_blocks=True, lstrip_blocks=True
     )
@@ -60,7 +60,7 @@ def view(
     notes: t.Sequence[str] = (),
     backups: t.Sequence[t.Mapping[str, str]] = (),
 ) -> View:
-    """What the page says.
+    """Return the content of the HTML report as plain data.
 
     ``turns``: machine and ``watched`` of each restart, in their order, and of the time after; ``failure``: of the play.
     ``backups``: as es_jobs returns them.
@@ -69,21 +69,21 @@ def view(
     rows = overview.rows(gossip)
     names = {row.node["name"]: row.machine for row in rows if row.node}
     master = server_traits.traits(plan["version"]).master
-    heads = _heads(plan)
+    heads = _choose_heads(plan)
     return {
         "name": plan["cluster_name"],
         "verdict": overview.verdict(gossip).capitalize(),
         "tone": healthy if gossip["has_quorum"] else BAD,
         "counts": overview.counts(gossip),
-        "facts": list(_facts(gossip, names, master)),
+        "facts": list(_list_facts(gossip, names, master)),
         "failure": failure.splitlines(),
         "outcome": list(outcome),
-        "problems": _problems(gossip),
+        "problems": _describe_problems(gossip),
         "keys": [{"name": name, "tone": tone} for name, tone, _mark in _PARTS],
-        "turns": _turns(turns),
-        "groups": _groups(gossip, names, master),
+        "turns": _lay_out_timeline(turns),
+        "groups": _group_by_leader(gossip, names, master),
         "heads": heads,
-        "rows": [_row(row, gossip, heads) for row in rows],
+        "rows": [_describe_row(row, gossip, heads) for row in rows],
         "notes": list(notes),
         "backups": list(backups),
         "ends": overview.next_lines(gossip, plan),
@@ -91,14 +91,14 @@ def view(
     }
 
 
-def _heads(plan: Plan) -> tuple[str, ...]:
+def _choose_heads(plan: Plan) -> tuple[str, ...]:
     if server_traits.traits(plan["version"]).one_http_port:
         return ("Machine", "State", "Address", "In gossip", "Version", "Clock")
     return ("Machine", "State", "External", "Internal", "Version", "Clock", "Manager")
 
 
-def _facts(gossip: ClusterFacts, names: Names, word: str) -> t.Iterator[tuple[str, str, str]]:
-    """The strip under the verdict, (name, value, tone): who is leader, what is wrong, versions, clocks."""
+def _list_facts(gossip: ClusterFacts, names: Names, word: str) -> t.Iterator[tuple[str, str, str]]:
+    """Yield (name, value, tone) for the strip under the verdict: leader, problems, versions, clocks."""
     master, problems = gossip["master"], gossip["problems"]
     yield word.capitalize(), names[master["name"]] if master else "none", GOOD if master else BAD
     worst = BAD if any(problem["code"] not in ADVICE for problem in problems) else DOUBTFUL
@@ -110,7 +110,7 @@ def _facts(gossip: ClusterFacts, names: Names, word: str) -> t.Iterator[tuple[st
     yield "Clocks", f"{skew:.1f} s apart", DOUBTFUL if skew > ALLOWED_SKEW_S else PLAIN
 
 
-def _problems(gossip: ClusterFacts) -> list[View]:
+def _describe_problems(gossip: ClusterFacts) -> list[View]:
     return [
         {
             "code": code,
@@ -123,8 +123,8 @@ def _problems(gossip: ClusterFacts) -> list[View]:
     ]
 
 
-def _groups(gossip: ClusterFacts, names: Names, word: str) -> list[View]:
-    """Each leader with the nodes that name it as theirs; then the nodes that name none, or several."""
+def _group_by_leader(gossip: ClusterFacts, names: Names, word: str) -> list[View]:
+    """Return each leader with the nodes that follow it; then the nodes that name no leader, or several."""
     nodes = {node["name"]: node for node in gossip["members"]}
     largest = max([ALLOWED_LAG_BYTES, *(overview.lag(node) or 0 for node in nodes.values())])
     named = {view["name"]: view["masters"][0] for view in gossip["views"] if len(view["masters"]) == 1}
@@ -133,7 +133,7 @@ def _groups(gossip: ClusterFacts, names: Names, word: str) -> list[View]:
     alone: list[View] = []
     for name, node in nodes.items():
         if name not in masters:
-            followers.get(named.get(name, ""), alone).append(_follower(names[name], node, largest))
+            followers.get(named.get(name, ""), alone).append(_describe_follower(names[name], node, largest))
     groups = [
         {
             "name": names[master],
@@ -146,19 +146,19 @@ def _groups(gossip: ClusterFacts, names: Names, word: str) -> list[View]:
     return groups + ([{"name": f"No {word}", "state": "", "tone": BAD, "followers": alone}] if alone else [])
 
 
-def _follower(name: str, node: MemberFacts, largest: int) -> View:
+def _describe_follower(name: str, node: MemberFacts, largest: int) -> View:
     lag = overview.lag(node)
     return {
         "name": name,
         "state": overview.state(node),
         "tone": overview.tone(node),
-        "lag": "" if lag is None else f"{overview.size(lag)} behind" if lag else "in step",
+        "lag": "" if lag is None else f"{overview.size(lag)} behind" if lag else "no lag",
         "lag_tone": DOUBTFUL if (lag or 0) > ALLOWED_LAG_BYTES else GOOD,
         "bar": round(BAR * (lag or 0) / largest),
     }
 
 
-def _row(row: overview.Row, gossip: ClusterFacts, heads: t.Sequence[str]) -> View:
+def _describe_row(row: overview.Row, gossip: ClusterFacts, heads: t.Sequence[str]) -> View:
     node, manager = row.node, row.manager
     offsets = {view["name"]: view["clock_offset_s"] for view in gossip["views"]}
     clock = offsets.get(node["name"]) if node else None
@@ -174,20 +174,20 @@ def _row(row: overview.Row, gossip: ClusterFacts, heads: t.Sequence[str]) -> Vie
     return {"machine": row.machine, "cells": cells}
 
 
-def _turns(turns: t.Sequence[tuple[str, Watched]]) -> list[View]:
-    """The turns on one axis of time, which all bars share."""
+def _lay_out_timeline(turns: t.Sequence[tuple[str, Watched]]) -> list[View]:
+    """Place the restarts on one axis of time, which all bars share."""
     if not turns:
         return []
     began = [datetime.strptime(watched["began"], _TIME) for _who, watched in turns]
     end = max(time + timedelta(seconds=watched["seconds"]) for time, (_who, watched) in zip(began, turns))
     scale = BAR / max(1.0, (end - min(began)).total_seconds())
     return [
-        _turn(who or _AFTER, watched, time, (time - min(began)).total_seconds(), scale)
+        _describe_restart(who or _AFTER, watched, time, (time - min(began)).total_seconds(), scale)
         for time, (who, watched) in zip(began, turns)
     ]
 
 
-def _turn(who: str, watched: Watched, began: datetime, offset_s: float, scale: float) -> View:
+def _describe_restart(who: str, watched: Watched, began: datetime, offset_s: float, scale: float) -> View:
     alarming = set(alarms(watched))
     said = [{"text": line, "tone": BAD if line in alarming else PLAIN} for line in lines(watched)]
     label, bars, since = [], [], 0.0

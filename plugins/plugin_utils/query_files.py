@@ -20,11 +20,11 @@ if t.TYPE_CHECKING:
 
 
 def wanted_projections(action: Action, entries: t.Iterable[Result], reset: t.Collection[str]) -> list[queries.Query]:
-    """The projections of a task, with their files read; ``reset`` names those that may start again."""
-    return [queries.Query(_with_query(action, entry), may_reset=entry["name"] in reset) for entry in entries]
+    """Return the projections of a task, with their files read; ``reset`` names those that may start again."""
+    return [queries.Query(_read_query(action, entry), may_reset=entry["name"] in reset) for entry in entries]
 
 
-def _with_query(action: Action, entry: Result) -> Result:
+def _read_query(action: Action, entry: Result) -> Result:
     where, file = f"projection {entry['name']}", entry["file"]
     if file is None or entry["state"] == ABSENT:  # the file is often deleted together with the projection
         return entry
@@ -36,12 +36,12 @@ def _with_query(action: Action, entry: Result) -> Result:
         is_wide = content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))  # as Windows PowerShell writes
         return {**entry, "query": content.decode("utf-16" if is_wide else "utf-8")}
     except (AnsibleError, OSError, UnicodeDecodeError) as error:
-        hint = "Nothing was changed. Give a file in UTF-8 that the user of Ansible can read"
+        hint = "Nothing was changed. Set file to a file in UTF-8 that the user of Ansible can read"
         raise ConfigError(f"{path} cannot be read: {error}", where=where, hint=hint) from None
 
 
 def _find(action: Action, file: str, where: str) -> str:
-    """The file next to the inventory, or else where Ansible looks for the files of a task."""
+    """Find the file next to the inventory, or else where Ansible looks for the files of a task."""
     file = os.path.expanduser(file)
     beside_inventory = os.path.abspath(os.path.join(action.variables.get("inventory_dir") or "", file))
     if os.path.exists(beside_inventory):

@@ -3,9 +3,8 @@
 """Stops of database nodes that one controller runs: one after the other.
 
 The lease of the managers keeps stops apart for everybody; the lock here also does so where there are no managers, for
-the hosts of one play and the plays of one user, and it waits. What clients feel of a stop is seen to from here too, so
-that no module needs the password of the operator: another node leads before the leader ends, and a canary measures the
-pause.
+the hosts of one play and the plays of one user, and it waits. The switchover before the leader's stop, and the canary
+that measures the pause of writes, run here too, so that no module needs the password of the operator.
 """
 
 from __future__ import annotations
@@ -38,11 +37,11 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.vaulted import 
 # A restart that takes longer than this shows its progress, and again after each such time.
 PROGRESS_INTERVAL_S = 10.0
 WAIT_S = 15.0  # the default of the option wait in cluster
-_COST = "{} leads and is stopped without a hand-over, so that clients may not be able to write for up to 10 s: {}"
+_COST = "{} is the leader and is stopped without a switchover, so clients may be unable to write for up to 10 s: {}"
 
 
 def play_name() -> str:
-    """Who runs this play, where, and in which process: the parent of this worker is ansible-playbook."""
+    """Return user@controller:pid of this play. The parent of this worker is ansible-playbook."""
     return f"{accounts.user_name(os.geteuid())}@{socket.gethostname()}:{os.getppid()}"
 
 
@@ -55,30 +54,30 @@ def stop_lock(cluster: t.Mapping[str, t.Any], owner: str, *, shared: bool) -> t.
     directory = Path(constants.config.get_config_value("ANSIBLE_HOME")) / "eventstore.cluster"
     with contextlib.ExitStack() as held:
         # All take them in the same order, so that no two wait for each other.
-        for key in _keys(cluster):
-            stream = held.enter_context(_locked(directory / f"{key}.lock", cluster, shared))
+        for key in _name_locks(cluster):
+            stream = held.enter_context(_lock(directory / f"{key}.lock", cluster, shared))
             stream.truncate(0)
             stream.write(f"{owner}\n")
             stream.flush()
         yield
 
 
-def _keys(cluster: t.Mapping[str, t.Any]) -> list[str]:
-    """The names of a cluster's locks: one for each endpoint, so that runs with one endpoint in common meet there.
+def _name_locks(cluster: t.Mapping[str, t.Any]) -> list[str]:
+    """Name a cluster's locks: one for each endpoint, so that runs with one endpoint in common meet there.
 
-    A name is not enough, for everybody's cluster is called cluster1, and the endpoints as a whole are not, for they
-    change while a cluster grows. Without endpoints, as with override alone, it is the name.
+    The name alone would not do, because many clusters are called cluster1. Nor would the whole list of endpoints, which
+    changes while a cluster grows. Without endpoints, as with override alone, the name is used.
     """
     try:
         targets = query.read_endpoints(cluster.get("endpoints") or [], names=True)
     except (EventStoreError, ValueError, TypeError):
         targets = []  # the module says what is wrong
     name = re.sub(r"[^A-Za-z0-9_.-]", "_", str(cluster.get("name")))
-    return sorted({f"{name}-{re.sub('[^0-9A-Fa-f.]', '_', str(each.address))}" for each in targets}) or [name]
+    return sorted({f"{name}-{re.sub('[^0-9A-Fa-f.]', '_', str(target.address))}" for target in targets}) or [name]
 
 
 @contextlib.contextmanager
-def _locked(path: Path, cluster: t.Mapping[str, t.Any], shared: bool) -> t.Iterator[t.TextIO]:
+def _lock(path: Path, cluster: t.Mapping[str, t.Any], shared: bool) -> t.Iterator[t.TextIO]:
     kind = fcntl.LOCK_SH if shared else fcntl.LOCK_EX
     try:
         path.parent.mkdir(parents=True, exist_ok=True)
@@ -123,12 +122,12 @@ def progress_shown(cluster: t.Mapping[str, t.Any], host: str) -> t.Iterator[None
         yield
     finally:
         over.set()
-        # No longer: a thread that fails can hang in a lock that this worker was forked with.
+        # Wait no longer: a thread that fails can hang in a lock that this worker was forked with.
         thread.join(PROGRESS_INTERVAL_S)
 
 
 class Operator:
-    """Who asks the nodes for it: the variables of the inventory, as ``templar`` gives them."""
+    """The user of the database who asks for a switchover and writes the canary, from the inventory's variables."""
 
     def __init__(self, task_vars: t.Mapping[str, t.Any], templar: t.Any) -> None:
         def value(name: str) -> t.Any:
@@ -140,20 +139,20 @@ class Operator:
 
 
 class HandedOver(t.NamedTuple):
-    """``warnings`` hold in any case; ``cost`` is one more if the leader is stopped, which ``has_ended`` looks up."""
+    """The result of a switchover: ``warnings``, and ``cost``, one more warning if the leader is stopped."""
 
     warnings: t.Sequence[str] = ()
     cost: str = ""
     has_ended: t.Callable[[], bool] = bool
 
     def after(self, result: Result) -> list[str]:
-        """The warnings for this result of es_service, which can fail before its stop or after it."""
+        """Return the warnings for this result of es_service. If it has failed, ``has_ended`` looks up the leader."""
         was_stopped = self.cost and (self.has_ended() if result.get("failed") else result.get("changed"))
         return [*self.warnings, *([self.cost] if was_stopped else [])]
 
 
 def hand_over(cluster: t.Mapping[str, t.Any], host: str, operator: Operator, leaving: t.Collection[str]) -> HandedOver:
-    """Let another machine's node lead, if a node of ``host`` does, as soon as the stop would be permitted.
+    """Do a switchover if a node of ``host`` is the leader, as soon as the stop would be permitted.
 
     ``cluster``: the option of es_service. ``leaving``: the machines that the play stops with this one, if it may lose
     the quorum. Nothing happens where no cluster is left to lead, or nodes cannot resign.
@@ -181,12 +180,12 @@ def hand_over(cluster: t.Mapping[str, t.Any], host: str, operator: Operator, lea
         done = handover.hand_over(look, post, turn.successors)
     except EventStoreError as error:
         return HandedOver((), _COST.format(master.name, error), has_ended)
-    show(f"{host}: {done.after} leads in place of {done.before}, which can be stopped now")
+    show(f"{host}: {done.after} is the leader in place of {done.before}, which can be stopped now")
     return HandedOver(done.warnings)
 
 
 def pulse(cluster: t.Mapping[str, t.Any], operator: Operator) -> Pulse:
-    """Writes events while a node is away."""
+    """Return a canary that writes events while a node is down."""
     admin = Admin(query.sweeper(cluster.get("tls")).tls, operator.user, operator.password)
     return Pulse(nodes.listed(cluster["endpoints"]), admin)
 
@@ -198,7 +197,7 @@ class ExclusiveAction(HostAction):
     work: t.ClassVar[str]
 
     def run_on_posix(self) -> Result:
-        cluster = self._with_authorities()
+        cluster = self._inline_authorities()
         if not isinstance(cluster, dict) or self._task.check_mode or self._task.args.get("state") == "stopped":
             return super().run_on_posix()
         owner = f"{self.work} by {play_name()}:{self.host}"

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Inline ``!vault`` values as the texts that they are: up to ansible-core 2.18 they come as objects of another type."""
+"""Turns inline ``!vault`` values into strings: up to ansible-core 2.18 they come as objects of another type."""
 
 from __future__ import annotations
 
@@ -8,12 +8,12 @@ import typing as t
 
 
 def is_vaulted(value: object) -> bool:
-    """Whether it is such an object; later versions of ansible-core give a text."""
+    """Tell whether a value is an encrypted object; later versions of ansible-core give a string."""
     return bool(getattr(value, "__ENCRYPTED__", False))
 
 
 def decrypted(value: t.Any) -> t.Any:
-    """The value with every vaulted text in it decrypted; the error of Ansible where a password is missing."""
+    """Return the value with every vaulted string in it decrypted; Ansible raises an error without the password."""
     if is_vaulted(value):
         return str(value)
     if isinstance(value, dict):

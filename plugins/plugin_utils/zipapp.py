@@ -42,18 +42,18 @@ def build(target: Path, *, package: Path, main: str, interpreter: str = "/usr/bi
     if not colon or not name or package.resolve().parts[-len(name) :] != name:
         raise ValueError(f"main {main!r} is not package.module:function of the package in {package}")
     entries = {"__main__.py": MAIN.format(module=module, function=function).encode()}
-    entries.update(_sources(package, "/".join(name)))
-    entries.update(_sources(MODULE_UTILS, MODULE_UTILS_PACKAGE))
+    entries.update(_read_sources(package, "/".join(name)))
+    entries.update(_read_sources(MODULE_UTILS, MODULE_UTILS_PACKAGE))
     for path in list(entries):
         for parent in list(Path(path).parents)[:-1]:
             entries.setdefault(f"{parent}/__init__.py", b"")
-    content = f"#!{interpreter}\n".encode() + _archive(entries)
+    content = f"#!{interpreter}\n".encode() + _pack(entries)
     if not target.is_file() or target.read_bytes() != content:
         atomic.write(target, content, mode=0o755)
 
 
 def manager() -> str:
-    """The built-in manager as one file, built once in a run of Ansible, whose temporary directory goes with it."""
+    """Build the built-in manager as one file, once in a run, in Ansible's temporary directory; return its path."""
     from ansible import constants  # the lab builds archives without it
 
     target = Path(constants.DEFAULT_LOCAL_TMP, "es-manager.pyz")  # type: ignore[attr-defined] # set at import
@@ -62,12 +62,12 @@ def manager() -> str:
     return str(target)
 
 
-def _sources(directory: Path, prefix: str) -> t.Iterator[tuple[str, bytes]]:
+def _read_sources(directory: Path, prefix: str) -> t.Iterator[tuple[str, bytes]]:
     for path in directory.rglob("*.py"):
         yield f"{prefix}/{path.relative_to(directory).as_posix()}", path.read_bytes()
 
 
-def _archive(entries: dict[str, bytes]) -> bytes:
+def _pack(entries: dict[str, bytes]) -> bytes:
     buffer = io.BytesIO()
     with zipfile.ZipFile(buffer, "w", zipfile.ZIP_STORED) as archive:
         for path in sorted(entries):

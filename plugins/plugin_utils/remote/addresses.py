@@ -26,7 +26,7 @@ STRAGGLER_S = 3.0
 
 
 def complete(machines: t.Mapping[str, dict[str, t.Any]], hostvars: HostVars) -> dict[str, Problem]:
-    """Add ADDRESS to the variables of the machines that have a name in its place; returns why some are left without."""
+    """Add ADDRESS to the variables of the machines that have only a name; return why some are left without."""
     named = [
         host
         for host, variables in machines.items()
@@ -42,7 +42,7 @@ def complete(machines: t.Mapping[str, dict[str, t.Any]], hostvars: HostVars) -> 
 
 
 def explained(problems: t.Iterable[ProblemFacts], unclear: t.Mapping[str, Problem]) -> list[ProblemFacts]:
-    """The problems of a plan, with what ``complete`` knows of a missing address."""
+    """Return the problems of a plan, with the reasons from ``complete`` in place of "address is not set"."""
     return [
         unclear[problem["where"]].facts()
         if problem["where"] in unclear and problem["text"].startswith(names.NOT_SET)
@@ -52,7 +52,7 @@ def explained(problems: t.Iterable[ProblemFacts], unclear: t.Mapping[str, Proble
 
 
 def find(hosts: t.Sequence[str], hostvars: HostVars) -> dict[str, str | Problem]:
-    """The address of each of these hosts that is a Linux machine of an inventory, or why it is not known."""
+    """Return the address of each of these hosts that is a Linux machine of an inventory, or why it is not known."""
     if not hosts:
         return {}
     logins = [Login(host, hostvars) for host in hosts if "inventory_hostname" in hostvars[host]]
@@ -79,7 +79,7 @@ def _ask(logins: t.Mapping[str, Login], wanted: t.Mapping[str, str]) -> dict[str
         for host, machine in relays.items()
     }
 
-    def chosen() -> dict[str, str | Problem]:
+    def choose_addresses() -> dict[str, str | Problem]:
         said, down = {}, {}
         for host, answer in asked.items():
             if not answer.done():
@@ -93,10 +93,10 @@ def _ask(logins: t.Mapping[str, Login], wanted: t.Mapping[str, str]) -> dict[str
     try:
         for _answer in futures.as_completed(asked.values()):
             is_most = 2 * sum(answer.done() for answer in asked.values()) > len(asked)
-            if is_most and all(isinstance(address, str) for address in chosen().values()):
+            if is_most and all(isinstance(address, str) for address in choose_addresses().values()):
                 futures.wait(asked.values(), STRAGGLER_S)
                 break
-        return chosen()
+        return choose_addresses()
     finally:
         for machine in relays.values():
             machine.close()

@@ -23,16 +23,16 @@ _Result = t.TypeVar("_Result")
 
 
 class TimeIsUp(BaseException):
-    """No Exception, because Ansible catches those and then tries another command on the same machine."""
+    """A time limit has passed. Not an Exception: Ansible catches those, and tries another command on the machine."""
 
 
 def patience() -> float:
-    """By how much to stretch a limit: a controller with far more work than processors is slow itself. From 1 to 5."""
+    """Return the factor, from 1 to 5, by which to stretch a limit: an overloaded controller is slow itself."""
     return min(5.0, max(1.0, os.getloadavg()[0] / (2 * (os.cpu_count() or 1))))
 
 
 class Job(t.Generic[_Result]):
-    """Work in a thread that does not keep the process from ending."""
+    """Work in a thread that does not keep the process from exiting."""
 
     def __init__(self, work: t.Callable[[], _Result]) -> None:
         self.future: Future[_Result] = Future()
@@ -47,7 +47,7 @@ class Job(t.Generic[_Result]):
             self.future.set_exception(error)
 
     def result(self, seconds: float | None = None) -> _Result:
-        """What the work returns or raises; after ``seconds`` it is abandoned with TimeIsUp."""
+        """Return or raise the outcome of the work; after ``seconds``, abandon it and raise TimeIsUp."""
         try:
             return self.future.result(seconds)
         except NotDone:
@@ -57,14 +57,14 @@ class Job(t.Generic[_Result]):
             raise TimeIsUp from None
 
     def abandon(self) -> None:
-        """End the programs that the work waits for."""
+        """Kill the programs that the work waits for."""
         if not self.future.done():
-            _end_programs(sys._current_frames().get(self._thread.ident or 0))
+            _kill_programs(sys._current_frames().get(self._thread.ident or 0))
 
 
 @contextlib.contextmanager
 def limited(seconds: float, extended: t.Callable[[], float] = float) -> t.Iterator[None]:
-    """TimeIsUp after ``seconds``, for the main thread; later for as long as ``extended`` gives a longer time.
+    """Raise TimeIsUp in the main thread after ``seconds``, or later for as long as ``extended`` gives a longer time.
 
     The keyword timeout of a task goes on afterwards.
     """
@@ -73,7 +73,7 @@ def limited(seconds: float, extended: t.Callable[[], float] = float) -> t.Iterat
         if time.monotonic() - began < extended():
             signal.setitimer(signal.ITIMER_REAL, 0.25)
             return
-        _end_programs(frame)
+        _kill_programs(frame)
         raise TimeIsUp
 
     began = time.monotonic()
@@ -88,8 +88,8 @@ def limited(seconds: float, extended: t.Callable[[], float] = float) -> t.Iterat
             signal.setitimer(signal.ITIMER_REAL, max(0.001, left_s - (time.monotonic() - began)))
 
 
-def _end_programs(frame: FrameType | None) -> None:
-    """End the programs of a call stack: a connection plugin keeps its ssh in a local variable, and nowhere else."""
+def _kill_programs(frame: FrameType | None) -> None:
+    """Kill the programs of a call stack: a connection plugin keeps its ssh in a local variable only."""
     while frame:
         for value in list(frame.f_locals.values()):
             if isinstance(value, subprocess.Popen):

@@ -21,7 +21,7 @@ _KEYWORDS = ("connection", "port", "remote_user")
 
 
 class Login:
-    """How Ansible logs in to ``host``: by its variables, and by the keywords and variables of the running task."""
+    """The login to ``host``, from its variables and from the keywords and variables of the running task."""
 
     def __init__(self, host: str, hostvars: HostVars) -> None:
         self.host = host
@@ -37,23 +37,23 @@ class Login:
         self._extra = getattr(getattr(worker, "_variable_manager", None), "extra_vars", {})
 
     def variable(self, name: str) -> t.Any:
-        """The value for this host; None if it has none."""
+        """Return the value of a variable for this host; None if it has none."""
         if name in self._of_play and name not in self._extra:
-            return self._templated(self._of_play[name])
+            return self._resolve(self._of_play[name])
         return decrypted(self._variables[name]) if name in self._variables else None
 
-    def _templated(self, value: t.Any) -> t.Any:
+    def _resolve(self, value: t.Any) -> t.Any:
         if not (isinstance(value, str) and "{" in value):
             return decrypted(value)
         own = getattr(self._variables, "_vars", self._variables)  # before their templates, of which any could fail
         return decrypted(Templar(self._loader, {**own, **self._of_play, **self._extra}).template(value))
 
-    def _keyword(self, name: str) -> t.Any:
-        return self._templated(getattr(self._task, name, None) or getattr(self._context, name))
+    def _read_keyword(self, name: str) -> t.Any:
+        return self._resolve(getattr(self._task, name, None) or getattr(self._context, name))
 
     @property
     def plugin(self) -> str:
-        name = str(self.variable("ansible_connection") or self._keyword("connection") or "ssh")
+        name = str(self.variable("ansible_connection") or self._read_keyword("connection") or "ssh")
         return "ssh" if name == "smart" else name
 
     @property
@@ -63,24 +63,24 @@ class Login:
 
     @property
     def is_remote_posix(self) -> bool:
-        """Whether it is another computer than the controller, and can run Python."""
+        """True if the host is another computer than the controller, and can run Python."""
         is_windows = self.variable("ansible_shell_type") in ("powershell", "cmd")
         return not is_windows and self.plugin.rpartition(".")[2] not in ("local", "winrm", "psrp")
 
     @property
     def python(self) -> str:
-        """The command of its Python; empty where Ansible would search for one."""
+        """The command of the host's Python; empty if Ansible would search for one."""
         name = "ansible_python_interpreter"
         given = {name: self.variable(name)} if self.variable(name) else {}
         python = str(constants.config.get_config_value("INTERPRETER_PYTHON", variables=given))
         return "" if python.startswith("auto") else python
 
     def connection(self) -> t.Any:
-        """A new connection plugin with its options; AnsibleError if there is no such plugin."""
+        """Create a connection plugin with its options; raise LookupError if there is no such plugin."""
         context = self._context.copy()
         context.remote_addr, context.become = self.address, False
-        context.port = self.variable("ansible_port") or self._keyword("port")
-        context.remote_user = self.variable("ansible_user") or self._keyword("remote_user")
+        context.port = self.variable("ansible_port") or self._read_keyword("port")
+        context.remote_user = self.variable("ansible_user") or self._read_keyword("remote_user")
         context.connection = self.plugin
         connection = connection_loader.get(
             self.plugin, context, None, task_uuid=getattr(self._task, "_uuid", ""), ansible_playbook_pid=os.getppid()
@@ -90,13 +90,13 @@ class Login:
         names = constants.config.get_plugin_vars("connection", connection._load_name)
         options = {name: self.variable(name) for name in names}
         options["ansible_ssh_retries"] = 0  # a second attempt would send a change twice
-        keywords = {**{name: self._keyword(name) for name in _KEYWORDS}, "timeout": context.timeout}
+        keywords = {**{name: self._read_keyword(name) for name in _KEYWORDS}, "timeout": context.timeout}
         keywords["password"] = context.password
-        connection.set_options(task_keys=_given(keywords), var_options=_given(options))
+        connection.set_options(task_keys=_drop_unset(keywords), var_options=_drop_unset(options))
         return connection
 
 
-def _given(values: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
+def _drop_unset(values: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     return {name: value for name, value in values.items() if value is not None}
 
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""What one task has found out about the network, for the later tasks of the same run.
+"""Notes in which one task leaves its findings about the network for the later tasks of the same run.
 
 Each task is a process of its own. The notes are files in Ansible's temporary directory, which ends with the run.
 """
@@ -23,28 +23,28 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.files import at
 DOWN_S = 30.0
 
 
-def _path(name: str) -> Path:
+def _locate(name: str) -> Path:
     directory = constants.DEFAULT_LOCAL_TMP  # type: ignore[attr-defined]
     return Path(directory) / f"eventstore-{quote(name, safe='')[-200:]}"
 
 
 def read(name: str) -> t.Any:
-    """The note; None if there is none."""
+    """Return the note of this name; None if there is none."""
     try:
-        return json.loads(_path(name).read_bytes())
+        return json.loads(_locate(name).read_bytes())
     except (OSError, ValueError):
         return None
 
 
 def write(name: str, value: object) -> None:
     with contextlib.suppress(OSError):  # the next task finds it out again
-        atomic.write(str(_path(name)), json.dumps(value).encode(), mode=0o600, durable=False)
+        atomic.write(str(_locate(name)), json.dumps(value).encode(), mode=0o600, durable=False)
 
 
 @contextlib.contextmanager
 def alone(name: str) -> t.Iterator[None]:
     """Keep the tasks of other hosts waiting while this one finds something out for all."""
-    with _path(f"lock {name}").open("w") as lock:
+    with _locate(f"lock {name}").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         yield
 
@@ -54,7 +54,7 @@ def mark_down(host: str, why: str) -> None:
 
 
 def mark_slow(host: str) -> None:
-    """It may hang, or only its disk or sudo: it is used if no other machine can be."""
+    """Note that a machine, its disk or its sudo may hang. It is then used only if no other machine can be."""
     write(f"slow {host}", time.time() + DOWN_S)
 
 
@@ -63,7 +63,7 @@ def is_slow(host: str) -> bool:
 
 
 def why_down(host: str) -> str:
-    """Why the machine could not be used a moment ago; empty if nothing speaks against it."""
+    """Return why the machine could not be used a moment ago; empty if there was no such failure."""
     note = read(f"down {host}")
     return str(note["why"]) if note and time.time() < note["until"] else ""
 

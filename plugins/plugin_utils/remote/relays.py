@@ -73,14 +73,14 @@ class Down(Exception):
 
 @functools.cache
 def program() -> bytes:
-    """The first line that a machine gets."""
+    """Return the first line that a machine gets, which is the source code of the relay."""
     folder = Path(relay.__file__).parents[1]
     sources = [(f"{_PACKAGE}.{name}", (folder / f"{name.replace('.', '/')}.py").read_text("utf-8")) for name in MODULES]
     return json.dumps(f"SOURCES = {sources!r}\n{_LOADER}").encode() + b"\n"
 
 
 def command(python: str) -> str:
-    """For the shell of the login, which may be any."""
+    """Return the command that starts the relay, in a form that any login shell accepts."""
     search = f'for p in {_PYTHONS}; do command -v "$p" >/dev/null && break; done; exec "$p"'
     return "/bin/sh -c " + shlex.quote(f"{f'exec {python}' if python else search} -I -c {_START}")
 
@@ -123,18 +123,18 @@ class _Stream:
             if readable:
                 part = os.read(stdout.fileno(), 1 << 20)
                 if not part:
-                    raise Down(self._last_words())
+                    raise Down(self._read_last_error())
                 came += part
         return bytes(came)
 
-    def _last_words(self) -> str:
+    def _read_last_error(self) -> str:
         with contextlib.suppress(subprocess.TimeoutExpired):
             self._process.wait(1)
         self._errors.seek(0)
         return last_words(self._errors.read())
 
     def end(self) -> None:
-        """From any thread."""
+        """Kill ssh. Any thread may call this."""
         self._process.terminate()
 
     def close(self) -> None:
@@ -167,7 +167,7 @@ class _Commands:
 
 
 def last_words(errors: bytes | str) -> str:
-    """The last line of ssh or Python that is a reason."""
+    """Return the last line of ssh or Python that gives a reason."""
     text = errors if isinstance(errors, str) else errors.decode(errors="replace")
     lines = [line.strip() for line in text.splitlines() if line.strip() and not line.startswith("debug")]
     # After the reason of a jump host, ssh says that some connection was closed.
@@ -200,7 +200,7 @@ class Relay:
     def _connection(self) -> tuple[t.Any, str]:
         return self._login.connection(), self._login.python
 
-    def _channel(self) -> _Stream | _Commands:
+    def _take_channel(self) -> _Stream | _Commands:
         with self._lock:
             if self._is_closed:
                 raise Down("the task has ended")
@@ -217,13 +217,13 @@ class Relay:
             return channel
 
     def hello(self, seconds: float | None = None) -> None:
-        """Log in, unless that was done; Down where it fails."""
+        """Log in, unless that was done; raise Down if it fails."""
         if not self.is_up:
             usual_s = SHORT_LOGIN_S if notes.is_slow(self.host) else LOGIN_S
             self._exchange({"work": "hello"}, seconds or usual_s * patience())
 
     def ask(self, work: str, timeout_s: float, **asked: object) -> t.Any:
-        """What ``relay.answer`` has done; Down if the machine does not answer in time."""
+        """Have the machine do ``work``, and return the result of ``relay.answer``; raise Down if none comes in time."""
         self.hello()
         seconds = timeout_s + GRACE_S * patience()
         not_after = time.time() + (self._ahead_s or 0.0) + seconds
@@ -233,13 +233,13 @@ class Relay:
         return answer["done"]
 
     def here(self, its_time: float) -> float:
-        """A time of the machine's clock by the controller's."""
+        """Convert a time of the machine's clock to the controller's clock."""
         return its_time - (self._ahead_s or 0.0)
 
     def _exchange(self, asked: Message, seconds: float) -> Message:
         channel = None
         try:
-            channel = self._channel()
+            channel = self._take_channel()
             output = channel.exchange(json.dumps(asked).encode() + b"\n", seconds)
             answer: Message = json.loads(output.rpartition(relay.MARK)[2].partition(b"\n")[0])
         except (TimeIsUp, Exception) as error:  # a connection plugin or a template can raise anything
@@ -261,7 +261,7 @@ class Relay:
         return answer
 
     def close(self) -> None:
-        """End its processes."""
+        """Kill the processes of the relay."""
         with self._lock:
             self._is_closed = True
             for channel in list(self._busy):

@@ -44,14 +44,14 @@ class Machines(t.Protocol):
     """The machines that can ask for the controller."""
 
     def relays(self, endpoints: t.Sequence[Endpoint]) -> list[Relay]:
-        """Those of the cluster of these servers, the preferred one first."""
+        """Return the machines of the cluster of these servers, the preferred one first."""
 
     def own(self, endpoint: Endpoint) -> Relay | None:
-        """That of one server."""
+        """Return the machine on which a server runs."""
 
 
 class Router:
-    """A ``client.Detour``. ``choice``: the value of VARIABLE."""
+    """Sends each request the way that works; a ``client.Detour``. ``choice``: the value of VARIABLE."""
 
     def __init__(self, machines: Machines, choice: str) -> None:
         self._machines, self._choice = machines, choice
@@ -59,11 +59,11 @@ class Router:
         self._lock = threading.RLock()
 
     def sweep(self, sweeper: Sweeper, requests: t.Sequence[Request], timeout_s: float) -> list[Result]:
-        """The result of each request, by its way."""
+        """Send each request its way, and return the results in the same order."""
         endpoints = list(dict.fromkeys(request.endpoint for request in requests))
         ways = self._find_ways(endpoints)
         if set(ways.values()) <= {CONTROLLER}:
-            return self._explained(sweeper.sweep_from_here(requests, timeout_s), endpoints)
+            return self._add_reason(sweeper.sweep_from_here(requests, timeout_s), endpoints)
         groups = grouped(
             ((ways[request.endpoint], request.endpoint if ways[request.endpoint] == OWN else None), request)
             for request in requests
@@ -76,12 +76,12 @@ class Router:
         return [results[request] for request in requests]
 
     def send(self, message: client.Message) -> client.Answer:
-        """The answer to one request. It is sent once: a machine that fails meanwhile may have passed it on."""
+        """Send one request, and only once: a machine that fails meanwhile may have passed it on."""
         way = self._find_ways([message.endpoint])[message.endpoint]
-        machine = None if way == CONTROLLER else self._machine_for(way, [message.endpoint])
+        machine = None if way == CONTROLLER else self._choose_machine(way, [message.endpoint])
         if machine is None:
             if self._choice == MACHINES:
-                raise GossipError(self._why_not([message.endpoint]), where=message.url)
+                raise GossipError(self._explain_no_relay([message.endpoint]), where=message.url)
             return client.send_from_here(message)
         fields = {**message._asdict(), "body": relay.encode(message.body), "tls": None}
         try:
@@ -115,7 +115,10 @@ class Router:
             notes.write(f"way {endpoint}", way)
 
     def _try_both(self, unknown: t.Sequence[Endpoint], endpoints: t.Sequence[Endpoint]) -> None:
-        """Note the ways that can be told. A port that refuses both is tried again: a firewall may refuse, too."""
+        """Try from here and from a machine, and note the ways. A port that refuses both is tried again later.
+
+        The refusal may be that of a firewall.
+        """
         end = time.monotonic() + FINDING_S
         knocks = {endpoint: Job(functools.partial(relay.knock, endpoint, FINDING_S)).future for endpoint in unknown}
         futures.wait(knocks.values(), HEAD_START_S)
@@ -123,26 +126,26 @@ class Router:
         def from_here(endpoint: Endpoint) -> int:
             return knocks[endpoint].result() if knocks[endpoint].done() else relay.SILENT
 
-        def open_ports() -> set[int]:
+        def find_open_ports() -> set[int]:
             known = {endpoint.port for endpoint in endpoints if self._ways.get(endpoint) == CONTROLLER}
             return known | {endpoint.port for endpoint in unknown if from_here(endpoint) == relay.OPEN}
 
         def is_reached(endpoint: Endpoint) -> bool:
-            return from_here(endpoint) >= (relay.REFUSED if endpoint.port in open_ports() else relay.OPEN)
+            return from_here(endpoint) >= (relay.REFUSED if endpoint.port in find_open_ports() else relay.OPEN)
 
         doubtful = [endpoint for endpoint in unknown if not is_reached(endpoint)]
         from_there: dict[Endpoint, int] = {}
         if doubtful:
             asking = Job(functools.partial(self._knock_from_a_machine, doubtful, endpoints)).future
             while not asking.done() and not all(map(is_reached, doubtful)):
-                if open_ports() and time.monotonic() >= end:
+                if find_open_ports() and time.monotonic() >= end:
                     break
                 futures.wait([asking], 0.02)
             from_there = asking.result() if asking.done() else {}
         for endpoint in unknown:
             if from_there.get(endpoint, relay.SILENT) > from_here(endpoint):
                 self._note(endpoint, MACHINES)
-            elif is_reached(endpoint) or endpoint.port in open_ports():
+            elif is_reached(endpoint) or endpoint.port in find_open_ports():
                 self._note(endpoint, CONTROLLER)
             elif from_there and from_here(endpoint) == relay.SILENT:
                 self._note(endpoint, MACHINES)
@@ -150,9 +153,9 @@ class Router:
     def _knock_from_a_machine(
         self, doubtful: t.Sequence[Endpoint], endpoints: t.Sequence[Endpoint]
     ) -> dict[Endpoint, int]:
-        """Nothing if no machine can be used."""
+        """Return how far a machine gets with each ``doubtful`` server; nothing if no machine can be used."""
         for _attempt in self._machines.relays(endpoints):
-            machine = self._any_machine(endpoints)
+            machine = self._log_in_to_any(endpoints)
             if machine is None:
                 break
             with contextlib.suppress(Down):
@@ -161,10 +164,10 @@ class Router:
 
     # Choosing a machine
 
-    def _machine_for(self, way: str, endpoints: t.Sequence[Endpoint]) -> Relay | None:
-        return (self._own_machine(endpoints[0]) if way == OWN else None) or self._any_machine(endpoints)
+    def _choose_machine(self, way: str, endpoints: t.Sequence[Endpoint]) -> Relay | None:
+        return (self._log_in_to_own(endpoints[0]) if way == OWN else None) or self._log_in_to_any(endpoints)
 
-    def _own_machine(self, endpoint: Endpoint) -> Relay | None:
+    def _log_in_to_own(self, endpoint: Endpoint) -> Relay | None:
         machine = self._machines.own(endpoint)
         if machine is None or (not machine.is_up and (notes.why_down(machine.host) or notes.is_slow(machine.host))):
             return None
@@ -174,8 +177,8 @@ class Router:
             return None
         return machine
 
-    def _any_machine(self, endpoints: t.Sequence[Endpoint]) -> Relay | None:
-        """The first one that takes the login; the one that did so last has a head start."""
+    def _log_in_to_any(self, endpoints: t.Sequence[Endpoint]) -> Relay | None:
+        """Return the first machine that accepts the login; the one that did so last has a head start."""
         machines = self._machines.relays(endpoints)
         last = notes.read("last machine")
         machines.sort(key=lambda machine: (not machine.is_up, notes.is_slow(machine.host), machine.host != last))
@@ -198,26 +201,27 @@ class Router:
 
     def _sweep_by(self, way: str, sweeper: Sweeper, requests: t.Sequence[Request], timeout_s: float) -> list[Result]:
         endpoints = list(dict.fromkeys(request.endpoint for request in requests))
-        for _attempt in () if way == CONTROLLER else self._machines.relays(endpoints):
-            machine = self._machine_for(way, endpoints)
+        attempts = 0 if way == CONTROLLER else len(self._machines.relays(endpoints))
+        for _attempt in range(attempts):
+            machine = self._choose_machine(way, endpoints)
             if machine is None:
                 break
             with contextlib.suppress(Down):
                 results = dict(zip(requests, _sweep_from(machine, sweeper, requests, timeout_s)))
-                results |= self._from_own_machines(machine, sweeper, results, timeout_s)
+                results |= self._sweep_from_own_machines(machine, sweeper, results, timeout_s)
                 return [results[request] for request in requests]
         if self._choice == MACHINES:
-            unasked = Result(error=UNREACHABLE, text="it was not asked", detour=self._why_not(endpoints))
+            unasked = Result(error=UNREACHABLE, text="it was not asked", detour=self._explain_no_relay(endpoints))
             return [unasked for _request in requests]
-        return self._explained(sweeper.sweep_from_here(requests, timeout_s), endpoints)
+        return self._add_reason(sweeper.sweep_from_here(requests, timeout_s), endpoints)
 
-    def _from_own_machines(
+    def _sweep_from_own_machines(
         self, asker: Relay, sweeper: Sweeper, results: t.Mapping[Request, Result], timeout_s: float
     ) -> dict[Request, Result]:
         """Ask the servers that ``asker`` does not reach from their own machines: it may be the one that is cut off."""
 
         def ask(endpoint: Endpoint, requests: list[Request]) -> dict[Request, Result]:
-            machine = self._own_machine(endpoint)
+            machine = self._log_in_to_own(endpoint)
             if machine is None or machine is asker:
                 return {}
             with contextlib.suppress(Down):
@@ -233,14 +237,14 @@ class Router:
         jobs = [Job(functools.partial(ask, endpoint, requests)) for endpoint, requests in silent.items()]
         return {request: result for job in jobs for request, result in job.result().items()}
 
-    def _explained(self, results: list[Result], endpoints: t.Sequence[Endpoint]) -> list[Result]:
-        """The controller's own results, with the reason why no machine asked instead."""
+    def _add_reason(self, results: list[Result], endpoints: t.Sequence[Endpoint]) -> list[Result]:
+        """Add to the controller's own results the reason why no machine asked instead."""
         if not any(result.is_unreached for result in results):
             return results
-        why = self._why_not(endpoints)
+        why = self._explain_no_relay(endpoints)
         return [result._replace(detour=why) if result.is_unreached else result for result in results]
 
-    def _why_not(self, endpoints: t.Sequence[Endpoint]) -> str:
+    def _explain_no_relay(self, endpoints: t.Sequence[Endpoint]) -> str:
         if self._choice == CONTROLLER:
             return f"only the controller may ask (from, or {VARIABLE})"
         hosts = [machine.host for machine in self._machines.relays(endpoints)]

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Gives the requests of one task their way: which machines of the inventory belong to the servers that it asks."""
+"""Routes the requests of one task, and finds the machines of the inventory on which its servers run."""
 
 from __future__ import annotations
 
@@ -17,35 +17,35 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.logins i
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.relays import Relay
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.router import AUTO, CHOICES, VARIABLE, Router
 
-# What tells the address of a machine where no endpoint names its host.
+# The variables that tell the address of a machine if no endpoint names its host.
 _ADDRESSES = ("eventstore_int_ip", "eventstore_ext_ip", "eventstore_advertise_host", "ansible_host")
 
-# Those of this process, which runs one task: the steps of a task share their logins.
+# The relays of this process, which runs one task: the steps of a task share their logins.
 _RELAYS: dict[str, Relay | None] = {}
 _LOCK = threading.RLock()
 
 
 class Inventory:
-    """``router.Machines`` for a task on ``host``. ``entries`` gives the option endpoints, of the task or the plan."""
+    """The ``router.Machines`` of a task on ``host``. ``entries`` gives the endpoints of the task or the plan."""
 
     def __init__(self, host: str, hostvars: HostVars, entries: t.Callable[[], t.Iterable[t.Any]]) -> None:
         self._host, self._hostvars, self._entries = host, hostvars, entries
         self._context = contextvars.copy_context()  # for threads that the task starts without it
 
     def relays(self, endpoints: t.Sequence[Endpoint]) -> list[Relay]:
-        """The machines of all servers that the task knows; without any, the host of the task."""
+        """Return the machines of all servers that the task knows; without any, the host of the task."""
         with _LOCK:
-            hosts = [*self._hosts.values(), *filter(None, map(self._host_of, endpoints))] or [self._host]
+            hosts = [*self._hosts.values(), *filter(None, map(self._find_host, endpoints))] or [self._host]
             ordered = sorted(dict.fromkeys(hosts), key=lambda host: host != self._host)
-            return [machine for machine in map(self._relay, ordered) if machine]
+            return [machine for machine in map(self._get_relay, ordered) if machine]
 
     def own(self, endpoint: Endpoint) -> Relay | None:
         with _LOCK:
-            host = self._host_of(endpoint)
-            return self._relay(host) if host else None
+            host = self._find_host(endpoint)
+            return self._get_relay(host) if host else None
 
-    def _host_of(self, endpoint: Endpoint) -> str:
-        """By the address alone for another port than those of the endpoints, such as the exporter's."""
+    def _find_host(self, endpoint: Endpoint) -> str:
+        """Return the host of an endpoint; by the address alone for other ports, such as the exporter's."""
         by_address = (host for known, host in self._hosts.items() if known.host == endpoint.host)
         return self._hosts.get(endpoint) or next(by_address, "")
 
@@ -75,7 +75,7 @@ class Inventory:
                     hosts.setdefault(str(variables[name]), str(host))
         return hosts
 
-    def _relay(self, host: str) -> Relay | None:
+    def _get_relay(self, host: str) -> Relay | None:
         if host not in _RELAYS:
             _RELAYS[host] = self._context.copy().run(self._make_relay, host)
         return _RELAYS[host]
@@ -89,7 +89,7 @@ class Inventory:
 
 @contextlib.contextmanager
 def routed(inventory: Inventory, choice: t.Callable[[], object]) -> t.Iterator[None]:
-    """Meanwhile all HTTP requests of this process take the way that works; ``choice`` gives VARIABLE, if it is set."""
+    """Route all HTTP requests of this process while the block runs. ``choice`` gives VARIABLE, if it is set."""
     outer = client.detour
 
     @functools.cache

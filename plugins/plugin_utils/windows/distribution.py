@@ -56,32 +56,33 @@ class Distribution:
         refuse_options(params, *accounts, "group", "remote_src", "programs")
 
     def bring_to(self, state: str) -> dict[str, t.Any]:
-        """``present`` or ``absent``; the result of the task."""
-        result = self._absent() if state == "absent" else self._present()
+        """Bring the version to ``present`` or ``absent``, and return the result of the task."""
+        result = self._uninstall() if state == "absent" else self._install()
         return {"executable": self._program, **result}
 
     # -- present -------------------------------------------------------------------------------------------------------
 
-    def _present(self) -> dict[str, t.Any]:
+    def _install(self) -> dict[str, t.Any]:
         self._prefetch()
-        missing = self._missing_directories()
+        missing = self._find_missing_directories()
         unpacks = not self._is_complete()
         after: dict[str, t.Any] = {"versions": [], "directories": missing}
         if unpacks:
             after["versions"] = [self._home]
-            with self._archive() as path:
+            with self._obtain_archive() as path:
                 after["entries"] = self._unpack(path, missing)
         if missing and not self._host.check_mode and not unpacks:
-            self._make(missing)
-        removed = self._superfluous()
-        for path in removed if not self._host.check_mode else ():
-            self._remove(path)
+            self._make_directories(missing)
+        removed = self._find_superfluous()
+        if not self._host.check_mode:
+            for path in removed:
+                self._remove(path)
         before: dict[str, t.Any] = {"versions": removed, "directories": []}
         changed = bool(unpacks or missing or removed)
         return {"changed": changed, "removed": removed, "diff": {"before": before, "after": after}}
 
     def _prefetch(self) -> None:
-        """Ask at once what is asked of a version that is there or is not."""
+        """Ask in one start of PowerShell what is needed whether the version is installed or not."""
         parent, drive = ntpath.dirname(self._home), self._home[0]
         given = [script.read_file(self._marker), script.kind_of(self._home), script.free_bytes(drive)]
         self._host.prefetch(
@@ -98,14 +99,14 @@ class Distribution:
 
     def _is_complete(self) -> bool:
         has_program = self._host.kind_of(self._program) == FILE
-        found = self._found_checksum() if self._is_given else None
+        found = self._read_checksum() if self._is_given else None
         is_free = self._is_given and found is None and self._host.kind_of(self._home) == ABSENT
         checksum = self._checksum if self._is_given else None
         return installed.is_whole(
             self._home, self._executable, checksum, has_program=has_program, is_free=is_free, found=found
         )
 
-    def _found_checksum(self) -> str | None:
+    def _read_checksum(self) -> str | None:
         found = self._host.look(self._marker)
         return installed.read_marker(found.content, where=self._marker, home=self._home) if found else None
 
@@ -113,7 +114,7 @@ class Distribution:
     def _all_directories(self) -> list[str]:
         return [*filter(None, [self._params["config_dir"]]), *self._params["directories"]]
 
-    def _missing_directories(self) -> list[str]:
+    def _find_missing_directories(self) -> list[str]:
         missing = []
         for path in self._all_directories:
             kind = self._host.kind_of(path)
@@ -123,8 +124,8 @@ class Distribution:
         return missing
 
     @contextlib.contextmanager
-    def _archive(self) -> t.Iterator[str]:
-        """The archive's path on the controller, which also downloads it: a Windows needs no way out then."""
+    def _obtain_archive(self) -> t.Iterator[str]:
+        """Yield the archive's path on the controller, which also downloads it: the host needs no internet access."""
         if self._params["src"]:
             yield self._find(self._params["src"])
             return
@@ -140,7 +141,7 @@ class Distribution:
             yield file.name
 
     def _unpack(self, path: str, missing: t.Sequence[str]) -> list[str]:
-        """Check the archive and, out of check mode, bring it and unpack it; its top-level entries."""
+        """Check the archive and, unless in check mode, transfer and unpack it; return its top-level entries."""
         check_checksum(path, self._checksum)
         with open_archive(path) as archive:
             archive.require(self._executable)
@@ -153,23 +154,25 @@ class Distribution:
                         hint="Nothing was unpacked. Check that the archive is for Windows",
                     )
             entries, top, size = archive.top_level(), archive.top, archive.size
-        if not zip_like(path):
+        if not _is_zip(path):
             raise DistributionError("is not a zip file", where=path, hint="Use the vendor's archive for Windows")
         if not self._host.check_mode:
-            self._bring(path, top, size, missing, has_manager=network.MANAGER_PROGRAM in entries)
+            self._transfer_and_unpack(path, top, size, missing, has_manager=network.MANAGER_PROGRAM in entries)
         return entries
 
-    def _bring(self, path: str, top: str, size: int, missing: t.Sequence[str], *, has_manager: bool) -> None:
+    def _transfer_and_unpack(
+        self, path: str, top: str, size: int, missing: t.Sequence[str], *, has_manager: bool
+    ) -> None:
         host, parent = self._host, ntpath.dirname(self._home)
         free = int(host.ask(script.free_bytes(parent[0]), expected="FREE", where=f"drive {parent[0]}"))
         installed.require_room(size, free, where=f"{host.name}, drive {parent[0]}")
-        temporary = self._temporary(self._home)
+        temporary = self._name_temporary(self._home)
         copied = f"{temporary}.zip"
         unpacked = ntpath.join(temporary, top) if top else temporary
         marker = script.check_path(ntpath.join(unpacked, MARKER), where="path")
         new = [parent] if host.kind_of(parent) == ABSENT else []
         # First what an interrupted run has left.
-        self._make([*new, *missing], script.remove(temporary, copied))
+        self._make_directories([*new, *missing], script.remove(temporary, copied))
         try:
             host.send(path, copied)
             unpack = script.unpack(copied, self._checksum.partition(":")[2], temporary)
@@ -196,7 +199,7 @@ class Distribution:
             host.do(for_logs[0], where=logs)
             host.require(grant, host.run(*grant))
 
-    def _make(self, paths: t.Sequence[str], *before: str) -> None:
+    def _make_directories(self, paths: t.Sequence[str], *before: str) -> None:
         """Create directories that only administrators and the service may use: below a drive all users could."""
         commands = [acl.protect(path, writable=path in self._params["directories"]) for path in paths]
         steps = [*before, *([script.make_directories(*paths)] if paths else [])]
@@ -207,15 +210,15 @@ class Distribution:
             self._host.commands.append(command_line(*words))
             self._host.require(words, self._host.run(*words))
 
-    def _temporary(self, path: str) -> str:
+    def _name_temporary(self, path: str) -> str:
         return ntpath.join(ntpath.dirname(path), f"{TEMPORARY}{ntpath.basename(path)}")
 
     # -- absent --------------------------------------------------------------------------------------------------------
 
-    def _absent(self) -> dict[str, t.Any]:
-        if self._host.kind_of(self._home) != DIRECTORY or self._found_checksum() is None:
+    def _uninstall(self) -> dict[str, t.Any]:
+        if self._host.kind_of(self._home) != DIRECTORY or self._read_checksum() is None:
             return {"changed": False, "removed": []}
-        programs = [] if self._host.check_mode else inside(self._home, self._programs())
+        programs = [] if self._host.check_mode else _find_inside(self._home, self._list_programs())
         if programs:
             raise DistributionError(
                 f"is used by {', '.join(programs)}, as a process or as a service that is installed",
@@ -229,18 +232,18 @@ class Distribution:
 
     # -- versions --------------------------------------------------------------------------------------------------
 
-    def _superfluous(self) -> list[str]:
-        """The oldest versions that no process and no service uses; as on Linux none without an archive."""
+    def _find_superfluous(self) -> list[str]:
+        """Return the oldest versions that no process and no service uses; as on Linux none without an archive."""
         keep = self._params["keep_versions"] if self._is_given else 0
-        there = self._directories() if keep else []
+        there = self._list_directories() if keep else []
         others = [path for path in there if path.lower() != self._home.lower()]
         # So few need not be looked into.
-        old = installed.oldest(self._versions(there), self._home, keep) if len(others) >= keep > 0 else []
-        programs = self._programs() if old else []
-        return [path for path in old if not inside(path, programs)]
+        old = installed.oldest(self._list_versions(there), self._home, keep) if len(others) >= keep > 0 else []
+        programs = self._list_programs() if old else []
+        return [path for path in old if not _find_inside(path, programs)]
 
-    def _directories(self) -> list[str]:
-        """Next to the version; nothing was ever unpacked where a path is refused."""
+    def _list_directories(self) -> list[str]:
+        """List the directories next to the version, without invalid paths, to which nothing was ever unpacked."""
         parent = ntpath.dirname(self._home)
         found = answers.texts(self._host.ask(script.directories(parent), expected="DIRECTORIES", where=parent))
         return [
@@ -251,8 +254,8 @@ class Distribution:
             and script.is_text(path)
         ]
 
-    def _versions(self, paths: t.Sequence[str]) -> list[str]:
-        """Those that this collection unpacked, the oldest first; Windows does not tell upper and lower case apart."""
+    def _list_versions(self, paths: t.Sequence[str]) -> list[str]:
+        """Return the directories that this collection unpacked, the oldest first. Windows ignores case in paths."""
         markers = {path: ntpath.join(path, MARKER) for path in paths}
         self._host.prefetch(*(script.read_file(marker) for marker in markers.values()))
         found = []
@@ -263,8 +266,8 @@ class Distribution:
                 found.append((answers.file(said.value)[0], self._home if is_own else path))
         return [path for _time, path in sorted(found)]
 
-    def _programs(self) -> list[str]:
-        """What runs or may be started by Windows; DistributionError if that cannot be seen."""
+    def _list_programs(self) -> list[str]:
+        """List the programs of all processes and services; raise DistributionError if some cannot be seen."""
         if not network.is_elevated(self._host.run(*network.SESSION).output):
             raise DistributionError(
                 "the session of the connection is not permitted to see all processes, so no version can be removed",
@@ -274,21 +277,21 @@ class Distribution:
         return answers.texts(self._host.ask(script.programs(), expected="PROGRAMS", where="processes and services"))
 
     def _remove(self, path: str) -> None:
-        """Interrupted, it leaves nothing that looks complete. Windows refuses the first step for what is in use."""
-        temporary = self._temporary(path)
+        """Rename a version, then remove it, so that no rest looks complete. Windows does not rename what is in use."""
+        temporary = self._name_temporary(path)
         self._host.remove(temporary)
         self._host.move(path, temporary)
         self._host.remove(temporary)
 
 
-def inside(directory: str, programs: t.Iterable[str]) -> list[str]:
-    """The programs, or command lines of services, that are in a directory."""
+def _find_inside(directory: str, programs: t.Iterable[str]) -> list[str]:
+    """Return the programs, or command lines of services, that are in a directory."""
     place = ntpath.normpath(directory).lower() + "\\"
     return [program for program in programs if place in program.replace("/", "\\").lower()]
 
 
-def zip_like(path: str) -> bool:
-    """Whether a file begins as a zip does: Windows unpacks nothing else by itself."""
+def _is_zip(path: str) -> bool:
+    """Tell whether a file begins as a zip does: Windows unpacks nothing else by itself."""
     with open(path, "rb") as file:
         return file.read(2) == b"PK"
 

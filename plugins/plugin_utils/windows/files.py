@@ -33,7 +33,7 @@ if t.TYPE_CHECKING:
 
 @dataclass
 class Task:
-    """Stands where the module does on Linux."""
+    """Replaces the AnsibleModule that the same code gets on Linux."""
 
     host: Host
     params: t.Mapping[str, t.Any]
@@ -53,13 +53,13 @@ def prefetch(host: Host, paths: t.Iterable[str]) -> None:
 
 
 def text_of(host: Host, path: str) -> str | None:
-    """The text of a file with LF and without a BOM; ConfigError if it is none."""
+    """Read a file as text with LF and without a BOM; raise ConfigError if it is not text."""
     content = host.read(path)
     return None if content is None else text_in(content, path)
 
 
 def text_in(content: bytes, path: str) -> str:
-    """The text of a content that is a file's."""
+    """Decode the content of a file as ``text_of`` does."""
     try:
         # Out-File of PowerShell 5.1 writes UTF-16, and the servers read it.
         return content.decode("utf-16" if content.startswith(codecs.BOM_UTF16_LE) else "utf-8-sig").replace(
@@ -72,7 +72,7 @@ def text_in(content: bytes, path: str) -> str:
 
 
 def current(task: Task, path: str, check: t.Callable[[str | None], object]) -> tuple[str | None, bool]:
-    """The text of the file with LF, and whether it is damaged and may be replaced; the error of ``check`` if not."""
+    """Return the text of the file, and whether it is damaged. Without ``force``, raise the error of ``check``."""
     try:
         text = text_of(task.host, path)
         check(text)
@@ -85,27 +85,26 @@ def current(task: Task, path: str, check: t.Callable[[str | None], object]) -> t
 
 
 def replace(task: Task, files: t.Sequence[Desired]) -> list[dict[str, t.Any]]:
-    """Bring the files to what is desired, all or none; the result of each."""
+    """Bring the files to what is desired, all or none; return the result of each."""
     host = task.host
-    changed = [each for each in files if each.result["changed"]] if not host.check_mode else []
-    for directory, path in {ntpath.dirname(each.path): each.path for each in changed}.items():
+    changed = [file for file in files if file.result["changed"]] if not host.check_mode else []
+    for directory, path in {ntpath.dirname(file.path): file.path for file in changed}.items():
         if host.kind_of(directory) != DIRECTORY:
             raise ConfigError(
                 f"the directory {directory} is missing",
                 where=path,
                 hint="Nothing was written. Create the directory first",
             )
-    contents = {each.path: each.text.replace("\n", "\r\n").encode() for each in changed}
+    contents = {file.path: file.text.replace("\n", "\r\n").encode() for file in changed}
     kept = write(host, contents, backup=task.params["backup"])
     version = task.params.get("version")
-    if (
-        not version or server_traits.traits(version).managers
-    ):  # whose service has an account that may be short of rights
+    # The service of a manager has an account that may lack permissions.
+    if not version or server_traits.traits(version).managers:
         for path in kept:
             _warn_of_access(task, path)
     return [
-        {**each.result, "diff": [each.diff], **({"backup_file": kept[each.path]} if kept.get(each.path) else {})}
-        for each in files
+        {**file.result, "diff": [file.diff], **({"backup_file": kept[file.path]} if kept.get(file.path) else {})}
+        for file in files
     ]
 
 
@@ -119,29 +118,29 @@ class Place(t.NamedTuple):
 
 
 def write(host: Host, contents: t.Mapping[str, bytes], *, backup: bool = False) -> dict[str, str | None]:
-    """Give each file its content, or none; the path of its backup, None where none was asked for or no file was there.
+    """Write all files, or none. Return the path of each backup; None if none was asked for, or the file is new.
 
-    After an error nothing is said that was not looked at.
+    The message after an error says only what was read back from the host.
     """
     if not contents:
         return {}
     suffix = f"{datetime.datetime.now():%Y%m%d-%H%M%S}~" if backup else "es-old"
     places = [Place(path, f"{path}.es-new", f"{path}.{suffix}", content) for path, content in contents.items()]
-    moves = script.replace([(each.new, each.path, each.old) for each in places], keep=backup)
+    moves = script.replace([(place.new, place.path, place.old) for place in places], keep=backup)
     was_there = {path for path in contents if host.kind_of(path) == FILE}
     try:
-        steps = [*_bring(host, places), moves]
-        looks = [script.kind_of(each.old) for each in places] if backup else []
-        host.prefetch(*steps, *looks, *(script.permissions(each.path) for each in places))
+        steps = [*_transfer(host, places), moves]
+        looks = [script.kind_of(place.old) for place in places] if backup else []
+        host.prefetch(*steps, *looks, *(script.permissions(place.path) for place in places))
         for step in steps:
             host.do(step, where=", ".join(contents))
     except (AnsibleError, HostError) as error:
-        _look_after(host, places, was_there, error)
-    return {each.path: each.old if backup and host.kind_of(each.old) == FILE else None for each in places}
+        _recover(host, places, was_there, error)
+    return {place.path: place.old if backup and host.kind_of(place.old) == FILE else None for place in places}
 
 
-def _bring(host: Host, places: t.Sequence[Place]) -> list[str]:
-    """Transfer the new contents, and the part that is still to be run: several come as lines of one file.
+def _transfer(host: Host, places: t.Sequence[Place]) -> list[str]:
+    """Transfer the new contents, several as the lines of one file; return the script that splits that file.
 
     Each transfer takes a second, as a start of PowerShell does.
     """
@@ -149,28 +148,28 @@ def _bring(host: Host, places: t.Sequence[Place]) -> list[str]:
         host.put(places[0].new, places[0].content)
         return []
     bundle = f"{places[0].path}.es-set"
-    host.put(bundle, b"".join(base64.b64encode(each.content) + b"\r\n" for each in places))
-    return [script.split(bundle, [each.new for each in places])]
+    host.put(bundle, b"".join(base64.b64encode(place.content) + b"\r\n" for place in places))
+    return [script.split(bundle, [place.new for place in places])]
 
 
-def _look_after(host: Host, places: t.Sequence[Place], was_there: set[str], error: Exception) -> None:
-    """After an error: take back what was replaced, and say of each file what is there now.
+def _recover(host: Host, places: t.Sequence[Place], was_there: set[str], error: Exception) -> None:
+    """Roll back the replaced files after an error, and raise HostError with the present state of each.
 
-    Returns if all files have their new content after all.
+    Return instead if all files have their new content after all.
     """
-    paths = ", ".join(each.path for each in places)
+    paths = ", ".join(place.path for place in places)
     try:
-        found = {each.path: host.read(each.path) for each in places}
-        if all(found[each.path] == each.content for each in places):
+        found = {place.path: host.read(place.path) for place in places}
+        if all(found[place.path] == place.content for place in places):
             return
-        states = [_taken_back(host, each, found[each.path], was_there=each.path in was_there) for each in places]
+        states = [_roll_back(host, place, found[place.path], was_there=place.path in was_there) for place in places]
     except (AnsibleError, HostError) as second:
         states = [f"The current state could not be read ({second}): check {paths}, and .es-new and .es-old there"]
     raise HostError(f"cannot be written: {error}", where=paths, hint="; ".join(states)) from error
 
 
-def _taken_back(host: Host, place: Place, content: bytes | None, *, was_there: bool) -> str:
-    """Bring a file back to what it was; what it is now, in words."""
+def _roll_back(host: Host, place: Place, content: bytes | None, *, was_there: bool) -> str:
+    """Restore one file, and return a sentence about its state."""
     path, spare = place.path, f"{place.path}.es-set"
     if was_there and content in (None, place.content):
         if host.kind_of(place.old) != FILE:
@@ -212,7 +211,7 @@ class HostDisk(Disk):
 
 
 def remove(task: Task, path: str) -> dict[str, t.Any]:
-    """Remove the file; the whole result of the task."""
+    """Remove the file, and return the result of the task."""
     host = task.host
     kind = host.kind_of(path)
     if kind == DIRECTORY:

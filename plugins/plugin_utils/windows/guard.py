@@ -29,7 +29,7 @@ LONGEST_PAUSE_S = 2.0
 def permit(
     host: Host, policy: StopPolicy | None, stop: conditions.Stop, *, hold_s: float
 ) -> t.Iterator[permission.Permission]:
-    """As ``permission.permit``. Where the other nodes are asked, it gives a ``Claimed``."""
+    """Do as ``permission.permit``, but yield a ``Claimed`` if the other nodes have to be asked."""
     if policy and stop.nodes and not policy.override and not host.check_mode:
         asked = Claimed(host, policy, stop, hold_s=hold_s)
         with asked.apart():
@@ -41,7 +41,7 @@ def permit(
 
 
 class Claimed(permission.Asked):
-    """The controller's table of connections shows no rival, so the host claims, also where there are managers."""
+    """A stop that the host claims, also with managers: the controller's table of connections shows no rival."""
 
     def __init__(self, host: Host, policy: StopPolicy, stop: conditions.Stop, *, hold_s: float) -> None:
         super().__init__(policy, stop, hold_s=hold_s, waits=True)
@@ -65,7 +65,7 @@ class Claimed(permission.Asked):
         return is_granted or not is_needed
 
     def send(self, commands: Commands) -> answers.Ran:
-        """Have the host run the commands of the stop under its claim; what the last one gave."""
+        """Have the host run the commands of the stop under its claim; return the result of the last one."""
         give_up_at, failures = time.monotonic() + self._wait_s, 0
         while True:
             attempt = self._attempt(commands)
@@ -74,7 +74,7 @@ class Claimed(permission.Asked):
                 return answers.ran(attempt.text) or answers.Ran(-1, attempt.text)
             failures += attempt.kind != claim.RIVALS
             if failures >= permission.ATTEMPTS or (attempt.kind == claim.RIVALS and time.monotonic() > give_up_at):
-                raise self._not_claimed(attempt)
+                raise self._explain_unclaimed(attempt)
             time.sleep(random.uniform(0, LONGEST_PAUSE_S))  # noqa: S311 -- no secret
             self._acquire()
             self.decide()
@@ -103,7 +103,7 @@ class Claimed(permission.Asked):
             self._watch.stop(sent_at)
         return attempt
 
-    def _not_claimed(self, attempt: claim.Attempt) -> ServiceError:
+    def _explain_unclaimed(self, attempt: claim.Attempt) -> ServiceError:
         if attempt.kind == claim.RIVALS:
             text = f"not stopped: another stop is in progress, by es_service on {attempt.text}"
             return LeaseHeld.of(Problem("lease-held", text, "Wait for it to end", self._where))

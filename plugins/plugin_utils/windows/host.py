@@ -29,7 +29,7 @@ HELD_S = 20.0
 
 @dataclass
 class Host:
-    """``commands``: the command lines that changed something, or would have in check mode, as the host gets them."""
+    """A Windows host. ``commands``: the command lines that changed something, or would have in check mode."""
 
     action: ActionBase
     name: str
@@ -50,7 +50,7 @@ class Host:
         return str(self.action._play_context.remote_addr)
 
     def require_plain_task(self) -> None:
-        """HostError for keywords that would be ignored in silence."""
+        """Raise HostError for become and async, which would be ignored in silence."""
         if self.action._play_context.become:
             raise HostError(
                 "become has no effect on a Windows host",
@@ -73,19 +73,19 @@ class Host:
             self._known.update(zip(batch, self._send(batch)))
 
     def knows(self, part: str) -> bool:
-        """Whether it was asked already, and nothing has changed since."""
+        """Tell whether a part was prefetched, and nothing has changed since."""
         return part in self._known
 
     # -- programs ------------------------------------------------------------------------------------------------------
 
     def run(self, program: str, *arguments: str) -> answers.Ran:
-        """Run a program that only looks."""
-        return self._ran(self._print(script.run(program, *arguments)), program, *arguments)
+        """Run a program that changes nothing."""
+        return self._read_program_result(self._get_output(script.run(program, *arguments)), program, *arguments)
 
     def change_all(self, commands: t.Sequence[t.Sequence[str]], then: t.Sequence[str] = ()) -> list[answers.Ran]:
         """Run programs one after the other and, in the same start, ask what will be asked next; nothing in check mode.
 
-        Whether each has done its work has to be asked: the next one is run in any case.
+        The caller has to check that each has done its work: the next one is run in any case.
         """
         self.commands += [command_line(*command) for command in commands]
         parts = [script.run(*command) for command in commands]
@@ -97,10 +97,10 @@ class Host:
         given = [*parts, *then]
         printed = [text for batch in script.scripts(given) for text in self._send(batch)]
         self._known.update(zip(then, printed[len(parts) :]))
-        return [self._ran(text, *command) for text, command in zip(printed, commands)]
+        return [self._read_program_result(text, *command) for text, command in zip(printed, commands)]
 
     def require(self, command: t.Sequence[str], ran: answers.Ran) -> None:
-        """HostError unless a program whose exit code can be trusted has exited with 0."""
+        """Raise HostError unless a program whose exit code can be trusted has exited with 0."""
         if ran.code:
             raise HostError(
                 f"{command[0]} exited with {ran.code}: {ran.output}",
@@ -117,17 +117,17 @@ class Host:
         return self.answer(part, where=shown)
 
     def run_alone(self, part: str) -> str:
-        """What a part prints that may change something, and must begin at once."""
+        """Run a part that may change something and must begin at once; return its output."""
         self._known.clear()
         return self._send([part])[0]
 
-    def _ran(self, printed: str, program: str, *arguments: str) -> answers.Ran:
+    def _read_program_result(self, printed: str, program: str, *arguments: str) -> answers.Ran:
         found = answers.ran(printed)
         if found is not None:
             return found
         said = answers.answer(printed)
         if said is None or said.kind != "ERROR":
-            raise self._unanswered(command_line(program, *arguments), printed)
+            raise self._make_unanswered_error(command_line(program, *arguments), printed)
         raise HostError(
             f"{program} does not exist, or may not be run: {said.value}",
             where=self.name,
@@ -137,7 +137,7 @@ class Host:
     # -- files and directories -----------------------------------------------------------------------------------------
 
     def ask(self, part: str, *, expected: str, where: str) -> str:
-        """The value of the answer ``expected``; HostError for every other one."""
+        """Return the value of the answer ``expected``; raise HostError for any other answer."""
         said = self.answer(part, where=where)
         if said.kind != expected:
             raise HostError(f"expected the answer {expected}, got {said.kind}", where=f"{self.name}, {where}")
@@ -153,16 +153,16 @@ class Host:
 
         said = wait_until(attempt, lambda said: said.number not in answers.BUSY, timeout_s=HELD_S).last
         if said.kind == "ERROR":
-            raise self._error(said, where)
+            raise self._make_error(said, where)
         if said.kind != "OK":
             raise HostError(f"expected the answer OK, got {said.kind}", where=f"{self.name}, {where}")
 
     def kind_of(self, path: str) -> str:
-        """FILE, DIRECTORY or ABSENT."""
+        """Return FILE, DIRECTORY or ABSENT for a path."""
         return self.answer(script.kind_of(path), where=path).kind
 
     def look(self, path: str) -> answers.File | None:
-        """A file, None if there is none."""
+        """Return a file with its content and time; None if there is none."""
         said = self.answer(script.read_file(path), where=path)
         if said.kind == DIRECTORY:
             raise HostError("expected a file, found a directory", where=path, hint="Set the path of a file")
@@ -171,7 +171,7 @@ class Host:
         return answers.file(said.value)
 
     def read(self, path: str) -> bytes | None:
-        """The content of a file, None if there is none."""
+        """Return the content of a file, None if there is none."""
         found = self.look(path)
         return found.content if found else None
 
@@ -193,7 +193,7 @@ class Host:
         self.do(script.make_directories(*paths), where=", ".join(paths))
 
     def move(self, path: str, destination: str) -> None:
-        """Move a directory to where nothing is."""
+        """Move a directory to a path that does not exist."""
         self.do(script.move(path, destination), where=destination)
 
     def remove(self, *paths: str) -> None:
@@ -209,24 +209,24 @@ class Host:
     # -- the wire ------------------------------------------------------------------------------------------------------
 
     def answer(self, part: str, *, where: str) -> answers.Said:
-        """The answer of a part, unless it is an error."""
+        """Return the answer of a part; raise HostError if it is an error."""
         said = self.say(part, where=where)
         if said.kind == "ERROR":
-            raise self._error(said, where)
+            raise self._make_error(said, where)
         return said
 
     def say(self, part: str, *, where: str) -> answers.Said:
-        """The answer of a part, an error as well."""
-        printed = self._print(part)
+        """Return the answer of a part, even if it is an error."""
+        printed = self._get_output(part)
         said = answers.answer(printed)
         if said is None:
-            raise self._unanswered(where, printed)
+            raise self._make_unanswered_error(where, printed)
         return said
 
-    def _print(self, part: str) -> str:
+    def _get_output(self, part: str) -> str:
         return self._known.pop(part, None) or self._send([part])[0]
 
-    def _error(self, said: answers.Said, where: str) -> HostError:
+    def _make_error(self, said: answers.Said, where: str) -> HostError:
         hint = "Check that the account of the connection is permitted to do that."
         if said.number in answers.BUSY:
             hint = (
@@ -236,7 +236,7 @@ class Host:
         return HostError(said.value, where=f"{self.name}, {where}", hint=hint)
 
     def _send(self, parts: t.Sequence[str]) -> list[str]:
-        """Run the parts in one start of PowerShell; what each printed."""
+        """Run the parts in one start of PowerShell, and return the output of each."""
         # winrm encodes a plain text on every version of Ansible, and some encode an encoded one again; the others
         # need it encoded, as psrp else adds an exit and ssh passes it to the shell of the server.
         text = script.together(parts)
@@ -247,10 +247,10 @@ class Host:
         self.asked = (before, time.time())
         printed = answers.outputs(answer["stdout"], len(parts))
         if printed is None:
-            raise self._unanswered(parts[0].splitlines()[0], _shown(answer))
+            raise self._make_unanswered_error(parts[0].splitlines()[0], _describe_output(answer))
         return printed
 
-    def _unanswered(self, what: str, printed: str) -> HostError:
+    def _make_unanswered_error(self, what: str, printed: str) -> HostError:
         return HostError(
             f"the host did not finish the script: {printed or 'no output'}",
             where=f"{self.name}, {what}",
@@ -260,7 +260,7 @@ class Host:
 
 
 def refuse_options(params: t.Mapping[str, t.Any], *names: str) -> None:
-    """HostError for options that would be ignored in silence."""
+    """Raise HostError if one of these options is set, because it would be ignored in silence."""
     given = [name for name in names if params[name]]
     if given:
         raise HostError(
@@ -271,13 +271,13 @@ def refuse_options(params: t.Mapping[str, t.Any], *names: str) -> None:
 
 
 def command_line(program: str, *arguments: str) -> str:
-    """A command as an operator would type it on the host."""
+    """Format a command as an operator would type it on the host."""
     return " ".join(
         f'"{word}"' if not word or any(char.isspace() for char in word) else word for word in (program, *arguments)
     )
 
 
-def _shown(answer: dict[str, t.Any]) -> str:
+def _describe_output(answer: dict[str, t.Any]) -> str:
     texts = [
         f"{name} {answer[name].strip()[:_SHOWN]!r}" for name in ("stdout", "stderr") if answer.get(name, "").strip()
     ]

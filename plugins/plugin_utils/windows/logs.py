@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""What a Windows host has to say about its servers. It is filtered and masked on the controller, as on Linux."""
+"""Collects the logs and settings of the servers on a Windows host. The controller filters and masks them."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ OPEN_S = 86400
 
 
 class Log(t.NamedTuple):
-    """``written``: the Unix time of the last change."""
+    """A log file. ``written``: the Unix time of the last change."""
 
     written: float
     path: str
@@ -32,31 +32,31 @@ class Log(t.NamedTuple):
 def gather(
     host: Host, wanted: t.Mapping[str, t.Any], span: collect.Span, budget: int, *, everything: bool
 ) -> collect.Files:
-    """Name and content of each file for the archive. ``wanted``: logs, files and services, as for the module."""
+    """Yield name and content of each file for the archive. ``wanted``: logs, files and services, as for the module."""
     texts = {}
     for path in wanted["files"]:
         with contextlib.suppress(ConfigError):  # it is no text
             texts[path] = text_of(host, path) or ""
     hidden = {secret.encode() for text in texts.values() for secret in document.secrets(text)}
-    found = list(_logs(host, wanted["logs"], span, budget))
+    found = list(_read_logs(host, wanted["logs"], span, budget))
     if everything:
         found += [(path, document.mask(text).encode()) for path, text in texts.items() if text]
-        found += [(f"services/{name}.txt", _service(host, name)) for name in wanted["services"]]
+        found += [(f"services/{name}.txt", _describe_service(host, name)) for name in wanted["services"]]
     for path, content in found:
         yield path.replace(":", "").replace("\\", "/"), collect.without(content, hidden)
 
 
-def _logs(host: Host, directories: t.Iterable[str], span: collect.Span, budget: int) -> collect.Files:
-    """The lines of the time span, the newest files first, until ``budget`` bytes are spent."""
+def _read_logs(host: Host, directories: t.Iterable[str], span: collect.Span, budget: int) -> collect.Files:
+    """Yield the lines of the time span, the newest files first, until ``budget`` bytes are spent."""
     zone = host.ask(script.local_time(), expected="TIME", where="clock")[-6:]
-    logs = sorted({log for directory in directories for log in _listed(host, directory)}, reverse=True)
+    logs = sorted({log for directory in directories for log in _list_logs(host, directory)}, reverse=True)
     # Windows may update the time of a file only when its writer closes it (docs: File Times).
     newest = [log for log in logs if logs[0].written - log.written < OPEN_S]
     for log in logs:
         if (log.written < span.since and log not in newest) or budget <= 0:
             continue
         try:
-            lines = _content(host, log).splitlines(keepends=True)
+            lines = _read_content(host, log).splitlines(keepends=True)
         except HostError as error:  # one file must not cost the others
             yield f"{log.path}.not-collected.txt", f"{error}\n".encode()
             continue
@@ -66,14 +66,14 @@ def _logs(host: Host, directories: t.Iterable[str], span: collect.Span, budget: 
             budget -= len(text)
 
 
-def _listed(host: Host, directory: str) -> t.Iterator[Log]:
+def _list_logs(host: Host, directory: str) -> t.Iterator[Log]:
     for row in answers.texts(host.ask(script.files_below(directory), expected="FILES", where=directory)):
         written, _blank, path = row.partition(" ")
         if path.lower().endswith(collect.LOGS):
             yield Log(datetime.datetime.fromisoformat(f"{written}+00:00").timestamp(), path)
 
 
-def _content(host: Host, log: Log) -> bytes:
+def _read_content(host: Host, log: Log) -> bytes:
     parts: list[bytes] = []
     while not parts or len(parts[-1]) == PART_BYTES:
         part = script.read_part(log.path, len(parts) * PART_BYTES, PART_BYTES)
@@ -81,7 +81,7 @@ def _content(host: Host, log: Log) -> bytes:
     return b"".join(parts)
 
 
-def _service(host: Host, name: str) -> bytes:
+def _describe_service(host: Host, name: str) -> bytes:
     commands = [services.query(name), services.query_settings(name), restarts.query(name)]
     host.prefetch(*(script.run(*words) for words in commands))
     printed = [host.run(*words).output for words in commands]

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Whether a Windows machine can run its part of the plan. Looks only, with what every Windows has.
+"""Checks that a Windows machine can run its part of the plan. Changes nothing, and needs only what every Windows has.
 
-Not looked at, as nothing reliable tells it in every language: firewalls, accounts other than the service's own.
+Not checked, because no reliable way works in every language: firewalls, accounts other than the service's own.
 """
 
 from __future__ import annotations
@@ -49,7 +49,7 @@ TEMPORARY_DISK = "\\DATALOSS_WARNING_README.txt"
 
 
 def inspect(host: Host, machine: InspectedMachine) -> dict[str, t.Any]:
-    """As ``module_utils.checks.preflight.inspect``: problems, notes, what is there and what runs."""
+    """Return the same as ``module_utils.checks.preflight.inspect``: problems, notes, what exists and what runs."""
     if machine["platform"] != "windows":
         raise HostError(
             "this machine is Windows, but its variables do not say so",
@@ -59,29 +59,29 @@ def inspect(host: Host, machine: InspectedMachine) -> dict[str, t.Any]:
     software, manager = machine["software"], machine["manager"]
     _prefetch(host, machine)
     installed = host.kind_of(ntpath.join(software["home"], software["executable"])) == FILE
-    running, last_versions = _services_found(host, machine)
+    running, last_versions = _find_services(host, machine)
     mark = str(last_version.full_stop_mark(machine))
     texts: dict[str, str] = {}
     tight: list[Problem] = []
-    unfit = list(_services(machine))
+    unfit = list(_check_services(machine))
     is_wrapped = any(problem.code == "no-service" for problem in unfit)  # then the operator's own node has the ports
     problems = [
-        *_session(host),
-        *_clock(host),
+        *_check_session(host),
+        *_check_clock(host),
         *unfit,
-        *_software(host, machine, installed=installed),
-        *_addresses_and_ports(host, machine, runs=bool(running) or is_wrapped),
-        *_directories(host, machine),
-        *_space(host, machine, tight, installed=installed, runs=bool(running)),
-        *_files(host, machine, texts),
-        *([] if machine.get("start_empty") else _data(host, machine, texts)),
+        *_check_software(host, machine, installed=installed),
+        *_check_addresses_and_ports(host, machine, runs=bool(running) or is_wrapped),
+        *_check_directories(host, machine),
+        *_check_space(host, machine, tight, installed=installed, runs=bool(running)),
+        *_check_files(host, machine, texts),
+        *([] if machine.get("start_empty") else _check_data(host, machine, texts)),
         *last_version.problems(last_versions, ntpath.basename(software["home"])),
         *peers.dns_problems(machine, functools.partial(_resolve, host)),
     ]
-    notes = [*map(space_note, tight), *_notes(host, machine)]
-    checkpoints = {node["name"]: _checkpoints(host, node["options"]["Db"]) for node in machine["nodes"]}
+    notes = [*map(space_note, tight), *_collect_notes(host, machine)]
+    checkpoints = {node["name"]: _read_checkpoints(host, node["options"]["Db"]) for node in machine["nodes"]}
     for node in machine["nodes"]:
-        problem = _temporary_disk(host, node["options"]["Db"])
+        problem = _check_temporary_disk(host, node["options"]["Db"])
         if problem and checkpoints[node["name"]][WRITER] is None:
             problems.append(problem)
         elif problem:  # a cluster that runs there must still be operated
@@ -97,7 +97,7 @@ def inspect(host: Host, machine: InspectedMachine) -> dict[str, t.Any]:
             {
                 "name": node["name"],
                 "running": any(
-                    each["service"] in (node["service"], manager and manager["service"]) for each in running
+                    service["service"] in (node["service"], manager and manager["service"]) for service in running
                 ),
                 "cluster_size": in_use.cluster_size(texts.get(node["config"])),
                 "insecure": in_use.insecure(texts.get(node["config"])),
@@ -112,13 +112,13 @@ def inspect(host: Host, machine: InspectedMachine) -> dict[str, t.Any]:
     }
 
 
-def _checkpoints(host: Host, directory: str) -> dict[str, str | None]:
-    """The checkpoints that say how far the log of a node goes, in base64; None where there is none."""
+def _read_checkpoints(host: Host, directory: str) -> dict[str, str | None]:
+    """Return the checkpoints that say how far the log of a node goes, in base64; None where there is none."""
     found = {name: host.read(ntpath.join(directory, name)) for name in (EPOCH, WRITER, TRUNCATE)}
     return {name: None if content is None else base64.b64encode(content).decode() for name, content in found.items()}
 
 
-def _temporary_disk(host: Host, directory: str) -> Problem | None:
+def _check_temporary_disk(host: Host, directory: str) -> Problem | None:
     warning = directory[:2] + TEMPORARY_DISK
     if host.kind_of(warning) != FILE:
         return None
@@ -131,17 +131,18 @@ def _temporary_disk(host: Host, directory: str) -> Problem | None:
 
 
 def _prefetch(host: Host, machine: InspectedMachine) -> None:
-    """Ask in one start of PowerShell what is asked below one by one."""
+    """Ask in one start of PowerShell what the checks below ask one by one."""
     software, manager = machine["software"], machine["manager"]
     programs = [software["executable"], *([network.MANAGER_PROGRAM] if manager else [])]
-    paths = [*(ntpath.join(software["home"], program) for program in programs), *_places(machine)]
+    paths = [*(ntpath.join(software["home"], program) for program in programs), *_list_directories(machine)]
     databases = [node["options"]["Db"] for node in machine["nodes"]]
     paths += [str(last_version.full_stop_mark(machine)), *(path[:2] + TEMPORARY_DISK for path in databases)]
     files = [service["config"] for service in servers(machine)] + ([manager["watchdog"]["path"]] if manager else [])
-    files += [ntpath.join(path, name) for path in databases for name in (EPOCH, WRITER)]
+    files += [ntpath.join(path, name) for path in databases for name in (EPOCH, WRITER, TRUNCATE)]
+    names = [script.check_service_name(unit["service"]) for unit in units(machine)]
     commands = [
-        *(services.query(script.check_service_name(each["service"])) for each in units(machine)),
-        *(services.query_settings(each["service"]) for each in units(machine)),
+        *map(services.query, names),
+        *map(services.query_settings, names),
         *(network.SESSION, network.ADDRESSES, network.LISTENERS, network.QUEUES),
         urlacl.SHOW,
     ]
@@ -149,17 +150,17 @@ def _prefetch(host: Host, machine: InspectedMachine) -> None:
     host.prefetch(
         script.time(),
         *(script.run(*words) for words in commands),
-        *(script.kind_of(path) for path in paths),
-        *(script.read_file(path) for path in files),
-        *(script.process_of(each["service"]) for each in units(machine)),
-        *(script.permissions(path) for path in _trusted(machine)),
+        *map(script.kind_of, paths),
+        *map(script.read_file, files),
+        *map(script.process_of, names),
+        *(script.permissions(path) for path in _list_trusted_directories(machine)),
         *(script.free_bytes(drive) for drive in sorted(drives)),
         *([script.addresses_of(machine["dns"]["name"])] if machine["dns"] else []),
     )
 
 
-def _services_found(host: Host, machine: InspectedMachine) -> tuple[list[dict[str, t.Any]], dict[str, str]]:
-    """The services that run; and the version that each ran last, whose directory its program is in."""
+def _find_services(host: Host, machine: InspectedMachine) -> tuple[list[dict[str, t.Any]], dict[str, str]]:
+    """Return the running services, and the version that each ran last, by the directory of its program."""
     found: list[dict[str, t.Any]] = []
     versions = {}
     for service in units(machine):
@@ -177,7 +178,7 @@ def _services_found(host: Host, machine: InspectedMachine) -> tuple[list[dict[st
     return found, {name: version for name, version in versions.items() if version}
 
 
-def _session(host: Host) -> Problems:
+def _check_session(host: Host) -> Problems:
     if not network.is_elevated(host.run(*network.SESSION).output):
         yield Problem(
             "not-admin",
@@ -186,10 +187,10 @@ def _session(host: Host) -> Problems:
         )
 
 
-def _clock(host: Host) -> Problems:
-    skew, uncertainty = _skew(host)
+def _check_clock(host: Host) -> Problems:
+    skew, uncertainty = _measure_skew(host)
     if abs(skew) - uncertainty <= ALLOWED_SKEW_S < abs(skew) + uncertainty:
-        skew, uncertainty = _skew(host)  # now asked alone, which takes less time
+        skew, uncertainty = _measure_skew(host)  # now asked alone, which takes less time
     if abs(skew) - uncertainty > ALLOWED_SKEW_S:
         yield Problem(
             "clock-skew",
@@ -199,15 +200,15 @@ def _clock(host: Host) -> Problems:
         )
 
 
-def _skew(host: Host) -> tuple[float, float]:
-    """How far the host's clock is ahead, and how uncertain that is: it was read between two times of the controller."""
+def _measure_skew(host: Host) -> tuple[float, float]:
+    """Return how far the host's clock is ahead, and the uncertainty: it was read between two times here."""
     text = host.ask(script.time(), expected="TIME", where="clock")
     now = datetime.datetime.fromisoformat(text).replace(tzinfo=datetime.timezone.utc).timestamp() + RESOLUTION_S / 2
     before, after = host.asked
     return now - (before + after) / 2, (after - before + RESOLUTION_S) / 2
 
 
-def _services(machine: InspectedMachine) -> Problems:
+def _check_services(machine: InspectedMachine) -> Problems:
     if machine["provider"] not in ("auto", "windows"):
         yield Problem(
             "not-linux",
@@ -225,7 +226,7 @@ def _services(machine: InspectedMachine) -> Problems:
     elif not traits.managers and not traits.windows_service:
         yield Problem(
             "no-service",
-            f"eventstore_version is {version}, and a node of it cannot be a service of Windows",
+            f"eventstore_version is {version}, whose nodes cannot run as a Windows service",
             "Plan 24.10.6, 25.1.0 or a later one, or run the nodes on Linux",
         )
     if machine["user"] and machine["user"] not in services.ACCOUNTS:
@@ -236,7 +237,7 @@ def _services(machine: InspectedMachine) -> Problems:
         )
     for variable, given in (
         ("eventstore_group", machine["group"]),
-        ("eventstore_environment", any(each["environment"] for each in units(machine))),
+        ("eventstore_environment", any(unit["environment"] for unit in units(machine))),
     ):
         if given:
             yield Problem(
@@ -246,7 +247,7 @@ def _services(machine: InspectedMachine) -> Problems:
             )
 
 
-def _software(host: Host, machine: InspectedMachine, *, installed: bool) -> Problems:
+def _check_software(host: Host, machine: InspectedMachine, *, installed: bool) -> Problems:
     software = machine["software"]
     if not installed and not software["archive"]:
         yield Problem(
@@ -264,7 +265,7 @@ def _software(host: Host, machine: InspectedMachine, *, installed: bool) -> Prob
         )
 
 
-def _addresses_and_ports(host: Host, machine: InspectedMachine, *, runs: bool) -> Problems:
+def _check_addresses_and_ports(host: Host, machine: InspectedMachine, *, runs: bool) -> Problems:
     wanted = [Endpoint.parse(text) for service in servers(machine) for text in service["listen"]]
     own = network.read_addresses(host.run(*network.ADDRESSES).output)
     for ip in dict.fromkeys(endpoint.host for endpoint in wanted):
@@ -285,13 +286,13 @@ def _addresses_and_ports(host: Host, machine: InspectedMachine, *, runs: bool) -
             )
 
 
-def _places(machine: InspectedMachine) -> list[str]:
-    """What has to be a directory, if it is there."""
+def _list_directories(machine: InspectedMachine) -> list[str]:
+    """Return the paths that must be directories if they exist."""
     return list(dict.fromkeys([machine["software"]["root"], machine["config_dir"], *machine["directories"]]))
 
 
-def _directories(host: Host, machine: InspectedMachine) -> Problems:
-    for path in _places(machine):
+def _check_directories(host: Host, machine: InspectedMachine) -> Problems:
+    for path in _list_directories(machine):
         if host.kind_of(path) == FILE:
             yield Problem(
                 "not-a-directory",
@@ -300,8 +301,10 @@ def _directories(host: Host, machine: InspectedMachine) -> Problems:
             )
 
 
-def _space(host: Host, machine: InspectedMachine, tight: list[Problem], *, installed: bool, runs: bool) -> Problems:
-    """Drives without room for the software and for new nodes; ``tight`` gets those on which running nodes grow."""
+def _check_space(
+    host: Host, machine: InspectedMachine, tight: list[Problem], *, installed: bool, runs: bool
+) -> Problems:
+    """Report drives without room for the software and new nodes; ``tight`` gets those where running nodes grow."""
     nodes = collections.Counter(node["options"]["Db"][0].lower() for node in machine["nodes"])
     needed = {drive: 0 if runs else count * space.CHUNK_BYTES for drive, count in nodes.items()}
     if not installed:
@@ -325,28 +328,28 @@ def _space(host: Host, machine: InspectedMachine, tight: list[Problem], *, insta
             tight += [found] if found else []
 
 
-def _files(host: Host, machine: InspectedMachine, texts: dict[str, str]) -> Problems:
-    """Existing files that are damaged and are not overwritten; ``texts`` gets that of each sound one."""
+def _check_files(host: Host, machine: InspectedMachine, texts: dict[str, str]) -> Problems:
+    """Report damaged files, which would not be overwritten; ``texts`` gets the text of each intact one."""
 
     def read(text: str, path: str) -> None:
         document.read(text, where=path)
         texts[path] = text
 
     for service in servers(machine):
-        yield from _file(host, service["config"], read)
+        yield from _check_file(host, service["config"], read)
     if machine["manager"]:
-        yield from _file(
+        yield from _check_file(
             host, machine["manager"]["watchdog"]["path"], lambda text, path: watchdog.parse(text, where=path)
         )
 
 
-def _data(host: Host, machine: InspectedMachine, texts: t.Mapping[str, str]) -> Problems:
-    """Nodes that would start without their data: these are where the node's file says, and the plan says otherwise.
+def _check_data(host: Host, machine: InspectedMachine, texts: t.Mapping[str, str]) -> Problems:
+    """Report nodes that would start without their data, because the plan names another place than their file.
 
-    Data that were moved are there no longer.
+    If the data were moved, the old place is empty, and there is no problem.
     """
     for node in machine["nodes"]:
-        before, now = _place(texts.get(node["config"], ""), node["config"]), planned.place(node)
+        before, now = _find_data_place(texts.get(node["config"], ""), node["config"]), planned.place(node)
         if before is None or before.in_memory:
             continue
         is_same = same_path(before.db, windows=True) == same_path(now.db, windows=True) and not now.in_memory
@@ -363,15 +366,15 @@ def _data(host: Host, machine: InspectedMachine, texts: t.Mapping[str, str]) -> 
         )
 
 
-def _place(text: str, config: str) -> data.Place | None:
-    """Where a node with this file looks for its data; None if unknown."""
+def _find_data_place(text: str, config: str) -> data.Place | None:
+    """Return where a node with this configuration looks for its data; None if unknown."""
     try:
         return data.place_of(options_of("database", VERSIONS[-1], text, config), config) if text else None
     except EventStoreError:
         return None
 
 
-def _file(host: Host, path: str, read: t.Callable[[str, str], object]) -> Problems:
+def _check_file(host: Host, path: str, read: t.Callable[[str, str], object]) -> Problems:
     try:
         text = text_of(host, path)
         if text is not None and not document.is_blank(text):
@@ -381,7 +384,7 @@ def _file(host: Host, path: str, read: t.Callable[[str, str], object]) -> Proble
 
 
 def _resolve(host: Host, name: str, **_nameservers: object) -> list[str]:
-    """The IPv4 addresses of a DNS name, as the host's own name servers say."""
+    """Return the IPv4 addresses of a DNS name, as the host's own name servers say."""
     where = f"DNS name {name}"
     said = host.say(script.addresses_of(name), where=where)
     if said.kind == "ERROR":
@@ -389,17 +392,17 @@ def _resolve(host: Host, name: str, **_nameservers: object) -> list[str]:
     return [ip for ip in said.value.split() if ":" not in ip]
 
 
-def _notes(host: Host, machine: InspectedMachine) -> t.Iterator[str]:
+def _collect_notes(host: Host, machine: InspectedMachine) -> t.Iterator[str]:
     yield from machine["notes"]
     if machine["dns"] and machine["dns"]["nameservers"]:
         yield "eventstore_nameservers has no effect on Windows, because programs use the machine's name servers"
     shown = host.run(*urlacl.SHOW)
-    for path in _trusted(machine):
+    for path in _list_trusted_directories(machine):
         said = host.say(script.permissions(path), where=path)
         if said.kind == "SDDL" and acl.may_local_service_change(said.value):  # else it is not there yet
             yield (
-                f"{path}: accounts without the rights of an administrator may change what is in it, and administrators "
-                f"run and trust that. To leave it to them: icacls {path} /inheritance:r /grant:r "
+                f"{path}: accounts that are not administrators may change its files, which administrators run and "
+                f"trust. To restrict it to administrators: icacls {path} /inheritance:r /grant:r "
                 f'"*S-1-5-32-544:(OI)(CI)F" "*S-1-5-18:(OI)(CI)F" "*{acl.LOCAL_SERVICE}:(OI)(CI)RX"'
             )
     wanted = [urlacl.parse_url(url) for url in machine["urlacls"]]
@@ -410,8 +413,8 @@ def _notes(host: Host, machine: InspectedMachine) -> t.Iterator[str]:
         )
 
 
-def _trusted(machine: InspectedMachine) -> list[str]:
-    """Directories with what administrators run, and with what tells the service what to run.
+def _list_trusted_directories(machine: InspectedMachine) -> list[str]:
+    """Return the directories of the programs that administrators run, and of the configuration.
 
     A directory below C: inherits from it that all accounts that have logged on may change what is in it.
     """

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""What Windows knows of a service, kept as planned: command line, account, start mode, recovery, task and rights.
+"""Keeps the settings of a Windows service as planned: command line, account, start mode, recovery, task and ACLs.
 
 Command line and account change only while the service is stopped. So the registry always says what runs or ran last,
 and a difference from the plan is a reason to restart.
@@ -20,7 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host im
 
 
 class Launch(t.NamedTuple):
-    """What a service starts, and as whom."""
+    """The command line that a service starts, and its account."""
 
     line: str
     account: str
@@ -39,20 +39,20 @@ class Registration:
 
     @property
     def parts(self) -> list[str]:
-        """What will be asked, as far as the arguments tell."""
+        """The scripts whose answers will be needed, as far as the arguments tell."""
         task = [script.run(*restarts.query(self._name))] if self._server.is_node else []
-        return [*task, *map(script.permissions, self._directories(servers.Files()))]
+        return [*task, *map(script.permissions, self._list_directories(servers.Files()))]
 
     # -- command line and account --------------------------------------------------------------------------------------
 
     @property
     def launch(self) -> Launch:
-        """As the registry has it; the account is empty if it is one with a password."""
+        """The command line and the account in the registry; the account is empty if it is one with a password."""
         settings = self._server.found.settings
         return Launch(settings.program, services.account_in(settings))
 
     def planned(self, program: str, *, is_new: bool = False) -> Launch:
-        """With this program. A wrapper stays, and so does an account whose password could not be set again."""
+        """Return the launch with this program. A wrapper stays, and so does an account whose password would be lost."""
         line, account = self.launch
         if is_new or line.strip('"') == program:  # as sc.exe has created it
             line = command.of_node(program, self._params["config"]) if self._server.is_node else line
@@ -61,12 +61,12 @@ class Registration:
         return Launch(line, self._account if account else "")
 
     def differences(self, program: str) -> list[str]:
-        """Why the service that runs has to be restarted."""
+        """Return the reasons why the running service has to be restarted."""
         now, wanted = self.launch, self.planned(program)
         return [f"it was started with {old}, and the plan has {new}" for old, new in zip(now, wanted) if old != new]
 
     def warnings(self, program: str) -> list[str]:
-        """What differs from the plan and is left as it is."""
+        """Return the differences from the plan that are left as they are."""
         settings, found = self._server.found.settings, []
         is_own = command.is_server(settings.program, is_node=self._server.is_node)
         if settings.program and not is_own and program.lower() not in settings.program.lower():
@@ -75,18 +75,22 @@ class Registration:
                 "absent, then state: started"
             )
         if settings.account and not self.launch.account:
-            found.append(f"{self._name} runs as {settings.account}. The account and its rights are left as they are")
+            found.append(
+                f"{self._name} runs as {settings.account}. The account and its permissions are left as they are"
+            )
         return found
 
     def set_launch(self, wanted: Launch) -> None:
-        """Only for a service that is stopped."""
+        """Change the command line and the account. The service must be stopped."""
         now = self.launch
         if wanted.line != now.line:
             self._result.change(f"command line of {self._name}", now.line and f"{now.line}\n", f"{wanted.line}\n")
             shown = f"Win32_Service.Change {self._name} PathName={wanted.line}"
             said = self._host.change(script.set_command_line(self._name, wanted.line), shown=shown)
             if said and said.value != "0":
-                raise self._error(f"its command line stayed {now.line}: Win32_Service.Change returned {said.value}")
+                raise self._make_error(
+                    f"its command line stayed {now.line}: Win32_Service.Change returned {said.value}"
+                )
         if wanted.account != now.account:
             self._result.change(f"account of {self._name}", f"{now.account}\n", f"{wanted.account}\n")
             self._run([services.set_account(self._name, wanted.account)])
@@ -131,28 +135,28 @@ class Registration:
         self._result.change(f"start mode of {self._name}", f"{before}\n", f"{mode}\n")
         self._run([services.set_start_mode(self._name, mode)])
 
-    # -- rights --------------------------------------------------------------------------------------------------------
+    # -- permissions---------------------------------------------------------------------------------------------------
 
     def missing_rights(self, files: servers.Files) -> dict[str, bool]:
-        """The directories of the service on which LOCAL SERVICE lacks rights, and whether it writes to each."""
+        """Map each directory on which LOCAL SERVICE lacks permissions to whether the service writes to it."""
         if self._account != services.LOCAL_SERVICE or (self._server.found.settings.account and not self.launch.account):
             return {}
         missing = {}
-        for path, is_written in self._directories(files).items():
+        for path, is_written in self._list_directories(files).items():
             said = self._host.say(script.permissions(path), where=path)
-            has_rights = acl.may_local_service_write if is_written else acl.is_for_local_service
-            if said.kind == "SDDL" and not has_rights(said.value):  # else it is not there yet
+            is_permitted = acl.may_local_service_write if is_written else acl.is_for_local_service
+            if said.kind == "SDDL" and not is_permitted(said.value):  # else it is not there yet
                 missing[path] = is_written
         return missing
 
     def grant(self, missing: t.Mapping[str, bool]) -> None:
-        """Add these rights. None is taken away."""
+        """Add these permissions, and remove none."""
         for path, is_written in missing.items():
-            self._result.change(f"rights of LOCAL SERVICE on {path}", "", "modify\n" if is_written else "read\n")
+            self._result.change(f"permissions of LOCAL SERVICE on {path}", "", "modify\n" if is_written else "read\n")
         self._run([acl.grant(path, writable=is_written) for path, is_written in missing.items()])
 
-    def _directories(self, files: servers.Files) -> dict[str, bool]:
-        """Directory -> whether the service writes to it."""
+    def _list_directories(self, files: servers.Files) -> dict[str, bool]:
+        """Map each directory of the service to whether the service writes to it."""
         written, read = list(self._params["writable"]), []
         if self._server.is_node:
             read = [ntpath.dirname(self._params[name] or "") for name in ("executable", "config")]
@@ -168,7 +172,7 @@ class Registration:
         if rans:
             self._server.again()
 
-    def _error(self, problem: str) -> ServiceError:
+    def _make_error(self, problem: str) -> ServiceError:
         return ServiceError(problem, where=self._name, hint="Connect as an administrator")
 
 

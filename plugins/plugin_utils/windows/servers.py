@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""What a Windows host says of a server: its service, its files, the nodes below it, and who listens."""
+"""Reads a server on a Windows host: its service, its files, the nodes below it, and the ports in use."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ NEIGHBOURS = ("watchdog.esconfig", "database.yaml")
 
 @dataclass(frozen=True)
 class ServiceState:
-    """What the service control manager and the registry say; ``state`` None: there is no such service.
+    """A service as the service control manager and the registry have it; ``state`` None: it does not exist.
 
     ``pid`` and ``started`` (UTC, ISO 8601) of its process: None and "" if unknown.
     """
@@ -72,7 +72,7 @@ class Running:
 
 
 class Server:
-    """One service of a host, as it is asked. ``found``: its last state."""
+    """One service of a host, and the queries about it. ``found``: its last known state."""
 
     def __init__(self, host: Host, params: t.Mapping[str, t.Any]) -> None:
         self._host = host
@@ -98,7 +98,7 @@ class Server:
 
     @property
     def parts(self) -> list[str]:
-        """What ``read`` asks."""
+        """The scripts that ``read`` runs."""
         queries = [services.query(self._name), services.query_settings(self._name)]
         return [*(script.run(*query) for query in queries), script.process_of(self._name)]
 
@@ -114,61 +114,61 @@ class Server:
         return self.found
 
     def again(self) -> ServiceState:
-        """As ``read``, in one start also where nothing was asked together with what came before."""
+        """Read the state again, in one start of PowerShell even if nothing was prefetched."""
         if not self._host.knows(script.run(*services.query(self._name))):
             self._host.prefetch(*self.parts)
         return self.read()
 
     def files(self, *, required: bool, current: t.Callable[[str], str] = str) -> Files:
-        """What is known from the files; an error for the manager's own if it has to be there.
+        """Read the configuration of the server and its nodes. With ``required``, a bad file of the server is an error.
 
-        ``current``: where the text of a file is now, which an upgrade has written next to it.
+        ``current`` maps a path to the file to read, which in an upgrade is the staged one next to it.
         """
         if not self._config:
             return Files()
         written: dict[str, str] = {}
         try:
-            effective = self._effective(self.kind, current(self._config), self._version, written)
+            effective = self._read_options(self.kind, current(self._config), self._version, written)
         except EventStoreError as error:
             if required:
                 raise
             problem = f"The nodes of {self._name} are not known from its files: {error}"
             return Files(written=written, warnings=[problem] if self.found.runs else [])
         if self.is_node:
-            return Files(effective, written, {self._config: _node(effective)})
+            return Files(effective, written, {self._config: _make_node(effective)})
         nodes: dict[str, Node] = {}
         with contextlib.suppress(EventStoreError):  # the manager itself says what is wrong with its file
-            for path in self._node_configs(effective, written):
-                nodes[path] = _node(self._effective("database", current(path), VERSIONS[-1], written))
+            for path in self._list_node_configs(effective, written):
+                nodes[path] = _make_node(self._read_options("database", current(path), VERSIONS[-1], written))
         return Files(effective, written, nodes)
 
-    def _node_configs(self, effective: layers.Effective, written: dict[str, str]) -> list[str]:
-        """The configuration files of the nodes that the manager starts."""
+    def _list_node_configs(self, effective: layers.Effective, written: dict[str, str]) -> list[str]:
+        """Return the configuration files of the nodes that the manager starts."""
         path = effective.value("WatchdogConfig") if effective.value("EnableWatchdog") else None
         if not path:
             return []
-        text = self._text(path, written)
+        text = self._read_text(path, written)
         if text is None:
             raise ConfigError("the list of the database nodes is missing", where=path)
         found = [entry.config for entry in watchdog.parse(text, where=path) if entry.config]
-        self._host.prefetch(*(script.read_file(each) for each in found if not self._host.knows(script.read_file(each))))
+        self._host.prefetch(*(script.read_file(file) for file in found if not self._host.knows(script.read_file(file))))
         return found
 
-    def _text(self, path: str, written: dict[str, str]) -> str | None:
+    def _read_text(self, path: str, written: dict[str, str]) -> str | None:
         found = self._host.look(path)
         if found is None:
             return None
         written[path] = found.written
         return text_in(found.content, path)
 
-    def _effective(self, kind: str, path: str, version: str, written: dict[str, str]) -> layers.Effective:
-        text = self._text(path, written)
+    def _read_options(self, kind: str, path: str, version: str, written: dict[str, str]) -> layers.Effective:
+        text = self._read_text(path, written)
         if text is None:
             raise ConfigError("the configuration file is missing", where=path, hint="Nothing was started or stopped")
         return options_of(kind, version, text, path)
 
     def running(self, files: Files) -> Running:
-        """The database nodes below the service; ServiceError if it is unknown what runs, or it is no manager."""
+        """Return the nodes below the service; raise ServiceError if its processes are unknown, or of another kind."""
         answer = self._host.ask(script.processes(), expected="PROCESSES", where="processes")
         family = network.below(network.read_processes(answer), self.found.pid or 0)
         if not family or not family[0].command:
@@ -199,7 +199,7 @@ class Server:
         return Running(addresses, None if None in sizes else max(filter(None, sizes), default=None))
 
     def taken(self, files: Files) -> list[str]:
-        """Who listens where the database nodes of the service would."""
+        """Return the planned addresses of the service's database nodes that are in use, each with its process."""
         wanted = frozenset().union(*(node.listens for node in files.nodes.values()))
         if not wanted:
             return []
@@ -212,7 +212,7 @@ class Server:
 
 
 def listeners(host: Host) -> list[network.Listener]:
-    """Who listens on the host."""
+    """Return the listening sockets of the host."""
     queues, sockets = network.QUEUES, network.LISTENERS
     if not host.knows(script.run(*sockets)):
         host.prefetch(script.run(*sockets), script.run(*queues))
@@ -220,7 +220,7 @@ def listeners(host: Host) -> list[network.Listener]:
 
 
 def options_of(kind: str, version: str, text: str, path: str) -> layers.Effective:
-    """The options of a server with this file. Another version can have those that this one is not known to have."""
+    """Return the options of a server with this file. Unknown ones are accepted: another version may have them."""
     options = option_set(kind, version)
     unknown = [item.key for item in document.read(text, where=path).items if not options.find(item.key)]
     return layers.effective(
@@ -228,8 +228,8 @@ def options_of(kind: str, version: str, text: str, path: str) -> layers.Effectiv
     )
 
 
-def _node(effective: layers.Effective) -> Node:
-    listens = frozenset(each.endpoint for each in readiness.listeners(effective))
+def _make_node(effective: layers.Effective) -> Node:
+    listens = frozenset(listener.endpoint for listener in readiness.listeners(effective))
     return Node(addresses.known_as(effective.by_name), listens, effective.value("ClusterSize"), effective)
 
 

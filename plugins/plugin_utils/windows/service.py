@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""A manager or, from 24.10.6 on, a node as a service of Windows: brought to a state, and proved.
+"""A manager or, from 24.10.6 on, a node as a service of Windows: brought to a state, and verified.
 
 What a stop takes down is read from the processes below the service and from what listens for them, never from the task.
 
 The vendor's program installs and removes a manager, ``sc`` a node; ``net`` starts and stops them, and nothing that any
-of these says counts: the state is that of the service control manager, the proof an answer over HTTP to the controller.
+of these says counts: the service control manager tells the state, and an HTTP answer to the controller verifies it.
 """
 
 from __future__ import annotations
@@ -48,12 +48,12 @@ if t.TYPE_CHECKING:
 
 Params = t.Mapping[str, t.Any]
 
-# What an installer that works needs to be seen by the service control manager.
+# The time after which the service control manager must know a service that was installed.
 SEEN_TIMEOUT_S = 10.0
 
 
 def refuse_unsupported(params: Params) -> None:
-    """ServiceError for a node that cannot be a service, or a manager that there is not; options are never ignored."""
+    """Raise ServiceError for a kind, a version or an option that Windows cannot have; none is ignored."""
     refuse_options(params, "arguments", "environment", "group", "replaces")
     version, is_node = params["version"], params["kind"] == "database"
     traits = server_traits.traits(version)
@@ -68,7 +68,7 @@ def refuse_unsupported(params: Params) -> None:
     elif traits.windows_service if is_node else traits.managers:
         return
     elif not is_node:
-        problem = f"kind is manager, but {version} has none: they ended with 5.x"
+        problem = f"kind is manager, but {version} has none: managers exist only up to 5.x"
     elif traits.managers:
         problem = "kind is database, but on Windows, nodes of 3.x to 5.x run only under the service of a manager"
     else:
@@ -78,6 +78,13 @@ def refuse_unsupported(params: Params) -> None:
         )
     hint = "Nothing was changed. Correct this option of the task"
     raise ServiceError(problem, where=params["name"], hint=hint)
+
+
+class _Configurations(t.NamedTuple):
+    """The files that a service uses now, and those for its next start. They differ only in an upgrade."""
+
+    in_use: servers.Files
+    planned: servers.Files
 
 
 class WindowsService:
@@ -92,8 +99,8 @@ class WindowsService:
         self._config: str = params["config"] or ""
         self._timeout_s: float = params["timeout"]
         self._is_node = params["kind"] == "database"
-        # A node ends with 0 to cut its log, which Windows takes for a wish.
-        self._again = server_traits.traits(params["version"]).truncations if self._is_node else 0
+        # A node exits with 0 to truncate its log, and Windows does not restart a service after that exit code.
+        self._restarts_left = server_traits.traits(params["version"]).truncations if self._is_node else 0
         self._result = states.Outcome()
         self._registration = Registration(host, self._server, params, self._result)
         self._is_new = False
@@ -101,33 +108,19 @@ class WindowsService:
         self._started: list[answers.Ran] = []
 
     def bring_to(self, state: str, cluster: StopPolicy | None) -> dict[str, t.Any]:
-        """``started``, ``stopped``, ``restarted``, ``installed`` or ``absent``; the result of the task."""
+        """Bring the service to one of the states of es_service, and return the result of the task."""
         self._server.prefetch(state, self._program, self._registration.parts if state in states.PRESENT else ())
         found = self._server.read()
         ends, stops, starts = states.steps(state, is_up=found.state == services.RUNNING, runs=found.runs)
-        staged = self._staged()
-        required = state in ("started", "restarted") and not self._host.check_mode
-        in_use = self._server.files(required=required and not staged)
-        files = in_use
-        if staged:
-            self._refuse_without_way_back()
-            files = self._server.files(
-                required=required, current=lambda path: str(staged.current(PureWindowsPath(path)))
-            )
+        staged = self._read_staged_files()
+        in_use, files = self._read_files(state, staged)
         self._result.warnings += files.warnings
-        if starts and files.effective:
-            readiness.contact(files.effective)  # which refuses a port of 0
-        if starts and not stops:
-            self._refuse_taken(files)
-            self._refuse_join(files, cluster)
+        if starts:
+            self._check_start(files, cluster, is_restart=stops)
         missing = {}
         if state in states.PRESENT:
             missing = self._registration.missing_rights(files)
-            # The vendor's installer leaves the default settings, so its service can start in the same script.
-            is_default = not (
-                self._is_node or missing or staged or self._params["user"] or self._params["enabled"] is False
-            )
-            self._install(found, then_start=starts and is_default and not self._host.check_mode)
+            self._install(found, then_start=starts and self._can_start_with_installer(missing, staged))
         with contextlib.ExitStack() as held:
             permitted = permission.Permission()
             if stops:
@@ -146,12 +139,37 @@ class WindowsService:
                     self._result.change(self._name, f"{(found.state or services.STOPPED).lower()}\n", "running\n")
                 elif not self._host.check_mode:
                     self._refuse_taken(files)
-                self._begin(files, in_use, permitted, staged, cluster.stall_s if cluster else self._timeout_s)
+                self._start_or_roll_back(
+                    files, in_use, permitted, staged, cluster.stall_s if cluster else self._timeout_s
+                )
             else:
-                self._settle(state, files)
-        return self._outcome(self._server.files(required=False) if staged else files)
+                self._apply_settings(state, files)
+        return self._make_result(self._server.files(required=False) if staged else files)
 
-    def _settle(self, state: str, files: servers.Files) -> None:
+    def _read_files(self, state: str, staged: upgrade.StagedFiles | None) -> _Configurations:
+        """Read the configuration in use, and that for the next start. Refuse an upgrade that has no rollback."""
+        required = state in ("started", "restarted") and not self._host.check_mode
+        in_use = self._server.files(required=required and not staged)
+        if not staged:
+            return _Configurations(in_use, in_use)
+        self._require_rollback()
+        planned = self._server.files(required=required, current=lambda path: str(staged.current(PureWindowsPath(path))))
+        return _Configurations(in_use, planned)
+
+    def _check_start(self, files: servers.Files, cluster: StopPolicy | None, *, is_restart: bool) -> None:
+        """Refuse a start that cannot work or is not safe. Before a restart, the service itself holds the ports."""
+        if files.effective:
+            readiness.contact(files.effective)  # which refuses a port of 0
+        if not is_restart:
+            self._refuse_taken(files)
+            self._refuse_join(files, cluster)
+
+    def _can_start_with_installer(self, missing: t.Mapping[str, bool], staged: upgrade.StagedFiles | None) -> bool:
+        """Tell whether the default settings of the vendor's installer will do, so that its script can also start."""
+        needs_more = self._is_node or missing or staged or self._params["user"] or self._params["enabled"] is False
+        return not needs_more and not self._host.check_mode
+
+    def _apply_settings(self, state: str, files: servers.Files) -> None:
         """Bring the settings of a service to the state, where nothing is to be started."""
         registration, runs = self._registration, self._server.found.runs
         if state == "stopped":
@@ -171,24 +189,24 @@ class WindowsService:
                 self._check_running(files)
 
     def _refuse_taken(self, files: servers.Files) -> None:
-        """ServiceError if a node of an ended manager lives on: a second one would be started on its data."""
+        """Raise ServiceError if a node has outlived its manager: a second one would be started on its data."""
         taken = self._server.taken(files)
         if taken:
-            raise self._error(
+            raise self._make_error(
                 f"the service does not run, but the ports of its database nodes are in use: {', '.join(taken)}",
                 "The service was not started. If a node of an earlier manager still runs, stop it first: two "
                 "nodes damage the same data",
             )
 
     def _refuse_join(self, files: servers.Files, cluster: StopPolicy | None) -> None:
-        """ServiceError if nodes of the service make two leaders possible, or have no data and could outvote others."""
+        """Raise ServiceError if the nodes make a split brain possible, or have no data and could outvote others."""
         effective = files.effective
         if not cluster or not effective or (self._is_node and effective.value("ReadOnlyReplica")):
             return
         if self._is_node:
             problem = joining.surplus(cluster, addresses.known_as(effective.by_name), effective.value("ClusterSize"))
             if problem:
-                raise self._error(problem, "The service was not started")
+                raise self._make_error(problem, "The service was not started")
         voting = [node.http for node in files.nodes.values() if node.cluster_size > 1]
         new = tuple(node for node in voting if False in joining.known_data(cluster, Stop("", (node,)))[0].values())
         if new:
@@ -210,10 +228,10 @@ class WindowsService:
         return self._host.change_all(commands, then=self._server.parts)
 
     def _require_program(self) -> None:
-        """ServiceError without the vendor's program, which installs and removes the service of a manager."""
+        """Raise ServiceError if the vendor's program, which installs and removes a manager, is missing."""
         if self._program and (self._host.check_mode or self._host.kind_of(self._program) == FILE):
             return
-        raise self._error(
+        raise self._make_error(
             f"the program {self._program} does not exist" if self._program else "executable is missing",
             "Unpack the vendor's software first, and set executable to its program, which installs and removes the "
             f"service. To remove it without that: sc.exe delete {self._name}",
@@ -240,7 +258,7 @@ class WindowsService:
             return
         waited = wait_until(self._server.again, lambda look: look.state is not None, timeout_s=SEEN_TIMEOUT_S)
         if not waited.ok and self._is_node:
-            raise self._error(
+            raise self._make_error(
                 f"Windows has no such service: sc.exe exited with {rans[0].code}: {rans[0].output}",
                 "Connect as an administrator",
             )
@@ -265,12 +283,12 @@ class WindowsService:
         if waited.ok:
             return
         if waited.last.settings.is_deleted:
-            raise self._error(
+            raise self._make_error(
                 f"{problem}: Windows keeps it, marked for deletion (1072), while a program holds a handle on it",
                 "Close the Services window, Event Viewer and Task Manager on the host, or restart the host; then "
                 "run the task again",
             )
-        raise self._error(
+        raise self._make_error(
             f"{problem}, and not marked for deletion",
             "In a session without a logged-on user, some releases of the vendor's program do nothing. Run it "
             f"once on the host: {command_line(*services.uninstall(self._program, self._name))}",
@@ -278,11 +296,11 @@ class WindowsService:
 
     # -- starting and stopping -----------------------------------------------------------------------------------------
 
-    def _has_ended(self) -> str:
-        """Why it does not run; empty if it does, or is started again."""
+    def _explain_exit(self) -> str:
+        """Return why the service does not run, or "". Start it again if it may have exited to truncate its log."""
         state = self._server.again().state
-        if state == services.STOPPED and self._again:
-            self._again -= 1
+        if state == services.STOPPED and self._restarts_left:
+            self._restarts_left -= 1
             self._change(services.start(self._name))
             return ""
         return f"the service is {state or 'gone'}" if state in (None, services.STOPPED) else ""
@@ -296,21 +314,21 @@ class WindowsService:
             self._server.found = replace(self._server.found, settings=settings)
             return
         hint = "It is disabled until it is started again. Read its log and the event log of the host"
-        self._reach(rans[-1], (services.STOPPED, None), hint)
+        self._wait_for_state(rans[-1], (services.STOPPED, None), hint)
         if not running.addresses:
             return
 
-        def left() -> list[network.Listener]:
+        def find_remaining() -> list[network.Listener]:
             nodes = frozenset().union(*running.addresses.values())
             return [
-                each
-                for each in servers.listeners(self._host)
-                if each.pid in running.addresses or each.endpoint in nodes
+                listener
+                for listener in servers.listeners(self._host)
+                if listener.pid in running.addresses or listener.endpoint in nodes
             ]
 
-        still = wait_until(left, lambda found: not found, timeout_s=self._timeout_s)
+        still = wait_until(find_remaining, lambda listeners: not listeners, timeout_s=self._timeout_s)
         if not still.ok:
-            ports = ", ".join(f"{each.endpoint} ({servers.holder(each)})" for each in still.last)
+            ports = ", ".join(f"{listener.endpoint} ({servers.holder(listener)})" for listener in still.last)
             self._result.warnings.append(
                 f"{self._name} has stopped, but its database nodes still listen on {ports}. Stop them on the host "
                 "before you change their files or software"
@@ -321,20 +339,20 @@ class WindowsService:
         self._registration.keep(is_to_run=True)
         rans = self._started or self._change(services.start(self._name))
         if rans:
-            reserved = "" if self._is_node else ", and are the URLs reserved (es_urlacl)"
-            hint = f"Read its log and the event log of the host. May its account read {self._config}{reserved}?"
-            self._reach(rans[0], (services.RUNNING,), hint)
+            reserved = "" if self._is_node else ", and that the URLs are reserved (es_urlacl)"
+            hint = f"Read its log and the event log. Check that its account can read {self._config}{reserved}"
+            self._wait_for_state(rans[0], (services.RUNNING,), hint)
             self._wait_for_answer(files)
         self._registration.keep_task(is_wanted=True)
 
-    def _reach(self, ran: answers.Ran, wanted: tuple[str | None, ...], hint: str) -> None:
+    def _wait_for_state(self, ran: answers.Ran, wanted: tuple[str | None, ...], hint: str) -> None:
         """Wait until the service has one of these states. ``ran``: what net.exe gave."""
         over = (services.STOPPED, None, *wanted)
         if not (self._started and self._server.found.state in over):  # else it was looked at after that start
             wait_until(self._server.again, lambda look: look.state in over, timeout_s=self._timeout_s)
         state = self._server.found.state
         if state not in wanted:
-            raise self._error(
+            raise self._make_error(
                 f"it is {state or 'not installed'} and not {wanted[0]} (timeout: {self._timeout_s:g} s); net.exe "
                 f"exited with {ran.code}: {ran.output}",
                 hint,
@@ -342,7 +360,7 @@ class WindowsService:
 
     # -- another version or account, and the rollback ------------------------------------------------------------------
 
-    def _staged(self) -> upgrade.StagedFiles | None:
+    def _read_staged_files(self) -> upgrade.StagedFiles | None:
         given = self._params["upgrade"]
         if not given:
             return None
@@ -353,20 +371,22 @@ class WindowsService:
     def _previous_program(self) -> str:
         return str(self._params["upgrade"]["executable"] or self._program)
 
-    def _refuse_without_way_back(self) -> None:
-        """ServiceError unless the service can be switched to the new program, and back to the previous one."""
+    def _require_rollback(self) -> None:
+        """Raise ServiceError unless the service can be switched to the new program, and back to the previous one."""
         line, start = self._server.found.settings.program, self._params["upgrade"]["from"]
         if line and not command.is_server(line, is_node=self._is_node):
-            raise self._error(f"it runs another program: {line}", "Nothing was stopped. Upgrade this service by hand")
+            raise self._make_error(
+                f"it runs another program: {line}", "Nothing was stopped. Upgrade this service by hand"
+            )
         self._require_program()
         if self._params["upgrade"]["revive"] and self._host.kind_of(self._previous_program) != FILE:
             raise ServiceError(
-                f"the program of {start} is not there, so there would be no way back",
+                f"the program of {start} is not there, so a rollback would be impossible",
                 where=self._previous_program,
                 hint="Nothing was stopped. Install it there again",
             )
 
-    def _begin(
+    def _start_or_roll_back(
         self,
         files: servers.Files,
         in_use: servers.Files,
@@ -385,14 +405,14 @@ class WindowsService:
                 staged.forward()
             self._start(files, wanted)
             if staged:
-                self._prove_version(files, stall_s)
-            self._result.seen = permitted.wait_until_back(self._has_ended)
+                self._verify_version(files, stall_s)
+            self._result.seen = permitted.wait_until_back(self._explain_exit)
         except (ServiceError, HostError) as failure:
             if not staged and (self._is_new or before.account == wanted.account):
                 raise
-            self._rollback(in_use, permitted, staged, before.account).take(permitted, failure)
+            self._make_rollback(in_use, permitted, staged, before.account).take(permitted, failure)
 
-    def _rollback(
+    def _make_rollback(
         self, in_use: servers.Files, permitted: permission.Permission, staged: upgrade.StagedFiles | None, account: str
     ) -> upgrade.Rollback:
         def stop() -> None:
@@ -407,9 +427,9 @@ class WindowsService:
                 staged.back()
             self._refuse_taken(in_use)
             line = self._registration.planned(self._previous_program if staged else self._program).line
-            self._again = server_traits.traits(self._params["version"]).truncations if self._is_node else 0
+            self._restarts_left = server_traits.traits(self._params["version"]).truncations if self._is_node else 0
             self._start(self._server.files(required=True), Launch(line, account))
-            permitted.wait_until_back(self._has_ended)
+            permitted.wait_until_back(self._explain_exit)
 
         if staged:
             may_revive = self._params["upgrade"]["revive"]
@@ -419,11 +439,11 @@ class WindowsService:
         new = self._registration.planned(self._program).account
         return upgrade.Rollback(self._name, account, new, lambda _permitted: (False, advice), stop, revive)
 
-    def _prove_version(self, files: servers.Files, timeout_s: float) -> None:
-        """Each node has to answer in the new version: an archive can have another one, and a manager answers alone."""
+    def _verify_version(self, files: servers.Files, timeout_s: float) -> None:
+        """Require the new version from each node: an archive can have another, and a manager answers alone."""
         wanted = self._params["version"]
         for node in files.nodes.values():
-            answer = self._answer(node.effective, timeout_s)
+            answer = self._await_answer(node.effective, timeout_s)
             if not is_release(answer["version"], wanted):
                 raise ServiceError(
                     f"it answers as {answer['version']}, and not as {wanted}",
@@ -434,7 +454,7 @@ class WindowsService:
     # -- answers -------------------------------------------------------------------------------------------------------
 
     def _check_running(self, files: servers.Files) -> None:
-        reasons = self._restart_reasons(files)
+        reasons = self._find_restart_reasons(files)
         if not reasons:
             self._wait_for_answer(files)
             return
@@ -446,18 +466,20 @@ class WindowsService:
 
     def _wait_for_answer(self, files: servers.Files, *, timeout_s: float | None = None) -> None:
         if files.effective:
-            self._result.answer = self._answer(files.effective, self._timeout_s if timeout_s is None else timeout_s)
+            self._result.answer = self._await_answer(
+                files.effective, self._timeout_s if timeout_s is None else timeout_s
+            )
 
-    def _contact(self, effective: Effective) -> readiness.Contact:
-        """A server that listens on all addresses is asked at one of the host, and not at the controller's loopback."""
+    def _find_contact(self, effective: Effective) -> readiness.Contact:
+        """Return where to ask the server: for a wildcard an address of the host, not the controller's loopback."""
         contact = readiness.contact(effective)
         if not is_any(contact.endpoint.host):
             return contact
-        known = [each for each in addresses.known_as(effective.by_name) if each.port == contact.endpoint.port]
+        known = [address for address in addresses.known_as(effective.by_name) if address.port == contact.endpoint.port]
         return replace(contact, endpoint=min(known) if known else Endpoint(self._host.address, contact.endpoint.port))
 
-    def _answer(self, effective: Effective, timeout_s: float) -> dict[str, t.Any]:
-        contact = self._contact(effective)
+    def _await_answer(self, effective: Effective, timeout_s: float) -> dict[str, t.Any]:
+        contact = self._find_contact(effective)
         ended = ""
 
         def ask() -> dict[str, t.Any] | GossipError:
@@ -465,28 +487,29 @@ class WindowsService:
             try:
                 return readiness.ask(contact)
             except GossipError as error:
-                ended = self._has_ended() if self._is_node else ""
+                ended = self._explain_exit() if self._is_node else ""
                 return error
 
         waited = wait_until(ask, lambda seen: bool(ended) or not isinstance(seen, GossipError), timeout_s=timeout_s)
         if ended:
-            raise self._error(f"{ended}: it exited after its start", "Read its log")
+            raise self._make_error(f"{ended}: it exited after its start", "Read its log")
         if isinstance(waited.last, GossipError):
-            reserved = "" if self._is_node else " is the URL reserved (es_urlacl), and"
+            reserved = "" if self._is_node else " that the URL is reserved (es_urlacl), and"
             slow = f" {readiness.SLOW}." if self._is_node else ""
-            raise self._error(
+            raise self._make_error(
                 f"the service control manager reports RUNNING, but within {timeout_s:g} s it did not answer the "
                 f"controller as a {contact.kind}: {waited.last}",
-                f"It was left running.{slow} Read its log;{reserved} may the controller reach it through the firewall?",
+                f"It was left running.{slow} Read its log. Check{reserved} that the firewall lets the controller "
+                "reach it",
             )
         return waited.last
 
-    def _error(self, problem: str, hint: str = "") -> ServiceError:
+    def _make_error(self, problem: str, hint: str = "") -> ServiceError:
         return ServiceError(problem, where=self._name, hint=hint)
 
     # -- the result ----------------------------------------------------------------------------------------------------
 
-    def _outcome(self, files: servers.Files) -> dict[str, t.Any]:
+    def _make_result(self, files: servers.Files) -> dict[str, t.Any]:
         found = self._server.found
         pid = found.pid if found.runs else None
         wanted = self._params["state"] in states.PRESENT
@@ -497,7 +520,7 @@ class WindowsService:
             "changed": self._result.changed,
             "status": found.state or "not installed",
             "pid": pid,
-            "restart_needed": self._restart_reasons(files) if wanted else [],
+            "restart_needed": self._find_restart_reasons(files) if wanted else [],
             "answer": self._result.answer,
             "start_mode": found.settings.start_mode,
             "recovery": list(found.settings.recovery),
@@ -506,7 +529,7 @@ class WindowsService:
             **({"seen": self._result.seen} if self._result.seen else {}),
         }
 
-    def _restart_reasons(self, files: servers.Files) -> list[str]:
+    def _find_restart_reasons(self, files: servers.Files) -> list[str]:
         pid, started = self._server.found.pid, self._server.found.started
         if pid is None:
             return []

@@ -3,7 +3,7 @@
 
 from __future__ import annotations
 
-from ansible_collections.eventstore.cluster.plugins.action.es_health import _of_machines
+from ansible_collections.eventstore.cluster.plugins.action.es_health import _find_machine_problems
 
 PLAN = {
     "cluster_name": "c",
@@ -15,7 +15,7 @@ END = "exited after 0.3 s (exit code 1): started again in 5 s"
 
 def test_the_last_word_counts_only_of_nodes_that_do_not_answer():
     looks = {host: {"status_services": {"nodes": [{"name": "database", "reason": END}]}} for host in ("a", "b")}
-    (problem,) = _of_machines({"hostvars": {**looks, "c": {}}}, PLAN, {"a/database"})
+    (problem,) = _find_machine_problems({"hostvars": {**looks, "c": {}}}, PLAN, {"a/database"})
     assert (problem.code, problem.where, problem.text) == ("not-running", "b/database", f"it {END}")
 
 
@@ -23,5 +23,5 @@ def test_two_databases_are_one_problem():
     def look(database):
         return {"status_services": {"nodes": [{"name": "database", "database": database, "log_end": 5000}]}}
 
-    found = _of_machines({"hostvars": {"a": look("one"), "b": look("one"), "c": look("other")}}, PLAN, ())
-    assert [each.code for each in found] == ["two-databases"]
+    found = _find_machine_problems({"hostvars": {"a": look("one"), "b": look("one"), "c": look("other")}}, PLAN, ())
+    assert [problem.code for problem in found] == ["two-databases"]

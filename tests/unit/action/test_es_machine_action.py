@@ -33,7 +33,7 @@ def run(monkeypatch: pytest.MonkeyPatch) -> t.Callable[..., tuple[dict[str, t.An
         made = plan({f"node{n}": {"eventstore_int_ip": f"10.0.0.{n}", **given} for n in (1, 2, 3)})
         assert made["problems"] == []
         calls: Calls = []
-        left = {name: list(each) if isinstance(each, list) else [each] for name, each in (answers or {}).items()}
+        left = {name: list(value) if isinstance(value, list) else [value] for name, value in (answers or {}).items()}
 
         def answer(name: str, arguments: dict[str, t.Any]) -> dict[str, t.Any]:
             name = name.rpartition(".")[2]
@@ -51,7 +51,7 @@ def run(monkeypatch: pytest.MonkeyPatch) -> t.Callable[..., tuple[dict[str, t.An
             before = make.args[0] if make else {}
             return answer("+".join([*before, name.rpartition(".")[2]]), {**before, **arguments})
 
-        action.step = step  # type: ignore[method-assign, assignment]
+        action.run_step = step  # type: ignore[method-assign, assignment]
         action._execute_module = lambda module_name, module_args, **_: answer(module_name, module_args)
         known = {"inventory_hostname": "node1", "preflight_plan": made, "preflight_look": look or {}, **given}
         known["ansible_facts"] = {"es_gossip": {"members": [{"answers": True}]}}
@@ -68,7 +68,7 @@ def test_a_machine_that_is_as_planned_needs_three_modules_and_changes_nothing(ru
     result, calls = run(ALL)
     assert names(calls) == ["es_distribution", "es_config", "es_service"]
     assert result["changed"] is False
-    assert [each["item"] for each in result["results"]] == ["es-cluster1"]
+    assert [service["item"] for service in result["results"]] == ["es-cluster1"]
     assert calls[0][1]["programs"] == [{"src": "es-manager.pyz", "dest": "/opt/eventstore/es-manager.pyz"}]
     assert calls[2][1]["cluster"] == {"name": "orders"}
     assert None not in [value for _name, arguments in calls for value in arguments.values()]
@@ -79,13 +79,13 @@ TOGETHER = "es_distribution+es_config+es_service"
 
 
 def test_where_the_software_is_there_one_process_does_it_all(run):
-    each = [{"changed": False, "of": name} for name in ("software", "files")]
+    queued = [{"changed": False, "of": name} for name in ("software", "files")]
     last = {"changed": True, "diff": {"before": "", "after": "started"}, "pid": 7}
-    found = {"changed": True, "results": [*each, last], "warnings": ["look there"]}
+    found = {"changed": True, "results": [*queued, last], "warnings": ["look there"]}
     result, calls = run(ALL, {TOGETHER: found}, THERE)
     assert names(calls) == [TOGETHER]
     assert (result["changed"], result["diff"], result["warnings"]) == (True, [last["diff"]], ["look there"])
-    assert [(each["item"], each["pid"]) for each in result["results"]] == [("es-cluster1", 7)]
+    assert [(service["item"], service["pid"]) for service in result["results"]] == [("es-cluster1", 7)]
 
 
 def test_the_one_process_gets_the_arguments_of_all_modules(monkeypatch):
@@ -94,7 +94,7 @@ def test_the_one_process_gets_the_arguments_of_all_modules(monkeypatch):
     task = MagicMock(args={"name": "es-orders"}, async_val=0, check_mode=False)
     shell = MagicMock(_shell=sh.ShellModule())
     more = {name: MagicMock() for name in ("play_context", "loader", "templar", "shared_loader_obj")}
-    joined = es_machine._Joined({"es_config": {"version": "4.1.4"}}, task=task, connection=shell, **more)
+    joined = es_machine._MergedAction({"es_config": {"version": "4.1.4"}}, task=task, connection=shell, **more)
     assert joined.run(task_vars={"inventory_hostname": "node1"})["changed"] is False
     given = ran.call_args.kwargs
     assert given["module_name"] == "eventstore.cluster.es_machine"

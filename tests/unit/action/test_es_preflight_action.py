@@ -137,8 +137,8 @@ def test_an_archive_that_the_host_needs_is_looked_at_before_anything_is_made(
     action._find_needle = find
     action._play_context.become = False
     found = action.run(task_vars={"inventory_hostname": "node1"})["problems"]
-    assert [each["code"] for each in found] == ([] if problem is None else ["archive"])
-    assert all(problem in each["text"] and each["where"] == "node1" for each in found)
+    assert [reported["code"] for reported in found] == ([] if problem is None else ["archive"])
+    assert all(problem in reported["text"] and reported["where"] == "node1" for reported in found)
     action._execute_module.return_value = {"problems": [], "software_installed": True}
     if not windows:
         assert action.run(task_vars={"inventory_hostname": "node1"})["problems"] == []
@@ -151,10 +151,10 @@ def test_the_machines_together_are_checked_with_the_answers_of_the_nodes(make_ac
     hostvars = {host: {"preflight_look": {"problems": [], "nodes": []}} for host in made["hosts"]}
     gossip = {"members": [], "managers": [], "problems": [], "has_quorum": False, "master": None}
     action = make_action({"together": {}})
-    action.step = MagicMock(return_value={"changed": False, "ansible_facts": {"es_gossip": gossip}})
+    action.run_step = MagicMock(return_value={"changed": False, "ansible_facts": {"es_gossip": gossip}})
     known = {"preflight_plan": made, "ansible_play_hosts_all": list(hostvars), "hostvars": hostvars}
     assert action.run(task_vars=known)["ansible_facts"]["es_gossip"] is gossip
-    assert action.step.call_args.args[1] == {"cluster": made["cluster"], "await_election": True}
+    assert action.run_step.call_args.args[1] == {"cluster": made["cluster"], "await_election": True}
     hostvars["node2"]["preflight_look"]["problems"].append(taken)
     with pytest.raises(AnsibleActionFail, match="port-taken: node2: it is taken") as error:
         action.run(task_vars=known)

@@ -68,7 +68,7 @@ def test_lines_alone_need_no_plan_and_no_facts(shown):
 def test_the_last_line_names_the_page(shown, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     run(gossip=healthy(), path="cluster.html")
-    assert shown[-1][0] == f"Page written to {tmp_path}/cluster.html"
+    assert shown[-1][0] == f"HTML report written to {tmp_path}/cluster.html"
 
 
 @pytest.mark.usefixtures("shown")
@@ -94,7 +94,7 @@ def test_the_page_has_the_outcome_the_notes_and_the_turns_of_this_play(tmp_path,
         "<li>done</li>",
         "host1: 1024 files are few",
         '<span class="who">host2</span>',
-        "After the last turn",
+        "After the last restart",
     ):
         assert words in text
     assert path.stat().st_mode & 0o777 == 0o644
@@ -103,7 +103,9 @@ def test_the_page_has_the_outcome_the_notes_and_the_turns_of_this_play(tmp_path,
 @pytest.mark.usefixtures("shown")
 def test_a_page_that_cannot_be_written_is_an_error_with_the_place(tmp_path):
     path = tmp_path / "missing" / "cluster.html"
-    with pytest.raises(AnsibleActionFail, match=f"The page was not written to {path}: No such file or directory"):
+    with pytest.raises(
+        AnsibleActionFail, match=f"The HTML report was not written to {path}: No such file or directory"
+    ):
         run(gossip=healthy(), path=str(path))
 
 
@@ -123,7 +125,7 @@ def ended(shown, monkeypatch):
             problems = {"problems": [{"code": "job", "text": "the backup failed", "hint": "Look", "where": "host1"}]}
             return {"changed": False, "not_met": not_met, "ansible_facts": {"es_gossip": gossip}, **problems}
 
-        monkeypatch.setattr(es_report.ActionModule, "step", step)
+        monkeypatch.setattr(es_report.ActionModule, "run_step", step)
         planned = {**plan("host1", "host2", "host3"), "cluster": {}}
         planned["hosts"] = {host: {**machine, "leaving": False} for host, machine in planned["hosts"].items()}
         gossip = {**gossip, "watched": {"seconds": 1.0}}

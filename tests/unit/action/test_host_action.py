@@ -112,7 +112,9 @@ def test_paths_of_the_host_have_no_variables_of_the_controller(make_action):
     action = make_action(windows=True)
     action._task.args = {"path": "~\\a", "files": [{"path": "c:\\$HOME"}]}
     path = {"type": "path"}
-    params = action.checked({"path": path, "files": {"type": "list", "elements": "dict", "options": {"path": path}}})
+    params = action.read_arguments(
+        {"path": path, "files": {"type": "list", "elements": "dict", "options": {"path": path}}}
+    )
     assert params == action._task.args
 
 

@@ -98,8 +98,10 @@ def test_one_endpoint_gives_all_machines_in_the_groups_of_their_roles(asked, rea
     assert groups(read()) == {
         "eventstore": ["10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.10"],
         "slave": ["10.0.0.1"],
+        "follower": ["10.0.0.1"],
         "manager": ["10.0.0.1"],
         "master": ["10.0.0.2"],
+        "leader": ["10.0.0.2"],
         "clone": ["10.0.0.10"],
         "unreachable": ["10.0.0.3"],
     }
@@ -242,7 +244,7 @@ def test_a_name_that_is_no_option_is_told(read, capsys):
     read(nameserver=["10.0.0.53"], group="eventstore")
     told = " ".join(capsys.readouterr().err.split())
     assert told.count("WARNING") == 1
-    assert "nameserver is no option of eventstore.cluster.gossip. Did you mean nameservers?" in told
+    assert "nameserver is not an option of eventstore.cluster.gossip. Did you mean nameservers?" in told
 
 
 def test_another_authority_is_asked_for_where_that_of_the_nodes_is_not_given(read, monkeypatch):

@@ -58,7 +58,7 @@ def mode(path):
 
 
 def files(path):
-    return sorted(each.name for each in path.parent.iterdir())
+    return sorted(file.name for file in path.parent.iterdir())
 
 
 def test_check_write_check_again_write_again(es_config, path):
@@ -258,7 +258,7 @@ def test_what_the_server_takes_without_a_word_is_told(es_config, path, text, war
     path.write_text(text)
     result = es_config(exclusive=False, options={"StatsPeriodSec": 30}, version="5.0.11")
     assert result["changed"]
-    assert any(warning in each for each in result["warnings"]), result
+    assert any(warning in line for line in result["warnings"]), result
 
 
 @pytest.mark.parametrize(
@@ -272,7 +272,7 @@ def test_what_the_server_takes_without_a_word_is_told(es_config, path, text, war
 def test_a_managers_file_is_doubted_too(es_config, path, text, warning):
     path.write_text(text)
     result = es_config(kind="manager", exclusive=False, options={"Log": "/l"})
-    assert any(warning in each for each in result["warnings"]), result
+    assert any(warning in line for line in result["warnings"]), result
 
 
 MODERN = {
@@ -336,7 +336,7 @@ def test_a_series_that_is_later_than_all_known_ones_is_doubted(es_config):
 def test_an_old_name_is_doubted(es_config):
     result = es_config(version="24.10.4", options={**MODERN, "HttpPort": 3113})
     assert any(
-        "HttpPort (Yaml): the old name of NodePort; later versions than 24.10 do" in each for each in result["warnings"]
+        "HttpPort (Yaml): the old name of NodePort; later versions than 24.10 do" in line for line in result["warnings"]
     )
     assert result["effective"]["NodePort"]["value"] == 3113
 
@@ -360,7 +360,7 @@ def test_there_is_no_manager_of_today(es_config):
 @pytest.mark.parametrize(("version", "warned"), [("5.0.0", True), ("5.0.11", False)])
 def test_an_option_that_the_patch_release_may_be_without_is_doubted(es_config, version, warned):
     result = es_config(options={"WriteStatsToDb": False}, version=version)
-    said = any("WriteStatsToDb may be unknown to the server" in each for each in result.get("warnings", []))
+    said = any("WriteStatsToDb may be unknown to the server" in line for line in result.get("warnings", []))
     assert said == warned
 
 
@@ -603,7 +603,7 @@ def test_all_files_of_a_machine_check_write_check_again_write_again(machine):
     written = machine()
     assert written["changed"]
     assert written["diff"] == checked["diff"]
-    assert [each["path"].rpartition("/")[2] for each in written["files"]] == [
+    assert [file["path"].rpartition("/")[2] for file in written["files"]] == [
         "database.yaml",
         "manager.yaml",
         "watchdog.esconfig",
@@ -613,7 +613,7 @@ def test_all_files_of_a_machine_check_write_check_again_write_again(machine):
     for check in (True, False):
         assert not machine(check=check)["changed"]
     changed = machine(manager={"nodes": [["--config", "/other.yaml"]]}, backup=True)
-    assert [each["changed"] for each in changed["files"]] == [False, False, True]
+    assert [file["changed"] for file in changed["files"]] == [False, False, True]
     assert os.path.exists(changed["files"][2]["backup_file"])
 
 
@@ -638,7 +638,7 @@ def test_one_damaged_file_keeps_all_from_being_written(machine):
     result = machine()
     assert result["failed"]
     assert "not changed" in result["msg"]
-    assert [each.name for each in machine.folder.iterdir()] == ["watchdog.esconfig"]
+    assert [file.name for file in machine.folder.iterdir()] == ["watchdog.esconfig"]
 
 
 def test_a_machine_without_files_gets_none(machine):

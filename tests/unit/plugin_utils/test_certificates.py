@@ -59,14 +59,14 @@ class Files:
         one = certificates.Given(Node("node1", **options), certificate, key, password)
         other = certificates.Given(Node("node2", **self.others), self.peer.certificate_pem, self.peer.key_pem())
         found = problems(certificates.cluster(version, self.roots, [one, other]))
-        return {each.code for each in found if each.where != "node2"}
+        return {problem.code for problem in found if problem.where != "node2"}
 
 
 def roots(**files: bytes | Pair) -> dict[str, bytes]:
     """Files of the folder of CAs: ``ca_crt`` is ca/ca.crt."""
     return {
-        f"ca/{name.replace('_', '.')}": each if isinstance(each, bytes) else each.certificate_pem
-        for name, each in files.items()
+        f"ca/{name.replace('_', '.')}": content if isinstance(content, bytes) else content.certificate_pem
+        for name, content in files.items()
     }
 
 
@@ -153,7 +153,7 @@ def test_each_fault_has_the_verdict_of_the_real_servers():
     expected, found = {}, {}
     for fault, files, *verdicts in faults():
         codes = [files.codes(version) & {REFUSED, DENIED} for version in ("23.10.6", "24.10.4")]
-        expected[fault], found[fault] = [{each} - {None} for each in verdicts], codes
+        expected[fault], found[fault] = [{verdict} - {None} for verdict in verdicts], codes
     assert found == expected
     assert len(found) > 50
 
@@ -240,7 +240,7 @@ def test_a_long_name_of_a_cluster_fits_into_that_of_its_authority(tmp_path) -> N
     for name in ("orders", "o" * 80):
         make_authority(str(tmp_path / name), name, check_mode=False)
         (found,) = certificates.certificates((tmp_path / name / "ca/ca.crt").read_bytes())
-        assert f"CN={name[:45]} CA " in found.subject.rfc4514_string()
+        assert f"CN={name[:52]} CA " in found.subject.rfc4514_string()
 
 
 def test_a_certificate_of_the_operators_options_is_the_operators_also_at_the_usual_path() -> None:

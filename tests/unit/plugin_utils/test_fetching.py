@@ -50,7 +50,10 @@ def test_a_backup_comes_whole_and_the_next_one_only_with_what_is_new(tmp_path: P
         new = back_up(source.path, tmp_path / "backups", time)
         copying.require_sound(store.load(fetcher.fetch(str(new.path), here, 2)))
     assert "chunk-000000.000000" not in read
-    assert sorted(each.name for each in (tmp_path / "here/orders").iterdir()) == ["2-es2-database", "3-es2-database"]
+    assert sorted(backup.name for backup in (tmp_path / "here/orders").iterdir()) == [
+        "2-es2-database",
+        "3-es2-database",
+    ]
 
 
 def test_a_copy_that_is_cut_off_or_damaged_is_no_backup(tmp_path: Path) -> None:

@@ -93,24 +93,24 @@ def test_followers_stand_under_the_master_that_they_name():
     groups = view(nine("es{}"), PLAN, asked=ASKED)["groups"]
     assert [(group["name"], [node["name"] for node in group["followers"]]) for group in groups] == [
         ("es1", ["es2", "es3", "es4", "es5", "es6"]),
-        ("No leader", ["es7", "es8", "es9"]),
+        ("No master", ["es7", "es8", "es9"]),
     ]
     behind = groups[0]["followers"][2]
     assert (behind["lag"], behind["lag_tone"], behind["bar"]) == ("71.5 MiB behind", "doubtful", 1000)
-    assert groups[0]["followers"][0]["lag"] == "in step"
+    assert groups[0]["followers"][0]["lag"] == "no lag"
     assert {node["lag"] for node in groups[1]["followers"]} == {""}
 
 
 def test_two_masters_are_two_groups():
     facts = healthy()
-    for each in facts["views"]:
-        if each["name"] in ("n2", "n3"):
-            each["masters"] = ["n2"]
+    for answer in facts["views"]:
+        if answer["name"] in ("n2", "n3"):
+            answer["masters"] = ["n2"]
     groups = view(facts, PLAN, asked=ASKED)["groups"]
     assert [(group["name"], len(group["followers"])) for group in groups] == [("host1", 0), ("host2", 1)]
-    next(each for each in facts["views"] if each["name"] == "n3")["masters"] = ["n1", "n2"]
+    next(answer for answer in facts["views"] if answer["name"] == "n3")["masters"] = ["n1", "n2"]
     *_masters, last = view(facts, PLAN, asked=ASKED)["groups"]
-    assert (last["name"], [node["name"] for node in last["followers"]]) == ("No leader", ["host3"])
+    assert (last["name"], [node["name"] for node in last["followers"]]) == ("No master", ["host3"])
 
 
 def test_the_timeline_has_the_parts_of_each_turn_on_one_axis():
@@ -126,7 +126,7 @@ def test_the_timeline_has_the_parts_of_each_turn_on_one_axis():
     assert second["bars"][0]["x"] == 500
     assert [line["tone"] for line in second["lines"]] == ["plain", "bad"]
     assert "leader es1, then es2" in second["lines"][0]["text"]
-    assert (after["who"], after["bars"][-1]["x"], after["bars"][-1]["width"]) == ("After the last turn", 833, 167)
+    assert (after["who"], after["bars"][-1]["x"], after["bars"][-1]["width"]) == ("After the last restart", 833, 167)
 
 
 def test_without_a_roll_there_is_no_timeline():

@@ -74,7 +74,7 @@ def test_two_that_have_some_endpoints_in_common_do_not_wait_for_each_other():
             with turns.stop_lock(given("c", *endpoints), "x", shared=False):
                 pass
 
-    threads = [threading.Thread(target=stop, args=each) for each in ((THREE, ONE, TWO), (TWO, THREE, ONE))]
+    threads = [threading.Thread(target=stop, args=endpoints) for endpoints in ((THREE, ONE, TWO), (TWO, THREE, ONE))]
     for thread in threads:
         thread.start()
     for thread in threads:

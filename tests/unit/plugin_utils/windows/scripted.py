@@ -78,7 +78,7 @@ def copied(source: pathlib.Path, path: str, *, error: str = "") -> Step:
 
 def state(name: str | None, *, again: bool = False, service: str = "es") -> Step:
     """The service control manager is asked; None: it knows no such service."""
-    number = next((number for number, each in services.STATES.items() if each == name), 0)
+    number = next((number for number, state_name in services.STATES.items() if state_name == name), 0)
     out, code = ("", 1060) if name is None else (f"        STATE : {number}  {name}", 0)
     return ran(*services.query(service), out=out, code=code, again=again)
 

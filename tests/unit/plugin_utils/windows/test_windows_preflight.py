@@ -110,7 +110,7 @@ def look(given: dict[str, t.Any], **answers: list[Step]) -> dict[str, t.Any]:
     directories = {
         path: kind(path, "ABSENT") for path in [given["software"]["root"], given["config_dir"], *given["directories"]]
     }
-    written = [content(f"d:\\es-data\\{name}", None) for name in ("epoch.chk", "writer.chk")]
+    written = [content(f"d:\\es-data\\{name}", None) for name in ("epoch.chk", "writer.chk", "truncate.chk")]
     steps = {**FINE, "directories": list(directories.values()), "data": written, **answers}
     with Scripted(*(step for name in FINE for step in steps[name])) as there:
         return preflight.inspect(there, given)
@@ -127,7 +127,7 @@ def test_a_machine_that_can_run_its_part_has_no_problem() -> None:
                 "cluster_size": None,
                 "insecure": None,
                 "has_data": False,
-                "checkpoints": {"epoch.chk": None, "writer.chk": None},
+                "checkpoints": {"epoch.chk": None, "writer.chk": None, "truncate.chk": None},
             }
         ],
         **{"last_versions": {}, "full_stop_mark": MARK, "full_stop_begun": False},
@@ -148,7 +148,7 @@ def test_what_runs_holds_its_own_ports() -> None:
 
 def test_a_full_drive_of_a_running_node_is_advice() -> None:
     done = look(planned(), service=RUNS, listeners=[], space=[free("d", 2**20), free("c")])
-    assert (done["problems"], [each["code"] for each in done["full_disks"]]) == ([], ["disk-full"])
+    assert (done["problems"], [problem["code"] for problem in done["full_disks"]]) == ([], ["disk-full"])
     assert "the disk of drive d has 1 MiB left" in done["notes"][0]
 
 
@@ -194,7 +194,7 @@ def test_one_wrong_answer_makes_one_problem(
 @pytest.mark.parametrize("damaged", [None, b"\xff"])
 def test_a_damaged_file_is_told_and_an_empty_one_is_none(path: str, damaged: bytes | None) -> None:
     damaged = damaged or (b"no line of it\n" if path.endswith("esconfig") else b"a: [")
-    files = [content(each, damaged if each == path else b"\xef\xbb\xbf\r\n") for each in CONFIG.values()]
+    files = [content(file, damaged if file == path else b"\xef\xbb\xbf\r\n") for file in CONFIG.values()]
     (problem,) = look(planned(), files=files)["problems"]
     assert problem["code"] == "file-damaged"
     assert path in problem["text"]
@@ -245,7 +245,7 @@ def test_a_file_in_the_place_of_a_directory_is_told() -> None:
     ],
 )
 def test_what_windows_has_not_is_told(variables: dict[str, t.Any], code: str) -> None:
-    assert [each["code"] for each in look(planned(**variables))["problems"]] == [code]
+    assert [problem["code"] for problem in look(planned(**variables))["problems"]] == [code]
 
 
 @pytest.mark.parametrize(
@@ -254,11 +254,12 @@ def test_what_windows_has_not_is_told(variables: dict[str, t.Any], code: str) ->
 def test_a_version_that_cannot_be_a_service_has_a_plan_and_is_not_deployed(version: str, codes: list[str]) -> None:
     """Playbooks that use only HTTP need the plan."""
     given = planned(eventstore_version=version, eventstore_user="LocalSystem")
-    assert [problem.code for problem in preflight._services(given)] == codes
+    assert [problem.code for problem in preflight._check_services(given)] == codes
 
 
 def test_a_database_on_the_temporary_disk_is_advice_once_it_exists() -> None:
     data = [content("d:\\es-data\\epoch.chk", None), content("d:\\es-data\\writer.chk", b"\1" * 8)]
+    data += [content("d:\\es-data\\truncate.chk", None)]
     done = look(planned(), data=data, temporary=[kind(TEMPORARY, "FILE")])
     assert (done["problems"], done["nodes"][0]["checkpoints"]["writer.chk"]) == ([], "AQEBAQEBAQE=")
     assert "temporary disk" in done["notes"][0]
@@ -280,7 +281,7 @@ def test_a_clock_is_wrong_only_if_it_is_whenever_it_was_read(
     controller.extend([40.0, 1.0])
     steps = [clock(f"2026-11-23T{text}") for text in (first, second) if text]
     with Scripted(*steps) as there:
-        assert bool(list(preflight._clock(there))) == is_wrong
+        assert bool(list(preflight._check_clock(there))) == is_wrong
 
 
 def test_a_reservation_in_the_way_is_noted_and_is_no_problem() -> None:

@@ -298,7 +298,7 @@ def test_a_node_that_ends_to_cut_its_log_is_started_again_and_one_that_goes_on_e
         ("database", "23.10.6", "cannot be a service of Windows"),
         ("database", "24.10.4", "cannot be a service of Windows"),
         ("database", "25.0.1", "cannot be a service of Windows"),
-        ("manager", "24.10.6", "has none: they ended with 5.x"),
+        ("manager", "24.10.6", "has none: managers exist only up to 5.x"),
         ("database", "24.10.6", ""),
         ("database", "25.1.0", ""),
         ("database", "26.1.0", ""),
