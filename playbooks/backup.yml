@@ -23,10 +23,19 @@
 
     - name: Choose the node
       ansible.builtin.set_fact:
-        backup_name: "{{ ansible_facts.es_gossip | eventstore.cluster.es_backup_node(ansible_play_hosts) }}"
+        backup_name: "{{ backup_choice.name }}"
+      vars: &choice
+        backup_choice: "{{ ansible_facts.es_gossip | eventstore.cluster.es_backup_node(ansible_play_hosts, explain=true) }}"
       run_once: true
 
-    # For backup_proof. Nodes from 20.6 on take it with EnableAtomPubOverHttp.
+    - name: Check that a node can be backed up
+      ansible.builtin.fail:
+        msg: "{{ backup_choice.refusal }}"
+      vars: *choice
+      when: backup_name == ''
+      run_once: true
+
+    # For backup_verify. Nodes from 20.6 on take it with EnableAtomPubOverHttp.
     - name: Write an event that will be in the backup
       eventstore.cluster.es_canary:
         cluster: "{{ preflight_plan.cluster }}"

@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Proves the newest backup of each machine: starts a node with it that only this machine can reach, reads the last event, and stops the node. The cluster and
+# Verifies the newest backup of each machine: starts a node with it that only this machine can reach, reads the last event, and stops the node. The cluster and
 # the backups stay as they are.
 #   -e backup_name=<name>      another backup than the newest
 #   -e backup_timeout=<s>      for a large database, which opens slowly (default: 900)
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
 
-- name: Prove backups
+- name: Verify backups
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   strategy: ansible.builtin.linear
   gather_facts: false
@@ -30,6 +30,6 @@
       ansible.builtin.fail:
         msg: >-
           None of these machines has {{ 'backup ' ~ backup_name if backup_name is defined else 'a backup' }} of {{ preflight_plan.cluster_name }} in
-          eventstore_backup_dir. {{ 'Without backup_name, the newest is proved.' if backup_name is defined else 'Run playbook eventstore.cluster.backup.' }}
+          eventstore_backup_dir. {{ 'Without backup_name, the newest is verified.' if backup_name is defined else 'Run playbook eventstore.cluster.backup.' }}
       when: ansible_play_hosts | map('extract', hostvars, ['backup_proof', 'backup']) | select | length == 0
       run_once: true

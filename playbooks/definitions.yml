@@ -3,7 +3,7 @@
 # Creates in the database what the inventory defines, and changes only what differs, after a check of all entries. After a loss of data, it
 # creates everything again.
 #   eventstore_users             users, as in playbook users
-#   eventstore_default_acl       default rights of streams, as the options of es_default_acl
+#   eventstore_default_acl       default ACL of streams, as the options of es_default_acl
 #   eventstore_projections       projections, as in option projections of es_projection
 #   eventstore_subscriptions     persistent subscriptions, as in option subscriptions of es_subscription
 #   eventstore_admin_password    password of eventstore_admin_user

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Upgrades the cluster by one hop that cannot roll: stops all nodes, then starts them in the eventstore_version of the inventory. Clients can neither read nor
-# write until it ends. With --check it only shows the plan. After an interruption, run it again.
+# Upgrades the cluster by one hop that needs a full stop: stops all nodes, then starts them in the eventstore_version of the inventory. Clients can neither read
+# nor write until it ends. With --check it only shows the plan. After an interruption, run it again.
 #   -e stop_cluster=<cluster name>   permits the full outage
 #   -e upgrade_accept=<version>      confirms that the prerequisites are met and the irreversible changes are accepted
 #   -e upgrade_shortest=true         takes the route with the fewest hops, even if it stops all nodes
@@ -47,7 +47,7 @@
         tasks_from: start.yml
       when: not ansible_check_mode
 
-    - name: Wait until the cluster is steady
+    - name: Wait until the cluster is stable
       ansible.builtin.import_role:
         name: eventstore.cluster.quorum
         tasks_from: end

@@ -67,6 +67,7 @@
       ansible.builtin.import_role:
         name: eventstore.cluster.rolling
         tasks_from: patch
+        rolespec_validate: false # it would be printed for each machine
 
 - name: Move the data of the leader's machine
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
@@ -100,7 +101,7 @@
         outcome: "{{ ['The former data of ' ~ inventory_hostname ~ ' are still there. Remove them when you no longer need them:'] + move_found.former }}"
       when: move_found.former | length > 0
 
-    - name: Wait until the cluster is steady
+    - name: Wait until the cluster is stable
       ansible.builtin.import_role:
         name: eventstore.cluster.quorum
         tasks_from: end

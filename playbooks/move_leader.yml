@@ -2,7 +2,7 @@
 ---
 # Makes another node the leader. Writes pause for one election. With --check it changes nothing. Not needed before a restart, because the playbooks do this
 # themselves.
-#   -e move_leader_to=<machine>   the machine of the new leader (default: any but the current one)
+#   -e move_leader_to=<host>      the machine of the new leader (default: any but the current one)
 #   eventstore_admin_password     password of eventstore_admin_user, for nodes of 20.6 and later with certificates
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
@@ -38,7 +38,7 @@
 
     - name: Check that the wanted node is leader
       ansible.builtin.fail:
-        msg: "{{ move_leader_now }} is leader, because its log was the longest when the old leader ended. Run this again when there are fewer writes."
+        msg: "{{ move_leader_now }} is leader, because its log was the longest when the old leader exited. Run this again when there are fewer writes."
       vars:
         move_leader_now: "{{ ansible_facts.es_gossip.master.host }}"
       when:

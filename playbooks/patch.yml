@@ -5,7 +5,7 @@
 #   eventstore_turn: {patch: [tasks/my_updates.yml]}   runs these task files on each machine instead of the updates
 #   -e patch_reboot_timeout=<s>   for a machine that boots slowly (default: 600)
 #   -e break_lease=<owner>        releases the lease of a killed run; the error message shows the owner
-# A machine stays stopped until its turn ends, whoever else runs a playbook. It is stopped only if all other nodes are in sync; es_service checks that.
+# A machine stays stopped until its update has finished, whoever else runs a playbook. It is stopped only if all other nodes are in sync; es_service checks that.
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
   vars:
@@ -48,7 +48,7 @@
         quorum_done: patched
         quorum_show: "{{ ansible_check_mode }}"
 
-- name: Update each machine that needs it, but the leader's
+- name: Update each machine that needs it, except the leader's
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   strategy: ansible.builtin.linear
   gather_facts: false
@@ -63,6 +63,7 @@
       ansible.builtin.import_role:
         name: eventstore.cluster.rolling
         tasks_from: patch
+        rolespec_validate: false # it would be printed for each machine
       vars:
         rolling_patch: "{{ patch_needed }}"
 
@@ -92,7 +93,7 @@
       check_mode: true
       changed_when: false
 
-    - name: Wait until the cluster is steady
+    - name: Wait until the cluster is stable
       ansible.builtin.import_role:
         name: eventstore.cluster.quorum
         tasks_from: end

@@ -32,8 +32,8 @@
       register: renew_before
       run_once: true
 
-    # Without a quorum there is nothing to lose, and nodes whose certificates have ended need new ones at once.
-    - name: Give each machine the CAs
+    # Without a quorum there is nothing to lose, and nodes whose certificates have expired need new ones at once.
+    - name: Install the CAs on each machine
       ansible.builtin.import_role:
         name: eventstore.cluster.certificates
         tasks_from: lay

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Starts a new machine in place of a lost one, while clients write. The new machine copies all data from the other nodes.
-#   -e replace_lost=<machine>   a machine of the inventory that has a new, empty disk
+#   -e replace_lost=<host>      a machine of the inventory that has a new, empty disk
 #   -e replace_lost=<address>   of a node that is dead for good. First replace its machine in the inventory with the new one.
 # Never start the lost node with its old data again: two leaders would then be possible.
 - name: Check the plan

@@ -30,7 +30,7 @@
       ansible.builtin.fail:
         msg: >-
           Nothing was restored. {{ preflight_plan.cluster_name }} has an archive (section Archive). A node that starts takes from it what the backup does not
-          have, so deleted events would be deleted again. To restore a single node, let it copy all events: playbook start with -e start_empty=MACHINE.
+          have, so deleted events would be deleted again. To restore a single node, let it copy all events: playbook start with -e start_empty=<host>.
       vars:
         restore_options: "{{ preflight_plan.hosts.values() | map(attribute='nodes') | flatten | map(attribute='options') }}"
         restore_archives: "{{ restore_options | selectattr('Archive', 'defined') | map(attribute='Archive') | selectattr('Enabled', 'defined') }}"
@@ -87,7 +87,7 @@
         quorum_until: healthy # with quorum alone, the last node can still copy data
         quorum_done: "{{ 'restored by the interrupted run, and started with all events written since,' if restore_step.is_put else 'restored' }}"
 
-    - name: Note that the restore has ended
+    - name: Note that the restore has finished
       eventstore.cluster.es_restore:
         name: "{{ inventory_hostname }}/{{ item }}"
         backup: "{{ restore_backup }}"

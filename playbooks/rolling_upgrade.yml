@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Upgrades the cluster by one hop, to the eventstore_version of the inventory, one machine at a time, the leader's last. Use full_stop_upgrade for a hop that
-# cannot roll. With --check it only shows the plan. After an interruption, run it again.
+# needs a full stop. With --check it only shows the plan. After an interruption, run it again.
 #   -e upgrade_accept=<version>    confirms that the prerequisites are met and the irreversible changes are accepted
 #   -e upgrade_shortest=true       takes the route with the fewest hops, even if it stops all nodes
 #   -e upgrade_from=<version>      the version of stopped nodes, if no machine shows it
-# If a machine fails in the new version, it is started in the old one, and the roll stops.
+# If a machine fails in the new version, it is started in the old one, and the upgrade stops.
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
 
@@ -41,6 +41,7 @@
       ansible.builtin.import_role:
         name: eventstore.cluster.upgrade
         tasks_from: turn.yml
+        rolespec_validate: false # it would be printed for each machine
 
 - name: Upgrade the machine of the leader
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
@@ -52,15 +53,16 @@
       ansible.builtin.import_role:
         name: eventstore.cluster.upgrade
         tasks_from: turn.yml
+        rolespec_validate: false # it would be printed for each machine
       vars:
         upgrade_last_turn: true
 
-- name: Wait until the cluster is steady
+- name: Wait until the cluster is stable
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   strategy: ansible.builtin.linear
   gather_facts: false
   tasks:
-    - name: Wait until the cluster is steady
+    - name: Wait until the cluster is stable
       ansible.builtin.import_role:
         name: eventstore.cluster.quorum
         tasks_from: end

@@ -4,7 +4,7 @@
 # run this instead of site. To remove machines, set eventstore_leaving: true for them, run this, and then take them out of the inventory. One node after the
 # other starts, stops or gets the new ClusterSize, in an order in which two leaders are never possible. With --check it shows the steps. After an interruption,
 # run it again.
-#   eventstore_admin_password         of eventstore_admin_user, for nodes with certificates, because the leader hands over once
+#   eventstore_admin_password         of eventstore_admin_user, for nodes with certificates, because there is one switchover
 #   -e stop_cluster=<cluster name>    if a step stops writes until a node is back, as when a cluster up to 5.x shrinks
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Deploys the cluster of the inventory, and waits until it has quorum. The next run changes only what differs, and restarts no running node.
-#   -e start_empty=<machine>        starts a machine without its data, if the other nodes have quorum
+#   -e start_empty=<host>           starts a machine without its data, if the other nodes have quorum
 #   -e new_cluster=<cluster name>   lets new machines form a cluster although others may have data, which they lose when they return
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml

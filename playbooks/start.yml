@@ -2,8 +2,8 @@
 ---
 # Starts stopped services with their current files, on all machines at once, and waits until the cluster has quorum. If machines are missing or nodes have lost
 # data, use playbook recover.
-#   -e start_empty=<machine>   starts a machine without its data, if the other nodes have quorum
-#   -e release_hold=<machine>  starts a machine that a killed run of patch, move_data, restore, clone or full_stop_upgrade still holds
+#   -e start_empty=<host>      starts a machine without its data, if the other nodes have quorum
+#   -e release_hold=<host>     starts a machine that a killed run of patch, move_data, restore, clone or full_stop_upgrade still holds
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
 

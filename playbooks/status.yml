@@ -3,7 +3,7 @@
 # Shows the cluster and its problems. Needs only one of the nodes' HTTP port and ssh. Fails if the cluster is not healthy. On machines that it can reach over
 # ssh, it also finds out why nodes do not run, whether all have the same database, and whether another service would start a node at the next boot. It waits
 # 12 s for a machine, and names those that it could not look at.
-#   -e eventstore_report=FILE.html   also writes a page; site, rolls and upgrades write it when they end
+#   -e eventstore_report=FILE.html   also writes an HTML report, as site, rolling_restart and upgrades do
 #   -e status_fail=false             succeeds even if the cluster is not healthy
 #   eventstore_admin_password        also looks at disks and projections, and compares the options of the running nodes with the plan
 #   -e enable_projections=true       enables projections again that have stopped

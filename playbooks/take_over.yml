@@ -30,7 +30,7 @@
         await_election: true
       run_once: true
 
-    - name: Plan the turns of the machines
+    - name: Plan the order of the machines
       ansible.builtin.set_fact:
         take_over_plan: "{{ preflight_plan | eventstore.cluster.es_take_over(ansible_play_hosts_all, hostvars, ansible_facts.es_gossip,
           changes=take_over_changes | default(''), stop=stop_cluster | default(''), back=take_over_back | default('')) }}"
@@ -77,7 +77,7 @@
   strategy: ansible.builtin.linear
   serial: 1
   tasks:
-    - name: Take the turn of this machine
+    - name: Work on this machine
       block:
         - name: Let the other service run the node
           ansible.builtin.import_role:
@@ -88,7 +88,7 @@
             services_replaces: "{{ take_over_plan.turns[inventory_hostname].replaces }}"
             services_only: "{{ services_replaces | list }}"
       rescue:
-        - name: Show the cluster, and end the roll
+        - name: Show the cluster, and stop the playbook
           ansible.builtin.include_role:
             name: eventstore.cluster.quorum
             tasks_from: failed.yml
@@ -96,7 +96,7 @@
             quorum_done: "{{ 'given back' if take_over_back is defined else 'taken over' }}"
             quorum_reached: "{{ take_over_plan.order[: take_over_plan.order.index(inventory_hostname)] }}"
 
-- name: Wait until the cluster is steady
+- name: Wait until the cluster is stable
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   gather_facts: false
   strategy: ansible.builtin.linear
@@ -107,7 +107,7 @@
         services: "{{ preflight_plan.hosts[inventory_hostname].nodes | map(attribute='service') }}"
       when: take_over_back is undefined
 
-    - name: Wait until the cluster is steady
+    - name: Wait until the cluster is stable
       ansible.builtin.import_role:
         name: eventstore.cluster.quorum
         tasks_from: end.yml

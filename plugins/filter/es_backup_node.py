@@ -22,6 +22,11 @@ description:
     to the next, so that M(eventstore.cluster.es_backup) can link unchanged files to the previous backup.
 positional: _input, hosts
 options:
+  explain:
+    description: Whether to return a dictionary with C(name) and C(refusal), one of which is empty, and never to fail.
+    type: bool
+    default: false
+    version_added: 2.1.0
   _input:
     description: The fact C(es_gossip).
     type: dict
@@ -44,12 +49,15 @@ _value:
 """
 
 
-def es_backup_node(gossip: ClusterFacts, hosts: Hosts) -> str:
-    """The node to back up; AnsibleFilterError if none is in sync."""
+def es_backup_node(gossip: ClusterFacts, hosts: Hosts, explain: bool = False) -> str | dict[str, str]:
+    """Return the node to back up; AnsibleFilterError if none is in sync, unless the caller wants to ``explain``."""
     try:
-        return choose(gossip, hosts)["name"]
+        name = choose(gossip, hosts)["name"]
     except EventStoreError as error:
+        if explain:
+            return {"name": "", "refusal": str(error)}
         raise AnsibleFilterError(str(error)) from None
+    return {"name": name, "refusal": ""} if explain else name
 
 
 class FilterModule:

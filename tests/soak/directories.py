@@ -44,7 +44,8 @@ def find_advised_paths(output: str) -> set[str]:
     """Return the paths that follow an advice to remove something, up to the end of its task."""
     paths = set()
     for advice in re.findall(r"Remove (?:them|it|these)\b(.*?)(?:\n\n|\Z)", output, re.DOTALL):
-        paths.update(re.findall(r"(?<![\w/])/[\w/.-]*\w", advice))
+        whole = re.sub(r"only the files .*", "", advice)  # the rest of that line names what has to stay
+        paths.update(re.findall(r"(?<![\w/])/[\w/.-]*\w", whole))
     return paths
 
 

@@ -2,7 +2,7 @@
 ---
 argument_specs:
   main:
-    short_description: Give one machine the certificates of its nodes
+    short_description: Install the certificates of one machine's nodes
     description:
       - Reads the plan of role P(eventstore.cluster.preflight#role) and the files in O(eventstore.cluster.preflight#role:main:eventstore_certificates) on the
         controller. Does nothing up to 5.x and without TLS.

@@ -8,5 +8,5 @@
 - name: Check the certificates of all machines
   ansible.builtin.import_tasks: check.yml
 
-- name: Give this machine the certificates of its nodes
+- name: Install the certificates of this machine's nodes
   ansible.builtin.import_tasks: lay.yml

@@ -172,7 +172,7 @@ argument_specs:
         description: Directory for pid and state files; not used on Windows.
         default: /run/eventstore
       eventstore_archive:
-        description: The software, as a zip, tar.gz or deb file. Give a path on the controller, a URL from which each machine downloads it, or V(package) for
+        description: The software, as a zip, tar.gz or deb file. Set a path on the controller, a URL from which each machine downloads it, or V(package) for
           the version in the repositories of each machine, which is unpacked and not installed. Without it, the software must already be installed.
       eventstore_archive_checksum:
         description: Checksum of the archive, sha256:HEX, as sha256sum prints it. Required with an archive, except for V(package), whose signature is checked.
@@ -219,7 +219,7 @@ argument_specs:
         elements: dict
         default: []
       eventstore_default_acl:
-        description: Default rights of streams for the playbook C(definitions), with the options O(eventstore.cluster.es_default_acl#module:user_streams) and
+        description: The default ACL of streams for the playbook C(definitions), with the options O(eventstore.cluster.es_default_acl#module:user_streams) and
           O(eventstore.cluster.es_default_acl#module:system_streams).
         type: dict
         default: {}
@@ -252,9 +252,9 @@ argument_specs:
         description: When the nodes load certificates that a program such as certbot has written on their machine, as in C(OnCalendar) of systemd.time(7), for
           example V(hourly). A certificate that the other nodes would refuse is not loaded. If this is empty, the playbook C(site) removes the timers.
       eventstore_turn:
-        description: What restarts and upgrades do around the turn of a machine. C(before) and C(after) are lists of task files, with paths relative to the
+        description: What restarts and upgrades do before and after each machine. C(before) and C(after) are lists of task files, with paths relative to the
           inventory. C(patch) is a list of task files that the playbook C(patch) runs instead of the distribution's updates. With C(canary=true), an event is
-          written and read before and after each turn. C(support) is a directory for a support bundle if the turn fails.
+          written and read before and after each machine. C(support) is a directory for a support bundle after a failure.
         type: dict
         default: {}
   plan:

@@ -9,7 +9,7 @@ argument_specs:
       quorum_until:
         description: The condition to wait for. V(quorum) requires one leader on which all agree, and a majority of the nodes in sync. V(healthy) also requires
           that every planned server answers without problems. V(steady) also requires O(quorum_settle) seconds in which there is no election and no node starts
-          or ends.
+          or exits.
         choices: [quorum, healthy, steady]
         default: quorum
       quorum_timeout:

@@ -2,7 +2,7 @@
 ---
 # For the rescue of a machine's turn: shows the cluster, and on which machines quorum_done is true (quorum_reached), and fails with what has failed.
 # Not end.yml: a task with run_once would fail for the other machines of the play, and count as rescued for this one.
-- name: Show the cluster after a failed turn
+- name: Show the cluster after a failure
   eventstore.cluster.es_report:
     wait:
       until: none

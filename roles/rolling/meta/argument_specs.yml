@@ -2,10 +2,10 @@
 ---
 argument_specs:
   main:
-    short_description: Take one machine's turn in a rolling restart
+    short_description: Restart one machine in a rolling restart
     description:
-      - Restarts the services for which the entry point C(check) found a pending restart, unless the machine runs the leader now. The machine of the leader has
-        its turn with O(rolling_last_turn=true).
+      - Restarts the services for which the entry point C(check) found a pending restart, unless the machine runs the leader now. The machine of the leader is
+        restarted with O(rolling_last_turn=true).
       - Run the role in a play with C(serial=1). The quorum does not depend on that, because M(eventstore.cluster.es_service) refuses each stop that would cost
         it.
     options:
@@ -13,7 +13,7 @@ argument_specs:
         description: The name of the cluster, typed by the operator to restart all services, whether a restart is pending or not.
         default: ""
       rolling_last_turn: &last_turn
-        description: Whether this is the turn of a machine that ran the leader before.
+        description: Whether to restart the machine also if it runs the leader.
         type: bool
         default: false
       break_lease:
@@ -24,9 +24,9 @@ argument_specs:
     options:
       rolling_all: *all
   patch:
-    short_description: Take one machine's turn in an update of all machines
+    short_description: Update one machine in a rolling update
     description: Stops the services, installs the updates of the distribution or runs your own tasks, reboots the machine if necessary, starts the services, and
-      waits until all nodes are in sync. The machine of the leader has its turn with O(rolling_last_turn=true).
+      waits until all nodes are in sync. The machine of the leader is updated with O(rolling_last_turn=true).
     options:
       rolling_patch:
         description: Whether the machine has updates, or must reboot.

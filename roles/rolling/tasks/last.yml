@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # In the last turn, more than one machine is left only if another node became leader in the meantime.
-- name: Take the turn of this machine
+- name: Work on this machine
   block:
     - name: Restart this machine
       ansible.builtin.import_role:
@@ -11,7 +11,7 @@
         services_state: restarted
         services_only: "{{ __rolling_wanted }}"
   rescue:
-    - name: Show the cluster, and end the roll
+    - name: Show the cluster, and stop the playbook
       ansible.builtin.include_role:
         name: eventstore.cluster.quorum
         tasks_from: failed

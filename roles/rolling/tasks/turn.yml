@@ -9,5 +9,5 @@
   ansible.builtin.meta: end_batch
   when: not __rolling_turn
 
-- name: Take the turn of this machine
+- name: Work on this machine
   ansible.builtin.import_tasks: last.yml

@@ -14,6 +14,6 @@ argument_specs:
       stop_cluster:
         description: The name of the cluster, typed by the operator if writes may stop until a node is back. Up to 5.x, a cluster cannot shrink without this.
       eventstore_admin_user:
-        description: A user of the group C($ops) or C($admins), for the step in which the leader hands over to another node.
+        description: A user of the group C($ops) or C($admins), for the switchover to another node.
       eventstore_admin_password:
         description: The password of O(eventstore_admin_user). Not needed for nodes without certificates.

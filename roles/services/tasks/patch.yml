@@ -25,7 +25,7 @@
         services_writable: "{{ services_moves | default([]) | map(attribute='from') }}" # its configuration can name either
       ignore_unreachable: true
 
-    - name: End the turn
+    - name: Report the failure
       ansible.builtin.fail:
         msg: "{{ ansible_failed_task.name }}: {{ ansible_failed_result | eventstore.cluster.es_problems }}"
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # The turn of a machine in a roll, with what eventstore_turn asks for. What fails here fails the machine, and no other one is stopped.
-- name: Take the turn
+- name: Work on this machine, between the hooks
   block:
     - name: Check that the cluster acknowledges writes, before the stop
       eventstore.cluster.es_canary: &canary
@@ -38,7 +38,7 @@
       when: eventstore_turn.support | default('') != ''
       failed_when: false
 
-    - name: End the roll
+    - name: Report the failure
       ansible.builtin.fail:
         msg: "{{ ansible_failed_result | eventstore.cluster.es_problems }}{{ services_where }}"
       vars:

@@ -18,7 +18,7 @@ argument_specs:
         type: bool
         default: false
       upgrade_stop_all: &stop_all
-        description: Whether the play stops all nodes. V(true) refuses a hop that can roll, V(false) one that cannot.
+        description: Whether the play stops all nodes. V(true) refuses a hop that allows a rolling upgrade, V(false) one that does not.
         type: bool
         default: false
       stop_cluster: &stop_cluster
@@ -27,17 +27,17 @@ argument_specs:
     short_description: Unpack the version and write its staged files
     description: Does not affect running servers. Skips upgraded machines.
   back:
-    short_description: Start the servers that an interrupted roll left stopped
-    description: Runs before any turn, because the cluster can lose no other node while these are down.
+    short_description: Start the servers that an interrupted upgrade left stopped
+    description: Runs before any machine is upgraded, because the cluster can lose no other node while these are down.
   turn:
-    short_description: Take one machine's turn
+    short_description: Upgrade one machine
     description:
       - Restarts the services of the machine in the new version, unless it is upgraded already or runs the leader now. If its nodes do not join the cluster,
         restores the previous version and fails.
       - For a play with C(serial) 1, as its last role, because it ends the batch of a machine that it skips.
     options:
       upgrade_last_turn:
-        description: Whether this is the turn of the machine that runs the leader.
+        description: Whether to upgrade the machine also if it runs the leader.
         type: bool
         default: false
       break_lease:

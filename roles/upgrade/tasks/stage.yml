@@ -8,7 +8,7 @@
         name: eventstore.cluster.distribution
         tasks_from: install
 
-    - name: Give the machine its certificates
+    - name: Install the certificates
       ansible.builtin.import_role:
         name: eventstore.cluster.certificates
         tasks_from: lay

@@ -50,7 +50,7 @@
     - upgrade_hop | length > 0
     - __upgrade_on_windows
 
-# Uses the plan of the running version, which also finds nodes whose manager has ended.
+# Uses the plan of the running version, which also finds nodes whose manager has exited.
 - name: Stop the services of the previous version on all machines except the leader's
   ansible.builtin.include_role: &stop
     name: eventstore.cluster.services

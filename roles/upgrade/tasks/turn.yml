@@ -15,7 +15,7 @@
   ansible.builtin.meta: end_batch
   when: not upgrade_last_turn and __upgrade_is_master
 
-- name: Take the turn of this machine
+- name: Work on this machine
   block:
     - name: Restart the services in the new version
       ansible.builtin.import_role:
@@ -25,7 +25,7 @@
         services_state: restarted
         services_previous: "{{ upgrade_previous }}"
   rescue:
-    - name: Show the cluster, and end the roll
+    - name: Show the cluster, and stop the playbook
       ansible.builtin.include_role:
         name: eventstore.cluster.quorum
         tasks_from: failed

@@ -15,6 +15,6 @@ eventstore_users:
   - {name: orders, password: "{{ vault_orders_password }}"}
 eventstore_projections:
   - name: order-count
-    query: "{{ lookup('ansible.builtin.file', inventory_dir ~ '/projections/order_count.js') }}"
+    file: projections/order_count.js
 eventstore_subscriptions:
   - {stream: orders, group: invoicing}
