@@ -27,6 +27,7 @@ OTHER_PLAYS = "-rs" if os.environ.get("ARCHIVE") else FIRST_PLAYS.replace("tests
 CHECKS = {
     "lint": "ruff check .",
     "format": "ruff format --check .",
+    "complexity": "python scripts/complexity.py",
     "yaml": "yamllint --strict .",
     "shell": "python scripts/shell.py",
     "licences": "reuse lint --lines",

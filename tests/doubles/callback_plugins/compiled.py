@@ -30,4 +30,4 @@ class CallbackModule(CallbackBase):
                 return importlib.machinery.SourceFileLoader(name, path).get_code(name)
             return compile_source(loader, name)
 
-        _AnsibleCollectionPkgLoaderBase.get_code = get_code
+        _AnsibleCollectionPkgLoaderBase.get_code = get_code  # type: ignore[method-assign,assignment]
