@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""The facts of one sweep, with the problems of the cluster in sentences that an operator can act on."""
+"""Turns the answers of all servers into the fact ``es_gossip``: leader, quorum, members and problems."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import (
     rules_quorum,
     rules_reachability,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.advice_generated import ADVICE
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.findings import Doubts, Findings
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import (
     ClusterFacts,
@@ -25,29 +26,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.sentences impor
 
 UNREACHABLE = "Unreachable"
 
-# These do not keep a cluster from being healthy.
-ADVICE = frozenset(
-    {
-        "clock-skew",
-        "versions-differ",
-        "old-member",
-        "unreached-seed",
-        "replica-lagging",
-        "certificate-ends-soon",
-        "default-password",
-        "drift",
-        "options-unknown",
-        "disk-nearly-full",
-        "projections-unknown",
-        "projections-enabled",
-        "auto-scavenge-off",
-        "support-ends",
-        "known-defect",
-        "not-looked-at",
-    }
-)
-
-# In the order of importance.
+# In the order of importance. Each code that a rule reports has an entry in scripts/problem_codes.yml, whose severity
+# decides whether it is in ADVICE, and so leaves the cluster healthy.
 RULES: tuple[t.Callable[[ClusterView], Findings], ...] = (
     rules_quorum.no_quorum,
     rules_quorum.cluster_size,
@@ -77,7 +57,10 @@ RULES: tuple[t.Callable[[ClusterView], Findings], ...] = (
 
 
 def report(cluster: ClusterView, doubts: Doubts | None = None, now: float = 0.0) -> ClusterFacts:
-    """The facts of one sweep. ``doubts``: those of earlier sweeps; without it no doubt is confirmed."""
+    """Apply all rules to one sweep, and return the facts of the cluster.
+
+    ``doubts`` remembers the findings of earlier sweeps that count only if they last. Without it, none is confirmed.
+    """
     problems = (doubts or Doubts()).settle([finding for rule in RULES for finding in rule(cluster)], now)
     return {
         "cluster_size": cluster.cluster_size,
@@ -86,23 +69,23 @@ def report(cluster: ClusterView, doubts: Doubts | None = None, now: float = 0.0)
         "can_lose": cluster.can_lose,
         "agreed": cluster.agreed,
         "healthy": cluster.has_quorum and cluster.agreed and all(problem.code in ADVICE for problem in problems),
-        "master": _node_facts(cluster.master) if cluster.master else None,
-        "members": [_member_facts(cluster, node) for node in cluster.nodes],
-        "managers": [_server_facts(node) for node in cluster.managers],
+        "master": _describe_node(cluster.master) if cluster.master else None,
+        "members": [_describe_member(cluster, node) for node in cluster.nodes],
+        "managers": [_describe_server(node) for node in cluster.managers],
         "unresolved_seeds": [str(seed) for seed in cluster.seeds],
-        "nodes_by_state": grouped((_state(node), node.name) for node in cluster.nodes),
+        "nodes_by_state": grouped((_get_shown_state(node), node.name) for node in cluster.nodes),
         "clock_skew_s": round(cluster.clock_skew_s, 3),
-        "views": [_view_facts(cluster, view) for view in cluster.views],
+        "views": [_describe_view(cluster, view) for view in cluster.views],
         "problems": [problem.facts() for problem in problems],
     }
 
 
-def _state(node: ServerView) -> str:
+def _get_shown_state(node: ServerView) -> str:
     is_up = node.answers if node.target else node.is_alive
     return node.state if is_up else UNREACHABLE
 
 
-def _node_facts(node: ServerView) -> MasterFacts:
+def _describe_node(node: ServerView) -> MasterFacts:
     external = node.member.external_http if node.member else None
     return {
         "name": node.name,
@@ -112,19 +95,19 @@ def _node_facts(node: ServerView) -> MasterFacts:
     }
 
 
-def _server_facts(node: ServerView) -> ServerFacts:
+def _describe_server(node: ServerView) -> ServerFacts:
     return {
-        **_node_facts(node),
+        **_describe_node(node),
         "is_alive": node.is_alive,
         "asked": node.target is not None,
         "answers": node.answers,
     }
 
 
-def _member_facts(cluster: ClusterView, node: ServerView) -> MemberFacts:
+def _describe_member(cluster: ClusterView, node: ServerView) -> MemberFacts:
     member = node.member
     return {
-        **_server_facts(node),
+        **_describe_server(node),
         "state": node.state,
         "in_sync": node in cluster.in_sync,
         "lag_bytes": cluster.lag_bytes(node),
@@ -140,8 +123,9 @@ def _member_facts(cluster: ClusterView, node: ServerView) -> MemberFacts:
     }
 
 
-def _view_facts(cluster: ClusterView, view: View) -> ViewFacts:
-    offset, certificate = view.clock_offset_s, read(view.answer.certificate)
+def _describe_view(cluster: ClusterView, view: View) -> ViewFacts:
+    offset = view.clock_offset_s
+    certificate = read(view.answer.certificate)
     return {
         "name": view.target.title,
         "host": view.target.host,

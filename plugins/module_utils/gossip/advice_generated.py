@@ -1,0 +1,26 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""The problem codes that leave a cluster healthy. Written by scripts/problem_codes.py, from problem_codes.yml."""
+
+from __future__ import annotations
+
+ADVICE = frozenset(
+    {
+        "auto-scavenge-off",
+        "certificate-ends-soon",
+        "clock-skew",
+        "default-password",
+        "disk-nearly-full",
+        "drift",
+        "known-defect",
+        "not-looked-at",
+        "old-member",
+        "options-unknown",
+        "projections-enabled",
+        "projections-unknown",
+        "replica-lagging",
+        "support-ends",
+        "unreached-seed",
+        "versions-differ",
+    }
+)

@@ -1,0 +1,1795 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Every problem code that the collection reports, for an operator who was paged. After a change, run python scripts/problem_codes.py, which writes
+# docs/docsite/rst/problems.rst and plugins/module_utils/gossip/advice_generated.py.
+#
+# severity: what follows from the problem; a list, because a code can be reported in several places. The code reads `warning`: a problem of a running
+#   cluster makes it unhealthy unless its code has that severity.
+# meaning, remedy: full sentences. Write `a name` in backticks, and [another-code] in brackets to link to it.
+severities:
+  unhealthy:
+    title: Makes the cluster unhealthy
+    consequence: >-
+      `es_gossip.healthy` is false, and playbook `status` fails. If the nodes' gossip shows the problem, a playbook that
+      waits for a healthy cluster, such as `site`, fails too when its wait times out.
+  alert:
+    title: Needs attention, but the cluster stays healthy
+    consequence: >-
+      Playbook `status` lists the problem as an error, but does not fail because of it.
+  warning:
+    title: Only a warning in the cluster's status
+    consequence: >-
+      Playbook `status` lists the problem. The cluster stays healthy, and `status` does not fail because of it.
+  certificate-warning:
+    title: Only a warning when certificates are checked
+    consequence: >-
+      The playbook prints a warning about the files in `eventstore_certificates`, and goes on.
+  inventory:
+    title: Playbooks refuse the inventory before they change anything
+    consequence: >-
+      The variables are wrong or contradict each other. Playbook `status` still shows the cluster if it can, and then
+      fails.
+  preflight:
+    title: Playbooks fail their preflight checks before they change anything
+    consequence: >-
+      A machine, or the state of the cluster, does not fit the inventory. Playbook `site` fails, and so do the other
+      playbooks that run the same check.
+  refusal:
+    title: One operation is refused
+    consequence: >-
+      A playbook or a scheduled job does not begin a step that would be unsafe or could not succeed. The meaning says
+      which operation that is.
+  stop:
+    title: A stop of a node is refused
+    consequence: >-
+      The task that would stop or restart a node fails, and the node keeps running. A scavenge can be refused for the
+      same reasons. To accept an outage and stop the node anyway, run playbook `stop` with `-e stop_cluster=<cluster
+      name>`.
+  start:
+    title: A start of a node is refused
+    consequence: >-
+      The task that would start a node fails, and the node's data stay as they are.
+  failure:
+    title: A task fails after work has begun
+    consequence: >-
+      The playbook may already have changed or restarted something. Check the cluster with playbook `status` before you
+      go on.
+
+codes:
+  address-absent:
+    severity: [preflight]
+    meaning: >-
+      A server is to listen on an IP address that no interface of the machine has.
+    remedy: >-
+      Correct `eventstore_int_ip` or `eventstore_ext_ip` of that host, or bring the interface up. The message lists the
+      addresses that the machine has.
+
+  address-twice:
+    severity: [inventory]
+    meaning: >-
+      Two machines would advertise the same address, so the other servers could not tell them apart.
+    remedy: >-
+      Set a different `eventstore_int_ip` or `eventstore_advertise_host` for each machine, or different ports behind one
+      NAT address. To run several nodes on one machine, list them in its `eventstore_nodes`.
+
+  archive:
+    severity: [preflight]
+    meaning: >-
+      The file in `eventstore_archive` cannot be used. It cannot be read on the controller, does not match the checksum,
+      or does not contain the server of `eventstore_version`. This code is about the server's software; [archive-unset]
+      and [archiver-twice] are about archiving events.
+    remedy: >-
+      Correct the path, or download the file again. Compare `eventstore_archive_checksum` with the output of
+      `sha256sum`.
+
+  archive-unset:
+    severity: [inventory]
+    meaning: >-
+      One node has the role `archiver`, but the options of some nodes have no section `Archive`. Every node needs that
+      section.
+    remedy: >-
+      Set `Archive` once for all machines in `eventstore_database_options`.
+
+  archiver-twice:
+    severity: [inventory]
+    meaning: >-
+      More than one node has the role `archiver`. A cluster can have only one.
+    remedy: >-
+      Set `eventstore_role: archiver` for one machine only.
+
+  authority-unused:
+    severity: [certificate-warning]
+    meaning: >-
+      The nodes trust a CA that has signed none of their certificates, typically the old one after a change of CA.
+      Anyone who has the key of that CA can make a certificate that the cluster accepts as a node's.
+    remedy: >-
+      When no node uses a certificate of this CA any more, remove its file from the directory `ca` of
+      `eventstore_certificates`, and run playbook `renew_certificates`.
+
+  auto-scavenge-off:
+    severity: [warning]
+    meaning: >-
+      `AutoScavenge` is enabled in the options of a node, but the node has no licence for it. It never scavenges, so no
+      disk space is reclaimed.
+    remedy: >-
+      Set a licence key. Or remove the section `AutoScavenge`, and scavenge with playbook `scavenge` or with
+      `eventstore_scavenge_schedule`.
+
+  backup-failed:
+    severity: [alert]
+    meaning: >-
+      A backup on this machine has failed its last verification, so do not rely on it for a restore. A scheduled backup
+      that could not be made is reported as [job-failed] instead.
+    remedy: >-
+      Make a new backup with playbook `backup`, and verify it with playbook `backup_verify`, both with `--limit <host>`.
+      A successful verification clears the problem.
+
+  backup-not-mounted:
+    severity: [refusal]
+    meaning: >-
+      The backup directory belongs on a disk that is not mounted. Backups would fill the file system below the mount
+      point, so none is written or sent.
+    remedy: >-
+      Mount the disk. If it is gone for good, remove what the message names: the entry in `/etc/fstab`, the mount unit,
+      or the file in which the mount point was recorded.
+
+  behind:
+    severity: [stop]
+    meaning: >-
+      Enough nodes would remain after the stop, but too many of them are still catching up with the leader's log. With
+      [no-majority], too few nodes would remain at all.
+    remedy: >-
+      Wait some seconds, and run the playbook again. If the nodes do not catch up, run playbook `status`, and check
+      their disks and network.
+
+  canary-unread:
+    severity: [failure]
+    meaning: >-
+      The leader acknowledged a test event, but 15 seconds later some nodes do not return it. Replication to these nodes
+      is stalled or slow, whatever gossip says.
+    remedy: >-
+      Stop no other node. Read the logs of the leader and of the nodes in the message; playbook `fetch_logs` downloads
+      them.
+
+  canary-unwritten:
+    severity: [failure]
+    meaning: >-
+      The leader did not acknowledge a test event, although the cluster looks healthy. Clients probably cannot write
+      either, unless the message shows that only the user was rejected.
+    remedy: >-
+      Stop no other node. Read the reason in the message and the log of the leader; playbook `fetch_logs` downloads it.
+
+  cannot-resign:
+    severity: [refusal]
+    meaning: >-
+      A switchover was requested from a leader of 5.x or earlier. These versions cannot resign.
+    remedy: >-
+      Restart the leader's services, so that another node is elected. Playbook `move_leader` does that for these
+      versions.
+
+  certificate-denied:
+    severity: [preflight]
+    meaning: >-
+      A node would start with the certificate in `eventstore_certificates`, but the other nodes would reject it, so it
+      would run outside the cluster. The certificate lacks a name or a key usage, has the wrong common name, or has a
+      weak key or signature. With [certificate-refused], the node would not even start.
+    remedy: >-
+      Get a certificate that corrects what the message names, and run the playbook again. For a missing name, you can
+      instead set `eventstore_advertise_host` to a name that the certificate covers.
+
+  certificate-ends:
+    severity: [unhealthy]
+    meaning: >-
+      The certificate that a node serves expires in less than 7 days. After that, clients reject the node, and it cannot
+      be restarted. This code follows [certificate-ends-soon] and precedes [certificate-expired].
+    remedy: >-
+      Renew the certificate now with playbook `renew_certificates`.
+
+  certificate-ends-soon:
+    severity: [warning, certificate-warning]
+    meaning: >-
+      A certificate expires in less than 30 days. It is one that a node serves, or one in `eventstore_certificates`,
+      where it can also be that of a CA. In the last 7 days, a served certificate is reported as [certificate-ends].
+    remedy: >-
+      Get a new certificate, and install it with playbook `renew_certificates`.
+
+  certificate-expired:
+    severity: [unhealthy]
+    meaning: >-
+      The certificate that a node serves has expired, or that of its CA has. Clients reject the node. Its open
+      connections to the other nodes keep working, so the cluster may still acknowledge writes.
+    remedy: >-
+      Do not restart the node: it would not start again. Install a new certificate with playbook `renew_certificates`.
+      If neither certificate has expired, correct the clock of the machine that sent the query.
+
+  certificate-missing:
+    severity: [preflight]
+    meaning: >-
+      The directory `eventstore_certificates` on the controller has no certificate for some machines, and no CA key with
+      which to sign one.
+    remedy: >-
+      Put `node.crt` and `node.key` into a subdirectory named after each host, or add your CA's key as `ca/ca.key`. If
+      you have no CA, run playbook `certificates` with `-e new_ca=true`.
+
+  certificate-name:
+    severity: [unhealthy]
+    meaning: >-
+      The certificate that a node serves does not cover the name or address at which the node was queried. If the other
+      nodes use the same name, they see this node as dead.
+    remedy: >-
+      Install a certificate that has this name among its subject alternative names. If only the query uses the wrong
+      name, query another one, or set `server_name` of the endpoint.
+
+  certificate-name-for-clients:
+    severity: [certificate-warning]
+    meaning: >-
+      A certificate in `eventstore_certificates` does not cover the name or address that the node advertises to clients.
+      The cluster forms and looks healthy, but clients that verify certificates cannot connect. In contrast,
+      [certificate-name] is found on a running node.
+    remedy: >-
+      Get a certificate that also has this name, or set `AdvertiseHostToClientAs` to a name that the certificate covers.
+
+  certificate-not-yet-valid:
+    severity: [unhealthy]
+    meaning: >-
+      The validity period of the certificate that a node serves has not begun, by the clock of the machine that sent the
+      query.
+    remedy: >-
+      Check the clocks of both machines. If they are right, install a certificate that is valid now.
+
+  certificate-refused:
+    severity: [preflight]
+    meaning: >-
+      A node would not start with the files in `eventstore_certificates`. A file cannot be read, the key does not fit,
+      the chain or the common name is wrong, or a certificate is outside its validity period. With [certificate-denied],
+      the node would start and the others would reject it.
+    remedy: >-
+      Correct the file that the message names. The directory `ca` holds root certificates only, one in each file.
+      `node.crt` holds the node's certificate followed by those of intermediate CAs, and `node.key` its RSA key.
+
+  certificate-untrusted:
+    severity: [unhealthy]
+    meaning: >-
+      The certificate that a node serves is signed by a CA that the query does not trust.
+    remedy: >-
+      If the node's certificate is right, put its CA into the directory `ca` of `eventstore_certificates`, or set
+      `tls.ca` of the module. Otherwise install a certificate from the CA that the other nodes trust.
+
+  certificate-usages:
+    severity: [certificate-warning]
+    meaning: >-
+      A certificate in `eventstore_certificates` lacks a key usage. The deployed version accepts it, but from 24.2 on
+      the other nodes reject it.
+    remedy: >-
+      Before you upgrade, get a certificate with the key usages `digitalSignature` and `keyEncipherment`, and the
+      extended key usages `serverAuth` and `clientAuth`.
+
+  certificates-on-windows:
+    severity: [inventory]
+    meaning: >-
+      The inventory has the collection install certificates on a Windows machine, which it cannot do.
+    remedy: >-
+      Copy the files to the machine yourself. Set `CertificateFile`, `CertificatePrivateKeyFile` and
+      `TrustedRootCertificatesPath` in `eventstore_database_options`.
+
+  changes-together:
+    severity: [preflight]
+    meaning: >-
+      An option changes that must be equal on all nodes, and servers are running. A node that restarted alone with the
+      new value would not find the others.
+    remedy: >-
+      Schedule an outage. Run playbook `stop` with `-e stop_cluster=<cluster name>`, and then the refused playbook
+      again. If the change is a mistake, revert it in the inventory.
+
+  checksum-missing:
+    severity: [inventory]
+    meaning: >-
+      `eventstore_archive` is set, but `eventstore_archive_checksum` is not.
+    remedy: >-
+      Run `sha256sum` on a copy of the file that you trust. Set `eventstore_archive_checksum` to `sha256:` followed by
+      the result.
+
+  claim-blocked:
+    severity: [stop]
+    meaning: >-
+      In a cluster without managers, a machine announces a stop by connecting to the other nodes from a reserved source
+      port. That connection failed, so two nodes could be stopped at the same time.
+    remedy: >-
+      In the firewalls, allow TCP between the nodes from the source ports that the message names.
+
+  clock-skew:
+    severity: [warning, preflight]
+    meaning: >-
+      Clocks differ by more than the servers tolerate, which is 60 seconds by default. Between running servers this is a
+      warning. Between a machine and the controller, it fails the preflight checks.
+    remedy: >-
+      Enable time synchronisation on the machines and on the controller, for example with chrony, systemd-timesyncd or
+      `w32tm /resync`.
+
+  closed-directory:
+    severity: [preflight]
+    meaning: >-
+      The service account may not enter a parent of one of its directories, so the node could not write its data or its
+      log.
+    remedy: >-
+      Run `chmod o+x` on the directory that the message names, or choose another directory.
+
+  cluster-dns:
+    severity: [inventory]
+    meaning: >-
+      The option `ClusterDns` is set to another name than `eventstore_cluster_dns`.
+    remedy: >-
+      Remove `ClusterDns` from the options, and set the name in `eventstore_cluster_dns` only.
+
+  cluster-not-given:
+    severity: [stop]
+    meaning: >-
+      A task of `es_service` would stop a node of a cluster, but has no option `cluster`. The module cannot check
+      whether the other nodes keep their quorum.
+    remedy: >-
+      Set `cluster` in the task, with `name`, `endpoints` and `cluster_size`.
+
+  cluster-of-one:
+    severity: [inventory]
+    meaning: >-
+      The inventory has a single node of 5.x or earlier. Such a node never answers `/gossip`, so its state could not be
+      checked. In contrast, [cluster-size-one] is about a running node.
+    remedy: >-
+      Add machines until there are three, or list three nodes in `eventstore_nodes`.
+
+  cluster-size:
+    severity: [unhealthy, inventory, stop]
+    meaning: >-
+      The cluster size does not match the number of voting nodes. In the inventory, the option `ClusterSize` contradicts
+      the number of nodes. In a running cluster, more nodes vote than the size allows, so a network partition could
+      cause a split brain and lose acknowledged writes.
+    remedy: >-
+      Remove `ClusterSize` from the options, because it is derived from the inventory. Check that the inventory, or
+      `cluster_size` of the module, counts all voting nodes. Stop nodes that do not belong to the cluster, those in the
+      state `Clone` first.
+
+  cluster-size-changes:
+    severity: [preflight]
+    meaning: >-
+      The inventory has another number of voting nodes than the `ClusterSize` with which the nodes run. Only playbook
+      `scale` changes the size in a safe order.
+    remedy: >-
+      Run playbook `scale`. If you have deleted machines from the inventory, first put them back with
+      `eventstore_leaving: true`.
+
+  cluster-size-one:
+    severity: [unhealthy]
+    meaning: >-
+      A node is leader of a separate cluster of its own, apparently because it runs with `ClusterSize: 1`. Writes to
+      this node do not reach the real cluster.
+    remedy: >-
+      Stop the node, and correct its `ClusterSize`. If the other nodes form the cluster, move this node's data directory
+      away before you start it. Otherwise its data could replace those of the cluster.
+
+  cluster-size-unknown:
+    severity: [preflight, refusal]
+    meaning: >-
+      Nodes are to be started or the cluster is to be scaled, but some machines were not checked, usually because of
+      `--limit`. Without the `ClusterSize` of their nodes, a split brain cannot be ruled out.
+    remedy: >-
+      Run the playbook again without `--limit`, with all machines reachable.
+
+  config-variable:
+    severity: [inventory]
+    meaning: >-
+      `eventstore_environment` sets `Config`, `Help`, `Version` or `WhatIf`. These options make sense on a command line
+      only.
+    remedy: >-
+      Remove the variable from `eventstore_environment`.
+
+  copy-acts:
+    severity: [inventory]
+    meaning: >-
+      `eventstore_clone_of` says that this cluster is a copy of another one, but a plugin is enabled that would act on
+      the systems of the original cluster.
+    remedy: >-
+      Remove the section that the message names from `eventstore_database_options` and `eventstore_environment`.
+
+  cut-off:
+    severity: [unhealthy]
+    meaning: >-
+      A server answers the query, but other servers list it as dead in their gossip. This is normal for some seconds
+      after a start. From 20.6 on, a node that is in sync and dead to all others is reported as [dead-to-peers].
+    remedy: >-
+      If it persists, check the network and the firewalls from the other machines to the internal HTTP and TCP ports of
+      this server.
+
+  data-damaged:
+    severity: [failure]
+    meaning: >-
+      A node could not start, because a part of its database is missing or corrupt.
+    remedy: >-
+      If the other nodes have quorum, run playbook `start` with `-e start_empty=<host>`. It moves the damaged data
+      aside, and the node copies everything from the leader. If no node has intact data, restore a backup.
+
+  data-exchanged:
+    severity: [start]
+    meaning: >-
+      The data directory of a node holds other data than at its last run, and they could not be compared with those of
+      the other nodes. If they differ, one side would delete its events.
+    remedy: >-
+      Run playbook `start` on all machines, without `--limit`, so that the data are compared. To give up this node's
+      data while the others have quorum, add `-e start_empty=<host>`.
+
+  data-left-behind:
+    severity: [preflight, start]
+    meaning: >-
+      The configuration would give a node another data directory, or an in-memory database, while its data are still in
+      the old directory. The node would start without them. With [data-missing], the data were not found at all.
+    remedy: >-
+      To move the data, run playbook `move_data`. If the change is a mistake, set `eventstore_data_dir`, `Db` or `MemDb`
+      back. On Windows, stop the machine's services and move the directory yourself.
+
+  data-missing:
+    severity: [preflight, start]
+    meaning: >-
+      A node had a database, and it is no longer there. Usually a disk is not mounted, or the directory was emptied.
+      With [data-left-behind], the data still exist in the old directory.
+    remedy: >-
+      Mount the disk, or move the data back. If they are lost and the other nodes have quorum, run playbook `start` with
+      `-e start_empty=<host>`, and the node copies everything from the leader.
+
+  data-newer:
+    severity: [start]
+    meaning: >-
+      The data directory of a node was replaced by one that a newer version has used. The older server could damage
+      these data.
+    remedy: >-
+      Put the node's own data back, or set `eventstore_version` to the version in the message. To give up these data
+      while the other nodes have quorum, run playbook `start` with `-e start_empty=<host>`.
+
+  data-twice:
+    severity: [inventory]
+    meaning: >-
+      Two nodes on one computer would use the same data directory, or one inside the other. They would corrupt each
+      other's files.
+    remedy: >-
+      Set a different `eventstore_data_dir` for each host, or a different `data_dir` for each entry of
+      `eventstore_nodes`.
+
+  data-unreadable:
+    severity: [preflight]
+    meaning: >-
+      The checks could not find out where a node has its data, or could not read them. They cannot rule out that the
+      node would start empty.
+    remedy: >-
+      Correct the file or the permissions that the message names. If the account may not read the data directory, run
+      the playbook with `--become`.
+
+  dead-manager:
+    severity: [unhealthy]
+    meaning: >-
+      Gossip lists a manager as dead, while the node on its machine still runs. If that node crashes, nothing restarts
+      it.
+    remedy: >-
+      Start the manager with playbook `start`. If you have removed it on purpose, wait: gossip drops a dead member after
+      30 minutes.
+
+  dead-to-peers:
+    severity: [unhealthy]
+    meaning: >-
+      A node of 20.6 or later reports that it is in sync, but the other nodes cannot connect to it and list it as dead.
+      It will be missing in the next election. Unlike with [cut-off], the node's own connections to the others work,
+      which can be the result of a faulty certificate.
+    remedy: >-
+      Check that the node's certificate covers its advertised address, has not expired, and is signed by a CA that the
+      other nodes trust. Then check the network and the firewalls towards this node.
+
+  default-password:
+    severity: [warning]
+    meaning: >-
+      The user `admin` still has the password `changeit`. Anyone who can reach the nodes can read and delete all data.
+    remedy: >-
+      Set `eventstore_admin_password`, and a password for `ops` in `eventstore_users`. Then run playbook `users`.
+
+  dev-mode:
+    severity: [inventory]
+    meaning: >-
+      The option `Dev` is true in a cluster of several nodes. With it, a node ignores its certificate and finds no other
+      node.
+    remedy: >-
+      Remove `Dev` from the options or the environment. To run without certificates, set `eventstore_tls: insecure`.
+
+  disagree:
+    severity: [unhealthy, stop]
+    meaning: >-
+      The nodes report different leaders, or different states of each other. This is normal for up to 15 seconds after
+      an election, a start or a stop.
+    remedy: >-
+      Wait, and run the playbook again. If it persists, check the network between the internal addresses of the nodes.
+
+  disk-full:
+    severity: [unhealthy, preflight]
+    meaning: >-
+      A disk has no room for the next chunk of 256 MiB, or for the software. A node exits when it cannot create a chunk.
+      Where the node is already deployed, `site` only warns, `rolling_restart` skips the machine, and upgrades are
+      refused.
+    remedy: >-
+      Free space on that disk, or enlarge it. To move an existing database to a larger disk, use playbook `move_data`: a
+      changed directory alone would leave the data behind.
+
+  disk-nearly-full:
+    severity: [warning]
+    meaning: >-
+      The data disk of a node has room for only one more chunk of 256 MiB. After that chunk, the problem becomes
+      [disk-full].
+    remedy: >-
+      Free space on that disk or enlarge it now, or move the data to a larger disk with playbook `move_data`.
+
+  dns-extra:
+    severity: [preflight]
+    meaning: >-
+      The cluster's DNS name has a record for an address that belongs to no machine of the inventory. Servers would look
+      for the cluster there, too.
+    remedy: >-
+      Remove that A record, or add the machine to the inventory.
+
+  dns-missing:
+    severity: [preflight]
+    meaning: >-
+      The cluster's DNS name resolves, but has no record for one machine of the inventory.
+    remedy: >-
+      Add the A record that the message shows.
+
+  dns-unplanned:
+    severity: [inventory]
+    meaning: >-
+      The option `DiscoverViaDns` is true, but `eventstore_discovery` is `seeds`. The server would ignore its seeds.
+    remedy: >-
+      Remove `DiscoverViaDns` from the options, or set `eventstore_discovery: dns`.
+
+  dns-unresolved:
+    severity: [preflight]
+    meaning: >-
+      The cluster's DNS name, `eventstore_cluster_dns`, does not resolve on a machine. For the name of a single node,
+      see [name-unresolved].
+    remedy: >-
+      Create an A record for each machine, and check the machine's resolver. To do without a DNS name, set
+      `eventstore_discovery: seeds`.
+
+  drift:
+    severity: [warning]
+    meaning: >-
+      A node runs with another value of an option than the inventory has. Playbook `drift` fails on this code, and
+      playbook `status` does not.
+    remedy: >-
+      If the running value is right, put it into the inventory; always do so for `Db` and `Index`. Otherwise run
+      playbook `site`, and do what the message says for this option: nothing more, a reload, a rolling restart, or a
+      stop and start of the whole cluster.
+
+  environment-ignored:
+    severity: [inventory]
+    meaning: >-
+      A variable in `eventstore_environment` would have no effect. It is misspelt, empty, unknown to this version, or
+      has the prefix of another version.
+    remedy: >-
+      Correct the name as the message suggests, or remove the variable.
+
+  environment-value:
+    severity: [inventory]
+    meaning: >-
+      A variable in `eventstore_environment` sets an option to a value that is not valid for it.
+    remedy: >-
+      Correct the value. The message says what is expected.
+
+  environment-wins:
+    severity: [inventory]
+    meaning: >-
+      A variable in `eventstore_environment` overrides an option of the configuration file, or sets one that the
+      playbooks must know, such as an address or a directory.
+    remedy: >-
+      Remove the variable. Set the option in `eventstore_database_options` or `eventstore_manager_options` instead.
+
+  even-cluster:
+    severity: [inventory]
+    meaning: >-
+      The inventory has an even number of voting nodes. Such a cluster tolerates no more failures than one with a node
+      less.
+    remedy: >-
+      Add or remove one voting node.
+
+  few-files:
+    severity: [preflight]
+    meaning: >-
+      The hard limit of open files is below 512 on a machine where the services do not run under systemd. A node does
+      not start with so few.
+    remedy: >-
+      Raise `nofile` in `/etc/security/limits.conf`.
+
+  file-damaged:
+    severity: [preflight]
+    meaning: >-
+      An existing configuration file on the machine is not valid UTF-8, or cannot be parsed.
+    remedy: >-
+      Repair the file, or move it away with the command in the message. Playbook `site` then writes a new one.
+
+  file-twice:
+    severity: [inventory]
+    meaning: >-
+      Two hosts of the inventory are the same computer, and would write the same configuration file or run directory.
+    remedy: >-
+      Set a different `eventstore_config_dir` and `eventstore_run_dir` for each of these hosts.
+
+  file-unreadable:
+    severity: [preflight]
+    meaning: >-
+      An existing configuration file on the machine cannot be opened, usually for lack of permission. With
+      [file-damaged], it can be opened but not parsed.
+    remedy: >-
+      Run the playbook with `--become`, or correct the permissions of the file.
+
+  foreign-data:
+    severity: [preflight]
+    meaning: >-
+      Files in a directory of the servers belong to another account than `eventstore_user`. The server might not be able
+      to write to them.
+    remedy: >-
+      Run the `chown` command in the message while no service uses the files. If the services have always run under the
+      other account, set `eventstore_user` to it.
+
+  foreign-seed:
+    severity: [inventory]
+    meaning: >-
+      The option `GossipSeed` lists an address and port at which no server of the inventory listens for gossip.
+    remedy: >-
+      Remove `GossipSeed` from the options. The seeds are derived from the inventory.
+
+  gossip-hidden:
+    severity: [inventory]
+    meaning: >-
+      An option would keep a node from showing its gossip over HTTP, which the playbooks read before each stop. On a
+      running node, the same settings cause [gossip-off] or [user-refused].
+    remedy: >-
+      Remove `DisableGossipOnHttp` or `OverrideAnonymousEndpointAccessForGossip` from the options, whichever the message
+      names.
+
+  gossip-not-ready:
+    severity: [unhealthy]
+    meaning: >-
+      A node answers `/info` but not `/gossip`, because it has not resolved its seeds yet.
+    remedy: >-
+      If `DiscoverViaDns` is true, check that `ClusterDns` resolves on that machine. Search the node's log for `Error
+      while retrieving cluster members`.
+
+  gossip-off:
+    severity: [unhealthy]
+    meaning: >-
+      A running node has gossip over HTTP disabled, so its state in the cluster is unknown.
+    remedy: >-
+      Set `DisableGossipOnHttp: false` on that node, and restart it.
+
+  gossip-port:
+    severity: [unhealthy, inventory]
+    meaning: >-
+      Servers look for their seeds on the right machines, but at a port on which no server listens for gossip.
+    remedy: >-
+      Remove `ClusterGossipPort` and `GossipSeed` from the options, because both are derived from the inventory. On a
+      running cluster, then run playbooks `site` and `rolling_restart`.
+
+  gossip-ports-differ:
+    severity: [inventory]
+    meaning: >-
+      With discovery by DNS, all machines are contacted at one port, but one machine listens on another.
+    remedy: >-
+      Use the same gossip port on all machines, or set `eventstore_discovery: seeds`.
+
+  has-dependants:
+    severity: [refusal]
+    meaning: >-
+      Playbook `take_over` would stop the node's old systemd unit, and systemd would stop other units that depend on it.
+      They would stay stopped.
+    remedy: >-
+      In those units, replace `Requires=`, `BindsTo=` or `PartOf=` by `After=` with the new service that the message
+      names. Then run `systemctl daemon-reload`.
+
+  has-manager:
+    severity: [refusal]
+    meaning: >-
+      Playbook `take_over` needs each node to run as a service of its own, but the inventory gives this host a manager
+      or no node.
+    remedy: >-
+      Set `eventstore_cluster_mode: nodes`.
+
+  held:
+    severity: [unhealthy, preflight, start]
+    meaning: >-
+      A playbook has stopped this node, and keeps it stopped until its work is finished. That run is still going on, or
+      was interrupted. The message names the playbook and who ran it.
+    remedy: >-
+      Wait for that run. If it was killed, run the same playbook again. To abandon its work, run playbook `start` with
+      `-e release_hold=<host>`.
+
+  http-prefix:
+    severity: [inventory]
+    meaning: >-
+      With the configured HTTP prefixes, a node of 5.x or earlier would not start, or would not answer at the address at
+      which it is contacted.
+    remedy: >-
+      Set the prefixes that the message shows in `eventstore_database_options`.
+
+  index-left-behind:
+    severity: [preflight]
+    meaning: >-
+      The configuration would give a node another index directory, while its index is still in the old one. The node
+      would rebuild the index from its whole log, which can take hours.
+    remedy: >-
+      Run playbook `move_data` to move the index, or set the option `Index` back.
+
+  inherited-variable:
+    severity: [preflight]
+    meaning: >-
+      A variable with the server's prefix, such as `EVENTSTORE_`, is passed by systemd to every service. A node reads it
+      as an option, and may exit if it does not know it.
+    remedy: >-
+      Run `systemctl unset-environment` with the variable's name, and remove it from `DefaultEnvironment` in
+      `/etc/systemd/system.conf`.
+
+  job-failed:
+    severity: [alert]
+    meaning: >-
+      The last run of a scheduled job, such as a backup or a scavenge, was refused or has failed. The reason in the
+      message can be another code of this page. It is `interrupted` if the job was stopped or the machine went down, and
+      `failed` for an error that has no code.
+    remedy: >-
+      Read the job's log on that machine with the `journalctl` command in the message, and correct the cause. The next
+      successful run clears the problem.
+
+  known-defect:
+    severity: [warning]
+    meaning: >-
+      The version has a defect that the vendor has published. The message describes it.
+    remedy: >-
+      Upgrade to the release that the message names, or to a later one. Playbook `upgrade_plan` shows the steps.
+
+  lagging:
+    severity: [unhealthy]
+    meaning: >-
+      A follower is more than 16 MiB behind the leader's log. For a node that is not a follower yet, see [not-in-sync];
+      for a read-only replica, see [replica-lagging].
+    remedy: >-
+      Check the disk and the network of that machine. Do not stop another node until it has caught up.
+
+  lease-held:
+    severity: [stop]
+    meaning: >-
+      Another stop, backup or scavenge is in progress in this cluster, and only one may run at a time. With [no-lease],
+      nobody else holds the lease, but too few managers answer.
+    remedy: >-
+      Wait for the other run, and try again. If that run was killed and the message names an owner, add `-e
+      break_lease=<owner>`.
+
+  loopback-address:
+    severity: [inventory]
+    meaning: >-
+      A server would advertise a loopback address, which the other machines cannot reach.
+    remedy: >-
+      Set `eventstore_int_ip` or `eventstore_ext_ip` to an address of the machine that the others can reach.
+
+  lost-node-runs:
+    severity: [refusal]
+    meaning: >-
+      Playbook `replace` was told that a node is lost for good, but the other nodes see it alive.
+    remedy: >-
+      Check the address in `replace_lost`. If it is right, switch that machine off or disable its service, and run the
+      playbook again.
+
+  master-silent:
+    severity: [unhealthy]
+    meaning: >-
+      The other nodes list a leader as alive, but it does not answer the query. If its process hangs, writes are not
+      acknowledged, and there may be no election. If the connection is refused or TLS fails, only the query may be
+      affected.
+    remedy: >-
+      Check the leader's process, the load of its machine and the network. If the process hangs and does not recover,
+      kill it, so that the others elect a new leader.
+
+  master-stays:
+    severity: [failure]
+    meaning: >-
+      A switchover did not reach its goal: after three elections, the leader is still not a node that you asked for.
+      This happens on overloaded machines.
+    remedy: >-
+      Run the playbook again later, or restart the service of the current leader.
+
+  may-return:
+    severity: [preflight, refusal]
+    meaning: >-
+      A new node would start while gossip still lists a dead node that is not in the inventory. If the dead node came
+      back, a split brain would be possible.
+    remedy: >-
+      Make sure that the dead node cannot return: its data are lost, or its service is disabled. Then run playbook
+      `replace` with `-e replace_lost=<address>`, as the message shows.
+
+  missing-member:
+    severity: [unhealthy]
+    meaning: >-
+      A server answers, but no other node lists it in its gossip. It has just started, or has not found the cluster. If
+      no node knows any other, the code is [never-formed].
+    remedy: >-
+      If it persists, check `GossipSeed`, or `ClusterDns` and `ClusterGossipPort`, on that machine. Check that the other
+      servers can reach its internal address.
+
+  name-unresolved:
+    severity: [unhealthy, preflight]
+    meaning: >-
+      The host name of a node does not resolve on the machine that needs it: on the one that sent the query, or on
+      another machine of the cluster. For the cluster's DNS name, see [dns-unresolved].
+    remedy: >-
+      Add the name to DNS or to `/etc/hosts` of that machine, or correct `eventstore_advertise_host`.
+
+  never-formed:
+    severity: [unhealthy]
+    meaning: >-
+      The nodes run, but each lists only itself in its gossip. They have not found each other. This is normal for some
+      seconds after the first start.
+    remedy: >-
+      If it persists, check `GossipSeed`, or `DiscoverViaDns`, `ClusterDns` and `ClusterGossipPort`, on these machines.
+
+  no-account:
+    severity: [preflight]
+    meaning: >-
+      The service's user or group does not exist on the machine, and Ansible's account may not create it.
+    remedy: >-
+      Run the playbook with `--become`, or set `eventstore_user` and `eventstore_group` to existing ones.
+
+  no-answer:
+    severity: [unhealthy]
+    meaning: >-
+      A node or a manager gave no usable answer to the query for its gossip. The message says whether the connection was
+      refused, timed out, or reached another program.
+    remedy: >-
+      If the connection was refused, read the server's log, and start it with playbook `start`. After a timeout, check
+      that the machine is up, that no firewall drops the packets, and that the process does not hang. If another program
+      answers, correct the address and the port.
+
+  no-canary:
+    severity: [failure]
+    meaning: >-
+      The test event cannot be written, because nodes from 20.6 on accept events over HTTP only with
+      `EnableAtomPubOverHttp`. This says nothing about the cluster's health.
+    remedy: >-
+      Set `EnableAtomPubOverHttp: true` in `eventstore_database_options`, or remove `canary` from `eventstore_turn`.
+
+  no-candidate:
+    severity: [refusal]
+    meaning: >-
+      A switchover has no node to make leader. The named machine has no node, or no suitable node is in sync.
+    remedy: >-
+      Check the host in `move_leader_to`. Start its node, wait until playbook `status` shows it in sync, and try again.
+
+  no-drive:
+    severity: [preflight]
+    meaning: >-
+      A Windows machine does not have the drive that the data or the software are to be on, or the drive cannot be
+      queried.
+    remedy: >-
+      Bring the drive online, or set `eventstore_data_dir` or `eventstore_root` to another drive.
+
+  no-home:
+    severity: [preflight]
+    meaning: >-
+      The service account has no home directory to which its services can write. This version of the server keeps the
+      lock of its database there.
+    remedy: >-
+      Give the account a writable home directory with the `usermod` command in the message.
+
+  no-key:
+    severity: [preflight]
+    meaning: >-
+      `eventstore_certificates` has this machine's certificate without its private key, so the key must already be on
+      the machine. The machine's key is missing or cannot be used, for the reason in the message.
+    remedy: >-
+      Put the certificate's key as `node.key` next to the machine's `node.crt` in `eventstore_certificates`.
+
+  no-lease:
+    severity: [stop]
+    meaning: >-
+      Too few managers answer to grant the lease, which keeps two stops apart. A majority of them must grant it. With
+      [lease-held], somebody else holds it.
+    remedy: >-
+      Start the managers that the message names with playbook `start`. If they run, check the reason that the message
+      gives for each one.
+
+  no-licence:
+    severity: [inventory]
+    meaning: >-
+      The version, or a plugin that is enabled, needs a licence, and no licence key is set. The node would start and
+      then exit.
+    remedy: >-
+      Set `LicenseKey` in the section `Licensing` of `eventstore_database_options`, or remove the plugin's section. The
+      last series that run as a cluster without a licence are 26.0 and 26.1.
+
+  no-machines:
+    severity: [inventory]
+    meaning: >-
+      The playbook would run on no machine. The cluster's group is missing or empty, or `--limit` excludes all of its
+      hosts.
+    remedy: >-
+      Check `-i` and `--limit`. If the group is not called `eventstore`, add `-e eventstore_inventory_group=<group>`.
+
+  no-majority:
+    severity: [stop]
+    meaning: >-
+      After the stop, fewer than a majority of the nodes would be in sync, and no write would be acknowledged. With
+      [no-quorum], the cluster has already lost its majority.
+    remedy: >-
+      Start the nodes that are down with playbook `start`, wait until they are in sync, and try again. If no node is
+      down, the service runs too many of the cluster's nodes, and stopping it is always an outage.
+
+  no-manager:
+    severity: [preflight]
+    meaning: >-
+      The software on a Windows machine does not contain the vendor's manager, which runs the nodes there. In contrast,
+      [no-managers] is a contradiction in the inventory.
+    remedy: >-
+      Install the vendor's commercial archive, which contains the manager.
+
+  no-managers:
+    severity: [inventory]
+    meaning: >-
+      `eventstore_manager_options` is set, but `eventstore_cluster_mode` is `nodes`, so no manager would read the
+      options. In contrast, [no-manager] is about a missing program on Windows.
+    remedy: >-
+      Remove one of the two variables.
+
+  no-master:
+    severity: [unhealthy]
+    meaning: >-
+      No node reports itself as leader, so writes are not acknowledged. The code also appears when two nodes briefly
+      claim to be leader after an election; if that lasts, it becomes [several-masters].
+    remedy: >-
+      If fewer than a majority of the nodes run, start the others with playbook `recover`. Otherwise wait: an election
+      takes up to 15 seconds, and about a minute on 5.0 after a power cut. If it persists, check the network between the
+      internal addresses.
+
+  no-one-master:
+    severity: [stop, refusal]
+    meaning: >-
+      A stop or a switchover needs exactly one leader, and the cluster has none or several. Playbook `status` reports
+      the same states as [no-master] and [several-masters].
+    remedy: >-
+      Run playbook `status`, and correct what it shows. Then try again.
+
+  no-priority:
+    severity: [refusal]
+    meaning: >-
+      Up to 5.x, playbook `move_leader` restarts the leader, and the node with the highest `NodePriority` wins the
+      election. The node that you asked for does not have the highest one.
+    remedy: >-
+      Set `NodePriority: 1` in `eventstore_database_options` of that host only. Run playbooks `site` and
+      `rolling_restart`, and then `move_leader` again.
+
+  no-quorum:
+    severity: [unhealthy, refusal]
+    meaning: >-
+      Fewer than a majority of the nodes are in sync with one leader, so the cluster does not acknowledge writes. No
+      backup is made in this state. With [quorum-unknown], the nodes could not be queried and may be working.
+    remedy: >-
+      Work through the other problems that playbook `status` lists, in their order. If nodes are stopped, run playbook
+      `recover`, which starts those with the newest data first. Do not delete any node's data.
+
+  no-repositories:
+    severity: [preflight]
+    meaning: >-
+      `eventstore_archive` is `package`, but the machine has neither `apt-get` nor `dnf`.
+    remedy: >-
+      Set `eventstore_archive` to the path or URL of the vendor's Debian package, which is unpacked on any distribution.
+
+  no-seed:
+    severity: [inventory]
+    meaning: >-
+      The option `GossipSeed` is empty and discovery by DNS is off, so the server would find no other server.
+    remedy: >-
+      Remove `GossipSeed` from the options. The seeds are derived from the inventory.
+
+  no-service:
+    severity: [preflight]
+    meaning: >-
+      A node cannot run as a Windows service in this version. Nodes of 3.x to 5.x need a manager there, and those of
+      20.6 to 24.10.5 cannot be a service at all.
+    remedy: >-
+      For 3.x to 5.x, set `eventstore_cluster_mode: managers`. Otherwise deploy 24.10.6, 25.1.0 or a later version, or
+      use Linux.
+
+  no-software:
+    severity: [preflight]
+    meaning: >-
+      The server is not installed on the machine in this version, and `eventstore_archive` is not set.
+    remedy: >-
+      Set `eventstore_archive` and `eventstore_archive_checksum`, or install the server at the path that the message
+      shows.
+
+  no-start:
+    severity: [inventory]
+    meaning: >-
+      A server would reject its options and environment, taken together, and would exit at the start.
+    remedy: >-
+      Correct the option or variable that the message names.
+
+  no-systemd:
+    severity: [preflight]
+    meaning: >-
+      `eventstore_service_provider` is `systemd`, but the machine was not booted with systemd.
+    remedy: >-
+      Set `eventstore_service_provider` to `auto` or `process`.
+
+  no-upgrade:
+    severity: [refusal]
+    meaning: >-
+      No upgrade can be planned from the running versions to the target. For example, the target is older, is not a
+      valid version, or no known upgrade path leads to it. The message gives the reason.
+    remedy: >-
+      Check the target version, and follow the hint in the message. Playbook `upgrade_plan` tries another target without
+      changing anything.
+
+  no-version:
+    severity: [unhealthy, inventory, preflight]
+    meaning: >-
+      `eventstore_version` is not set, and the default does not fit. The cluster is new, the nodes run 20.6 or later, or
+      the inventory uses a variable of those versions.
+    remedy: >-
+      Set `eventstore_version` for the whole group. If nodes are running, set it to their version.
+
+  no-voting-node:
+    severity: [inventory]
+    meaning: >-
+      Every node of the inventory is a read-only replica or an archiver, so none can become leader.
+    remedy: >-
+      Remove `eventstore_role` from three machines, which makes their nodes voting nodes.
+
+  no-way-back:
+    severity: [refusal]
+    meaning: >-
+      Playbook `take_over` cannot roll a node back to its former service. No other service has ever run the node, or the
+      vendor's package has been removed.
+    remedy: >-
+      Install the vendor's package of the running version, and run the playbook again.
+
+  no-yaml:
+    severity: [preflight]
+    meaning: >-
+      The Python that Ansible uses on the machine has no PyYAML, which the modules and the built-in manager need.
+    remedy: >-
+      Install `python3-yaml` on Debian and Ubuntu, or `python3-pyyaml` on Red Hat.
+
+  node-forgotten:
+    severity: [unhealthy]
+    meaning: >-
+      Fewer voting nodes are known than the cluster size says. The missing ones were never started, or have been down
+      for more than 30 minutes, after which gossip drops them.
+    remedy: >-
+      Start the missing nodes with playbook `start`. Playbook `status` names them if the inventory lists all machines.
+
+  node-twice:
+    severity: [inventory]
+    meaning: >-
+      Two entries in `eventstore_nodes` of one machine have the same name. Upper and lower case count as the same.
+    remedy: >-
+      Give each node of the machine a different `name`.
+
+  nodes-together:
+    severity: [refusal]
+    meaning: >-
+      Playbook `scale` changes `ClusterSize` on one node at a time, but one machine runs several voting nodes, which
+      would change together.
+    remedy: >-
+      Schedule an outage, and run playbook `stop`. Run playbook `site` with `-e quorum_until=quorum` and `--limit` for
+      the machines that have data. Then run `site` for all machines.
+
+  not-a-directory:
+    severity: [preflight]
+    meaning: >-
+      A path that must be a directory is a file, or lies below a file.
+    remedy: >-
+      Move the file away, or choose another directory.
+
+  not-a-member:
+    severity: [stop]
+    meaning: >-
+      The service runs a node that is not among the given endpoints, or that belongs to another cluster. The quorum
+      would be checked for the wrong cluster.
+    remedy: >-
+      Check that you use the inventory of this service's cluster, and that it has the addresses with which the nodes
+      run. In your own task, correct `cluster.endpoints`.
+
+  not-admin:
+    severity: [preflight]
+    meaning: >-
+      Ansible's session on a Windows machine is not elevated.
+    remedy: >-
+      Connect as a member of Administrators. For a local account, also check the registry value
+      `LocalAccountTokenFilterPolicy`.
+
+  not-asked:
+    severity: [unhealthy]
+    meaning: >-
+      Gossip lists a node that was not queried, and fewer nodes were queried than the cluster size. Only nodes that
+      answer for themselves count for the quorum. If enough nodes were queried, the code is [unexpected-member].
+    remedy: >-
+      Add the node to the inventory, or to `endpoints` of the module.
+
+  not-back:
+    severity: [failure]
+    meaning: >-
+      After a restart or a switchover, a node did not get back in sync in time, or the cluster did not become stable.
+      The playbook does not go on to another node.
+    remedy: >-
+      Stop no other node. Run playbook `status`, and read the log of the node that the message names. When the cluster
+      is healthy, run the playbook again.
+
+  not-cluster-wide:
+    severity: [inventory]
+    meaning: >-
+      A variable that must be equal on all machines, such as `eventstore_version`, differs between them.
+    remedy: >-
+      Set the variable once for the cluster's group, and remove it from the hosts.
+
+  not-for-windows:
+    severity: [preflight, refusal]
+    meaning: >-
+      A playbook or a variable is used that does not work on Windows machines. Examples are playbook `backup`, the
+      schedules, `eventstore_group` and `eventstore_environment`.
+    remedy: >-
+      Remove the variable from the Windows hosts. For a playbook, the message says what to do instead.
+
+  not-healthy:
+    severity: [refusal]
+    meaning: >-
+      Playbooks `scale`, `replace` and `take_over` need the nodes to be in sync with one leader, and some are not.
+    remedy: >-
+      Run playbook `status`, and correct what it shows. Then run the refused playbook again.
+
+  not-in-group:
+    severity: [inventory]
+    meaning: >-
+      A play runs the collection's roles on hosts that are not in the cluster's group.
+    remedy: >-
+      Limit the play to the machines of one cluster, and name their group with `-e eventstore_inventory_group=<group>`.
+
+  not-in-sync:
+    severity: [unhealthy]
+    meaning: >-
+      A voting node answers, but is neither leader nor follower. Usually it is catching up after a start. It does not
+      count for the quorum until then.
+    remedy: >-
+      Wait while the number of bytes that it is behind falls. If that number or its state does not change, read the
+      node's log.
+
+  not-itself:
+    severity: [unhealthy]
+    meaning: >-
+      The server at an address advertises another internal address than expected, so its answer is ignored.
+    remedy: >-
+      Check the addresses of that host in the inventory, or `address` and `internal` of the endpoint. Look for a proxy,
+      port forwarding, or a second machine with the same address. Behind NAT, `internal` must be the advertised address.
+
+  not-linux:
+    severity: [preflight]
+    meaning: >-
+      `eventstore_service_provider` names a provider for Linux, but the machine runs Windows.
+    remedy: >-
+      Set `eventstore_service_provider: auto`.
+
+  not-looked-at:
+    severity: [warning]
+    meaning: >-
+      Playbook `status` could not log in to a machine or run its checks there in time. It cannot tell why a node is down
+      there, or which database the node has.
+    remedy: >-
+      Check that the machine is up, and that the ssh login and the sudo password work.
+
+  not-root:
+    severity: [preflight]
+    meaning: >-
+      The services are to run as `eventstore_user`, but Ansible's account is neither that user nor root.
+    remedy: >-
+      Run the playbook with `--become`, or set `eventstore_user` to Ansible's account.
+
+  not-running:
+    severity: [unhealthy, refusal]
+    meaning: >-
+      In playbook `status`, a node is down, and the message gives the reason that was found on its machine. In playbook
+      `take_over`, no systemd service runs the node that is to be taken over.
+    remedy: >-
+      Correct the cause, and run playbook `start` if the node does not start by itself. Before `take_over`, start the
+      node's existing service with `systemctl start`.
+
+  not-settled:
+    severity: [stop]
+    meaning: >-
+      The cluster is not stable: a node was restarted or a leader was elected within the settle time.
+    remedy: >-
+      Run the playbook again. If it happens repeatedly, look in the logs for a node that keeps exiting, or for the cause
+      of the elections.
+
+  not-windows:
+    severity: [preflight]
+    meaning: >-
+      `eventstore_service_provider` is `windows`, but the machine does not run Windows.
+    remedy: >-
+      Set `eventstore_service_provider: auto`.
+
+  not-writable:
+    severity: [preflight]
+    meaning: >-
+      Ansible's account may not create or write to a directory that the servers need. With [read-only], nobody can write
+      there.
+    remedy: >-
+      Run the playbook with `--become`, or choose another directory.
+
+  nothing-runs:
+    severity: [refusal]
+    meaning: >-
+      Playbook `scale` or `replace` found no running node, so there is no cluster to change.
+    remedy: >-
+      Deploy or start the cluster with playbook `site`.
+
+  old-member:
+    severity: [warning]
+    meaning: >-
+      Gossip still lists a dead server that is not in the inventory. For one that is alive, see [unexpected-member].
+    remedy: >-
+      If you have removed that machine, do nothing: gossip drops a dead member after 30 minutes.
+
+  options-unknown:
+    severity: [warning]
+    meaning: >-
+      The options or statistics of the nodes could not be read, usually because the user or password was rejected. Drift
+      was not checked, and disks and projections may not have been. Playbook `drift` fails on this code.
+    remedy: >-
+      Check `eventstore_admin_user` and `eventstore_admin_password`, and read the reason in the message.
+
+  other-account:
+    severity: [refusal]
+    meaning: >-
+      Playbook `take_over` found that the node runs under another account than `eventstore_user`.
+    remedy: >-
+      Set `eventstore_user` to the account in the message.
+
+  other-data:
+    severity: [refusal]
+    meaning: >-
+      Playbook `take_over` found that the node has its data in another directory than the inventory says.
+    remedy: >-
+      Set `eventstore_data_dir` to the directory in the message.
+
+  other-directory:
+    severity: [refusal]
+    meaning: >-
+      Playbook `remove` or `restore` would delete or replace files that are not known to be this node's. The inventory
+      names another data or index directory than the node uses, or one that holds another database.
+    remedy: >-
+      Correct `eventstore_data_dir`, `data_dir` in `eventstore_nodes`, or the option `Index`.
+
+  other-option:
+    severity: [refusal]
+    meaning: >-
+      Playbook `take_over` found that the node runs with another value of an option than the inventory has. In contrast,
+      [other-options] is about JSON files on the machine.
+    remedy: >-
+      Put the running value into the inventory, as the message shows. If the message offers it and you want the change,
+      add `-e take_over_changes=<cluster name>`.
+
+  other-options:
+    severity: [preflight, start]
+    meaning: >-
+      A JSON file in a `config` directory of the server sets an option, or is not valid JSON. Every node of the machine
+      reads that file, and most versions prefer it to the node's own configuration. In contrast, [other-option] comes
+      from playbook `take_over`.
+    remedy: >-
+      Move the option from that file to `eventstore_database_options`. Repair or remove a file that is not valid.
+
+  other-version:
+    severity: [preflight, refusal, failure]
+    meaning: >-
+      Nodes run, or last ran, another version than `eventstore_version`, or an upgrade was interrupted. Only the upgrade
+      playbooks change the version. If the code appears at the end of a play, the installed software is not of the
+      version that its directory names.
+    remedy: >-
+      To keep the version, set `eventstore_version` to the one in the message. To upgrade, or to finish an interrupted
+      upgrade, run playbook `rolling_upgrade` or `full_stop_upgrade`. If you are sure that the data have the inventory's
+      version, add `-e preflight_last_version=<version>`.
+
+  others-away:
+    severity: [stop]
+    meaning: >-
+      Playbook `patch` takes a machine down for a long time, and another node is already out of sync. A majority would
+      remain, but only one machine may be down at a time.
+    remedy: >-
+      Bring the other node back, wait until playbook `status` shows all nodes in sync, and run the playbook again.
+
+  own-seed:
+    severity: [inventory]
+    meaning: >-
+      The option `GossipSeed` lists only the server itself, so it would find no other server.
+    remedy: >-
+      Remove `GossipSeed` from the options. The seeds are derived from the inventory.
+
+  packaged-data:
+    severity: [preflight, start]
+    meaning: >-
+      A stopped service that this collection did not install, usually that of the vendor's package, has a database on
+      the machine or is set up to run this node. Going on could start a new, empty database beside the existing one.
+    remedy: >-
+      To keep the data, start that service on all machines, and run playbook `take_over`. If nobody needs them, move
+      that service's configuration file away.
+
+  path-misread:
+    severity: [preflight]
+    meaning: >-
+      A path contains a character that Ansible or systemd would interpret, such as `$`. Files would end up in another
+      place than the one where the server looks.
+    remedy: >-
+      Choose a directory without that character.
+
+  paused:
+    severity: [stop]
+    meaning: >-
+      Three times in a row, the check of the cluster was out of date or the lease was lost before the stop could be
+      sent. The machine is overloaded or keeps being suspended.
+    remedy: >-
+      Check the load of the machine, and for a Windows host also that of the controller. Then run the playbook again.
+
+  peer-unreachable:
+    severity: [preflight]
+    meaning: >-
+      A machine cannot reach the cluster ports of another machine. A refused connection does not count, so a firewall
+      drops the packets or there is no route.
+    remedy: >-
+      Open the ports in the message between the two machines. The playbooks do not change firewalls.
+
+  plain-http:
+    severity: [unhealthy]
+    meaning: >-
+      The query used TLS, but the server answered in plain HTTP. The node runs with `Insecure: true`, or the port
+      belongs to another program. The opposite case is [tls-expected].
+    remedy: >-
+      For a cluster without TLS, set `eventstore_tls: insecure`, or omit `tls` in the module. If only this node runs
+      without TLS, correct its configuration: it cannot join nodes that use TLS.
+
+  port-clash:
+    severity: [inventory]
+    meaning: >-
+      The inventory uses the same address and port twice. With [port-taken], a running process has the port.
+    remedy: >-
+      Set another port for one of the two. For several nodes on one machine, set the ports in `eventstore_nodes`.
+
+  port-refused:
+    severity: [preflight]
+    meaning: >-
+      The service account may not listen on a port, usually because it is a privileged port below 1024.
+    remedy: >-
+      Choose a port above the limit that the message names.
+
+  port-taken:
+    severity: [preflight]
+    meaning: >-
+      Another process already listens on a port that a server needs. The message names the process if it is known.
+    remedy: >-
+      Stop that process, or choose another port. If it is a node of this cluster that the vendor's package runs, use
+      playbook `take_over`.
+
+  projections-enabled:
+    severity: [warning]
+    meaning: >-
+      Projections were faulted, and this run has enabled them again, as `enable_projections` asked.
+    remedy: >-
+      Nothing needs to be done now. If they are faulted again after elections, set a larger
+      `ProjectionExecutionTimeout`.
+
+  projections-faulted:
+    severity: [unhealthy]
+    meaning: >-
+      Projections are faulted and process no events. This can follow an election, a timeout or an error in the script,
+      and lasts until they are enabled again.
+    remedy: >-
+      If the message shows an error of the script, correct it first. Run playbook `status` with `-e
+      enable_projections=true`. If timeouts recur, set a larger `ProjectionExecutionTimeout`.
+
+  projections-stuck:
+    severity: [unhealthy]
+    meaning: >-
+      A projection is enabled, but the leader does not start it. Usually `RunProjections` is not `All`, or the
+      projection's threshold of unhandled bytes is lower than its threshold of handled events.
+    remedy: >-
+      Check `RunProjections`. With playbook `definitions`, set `checkpoint_unhandled_bytes_threshold` to at least
+      `checkpoint_handled_threshold`. If the projection's status is `Loaded`, follow the steps in the message instead.
+
+  projections-unknown:
+    severity: [warning]
+    meaning: >-
+      The leader did not report the state of its projections within 10 seconds, or a projection is neither running nor
+      stopped. This is normal for a minute after an election.
+    remedy: >-
+      Run playbook `status` again after a minute. If it persists, run playbook `move_leader`.
+
+  python-old:
+    severity: [preflight]
+    meaning: >-
+      The Python that Ansible uses on the machine is older than 3.9.
+    remedy: >-
+      Install Python 3.9 or newer with PyYAML, and set `ansible_python_interpreter` to it.
+
+  quorum-unknown:
+    severity: [unhealthy, refusal]
+    meaning: >-
+      Too many nodes could not be queried to tell whether the cluster has quorum. They are unreachable, their
+      certificates are not trusted, or they use TLS and the inventory has no `eventstore_version`. Unlike with
+      [no-quorum], the cluster may be serving clients normally. A switchover is refused in this state.
+    remedy: >-
+      Do not restart or recover anything yet. Check that the machines are up, and that the controller reaches their HTTP
+      port or can log in to one. If the certificates have expired, run playbook `renew_certificates`. If the version is
+      missing, set `eventstore_version` and `eventstore_certificates`.
+
+  read-only:
+    severity: [preflight]
+    meaning: >-
+      A directory that the servers need is on a file system that is mounted read-only. The kernel does that after disk
+      errors.
+    remedy: >-
+      Look for errors with `dmesg`. Repair the disk, and mount it read-write again.
+
+  replica-lagging:
+    severity: [warning]
+    meaning: >-
+      A read-only replica is more than 16 MiB behind the leader's log, so its clients read stale data. The quorum does
+      not depend on it.
+    remedy: >-
+      Check the disk and the network of that machine.
+
+  replica-leaderless:
+    severity: [unhealthy]
+    meaning: >-
+      The cluster has a leader, but a read-only replica does not follow it. This is normal for some seconds after an
+      election.
+    remedy: >-
+      If it persists, read the replica's log, and check its network connection to the leader.
+
+  restore-running:
+    severity: [refusal]
+    meaning: >-
+      Playbook `restore` found servers running that must be stopped first. They are the machine's own, or any at all if
+      the other nodes have no quorum.
+    remedy: >-
+      To restore one node, stop its machine's services, and make sure that the others have quorum without it. To restore
+      the cluster, stop all servers with playbook `stop`.
+
+  restore-undone:
+    severity: [refusal]
+    meaning: >-
+      Playbook `restore` was limited to some machines, but the backup has a longer log than the running cluster. The
+      leader would make the restored node truncate the difference.
+    remedy: >-
+      If the backup is right and the cluster is not, restore all machines: run the playbook without `--limit`.
+
+  restored-before:
+    severity: [refusal]
+    meaning: >-
+      Playbook `restore` has already restored this backup completely. Another restore would discard every event written
+      since. The code also appears if `restore_again` is not the cluster's name.
+    remedy: >-
+      If you only meant to finish the earlier restore, do nothing. To discard the newer events and restore again, add
+      `-e restore_again=<cluster name>`.
+
+  second-service:
+    severity: [alert, preflight]
+    meaning: >-
+      Another systemd service, usually that of the vendor's package, is stopped but enabled. At the next boot it would
+      start a second node in the place of this one, in its own version. With [two-services], both are running already.
+    remedy: >-
+      Run `systemctl disable` for the unit that the message names, and `systemctl mask` if the message says so.
+
+  secret-missing:
+    severity: [refusal]
+    meaning: >-
+      Playbook `take_over` found a secret option that only the running node has, or only the inventory.
+    remedy: >-
+      Make `eventstore_database_options` match the node, and encrypt the value with `ansible-vault encrypt_string`. To
+      accept the difference, add `-e take_over_changes=<cluster name>`.
+
+  seeds-ignored:
+    severity: [inventory]
+    meaning: >-
+      The option `GossipSeed` is set, but the server would ignore it, because it discovers the cluster by DNS.
+    remedy: >-
+      Remove `GossipSeed` from the options. To use seeds, set `eventstore_discovery: seeds`, and they are derived from
+      the inventory.
+
+  service-twice:
+    severity: [inventory]
+    meaning: >-
+      Two hosts of the inventory are the same computer, and would install a service of the same name.
+    remedy: >-
+      Set a different `eventstore_service_name` for each of these hosts.
+
+  several-clusters:
+    severity: [inventory]
+    meaning: >-
+      The group seems to contain machines of several clusters. Their `eventstore_cluster_name` differs, or it is not set
+      and several subgroups could each be a cluster.
+    remedy: >-
+      Choose one cluster with `-e eventstore_inventory_group=<group>`. If all machines are one cluster, set
+      `eventstore_cluster_name` once for all of them.
+
+  several-masters:
+    severity: [unhealthy]
+    meaning: >-
+      Two or more nodes have reported themselves as leader for several seconds. This is a split brain: writes to one
+      leader are missing on the other, and one side loses them when the two rejoin. In contrast, [two-masters] refuses a
+      start that could lead to this.
+    remedy: >-
+      If no node follows one of the leaders, stop that one. If each has followers, stop the writing clients, and copy
+      the data directory of one node of each side before you repair the network or start a node. Then correct
+      `ClusterSize` and the seeds on all nodes.
+
+  single-node:
+    severity: [refusal]
+    meaning: >-
+      Playbook `scale` cannot make a cluster of a single node, or a single node of a cluster, while clients write.
+    remedy: >-
+      Schedule an outage. Make a backup, stop all nodes, and restore the backup on each machine of the new inventory.
+
+  start-empty:
+    severity: [preflight, start]
+    meaning: >-
+      A node would start without data while the other nodes have no quorum, or while their quorum cannot be checked.
+      Empty nodes vote too, and could elect a leader that lacks acknowledged writes.
+    remedy: >-
+      Switch on all machines, and start the nodes that have data with playbook `recover`. Then run the playbook again
+      without `--limit`. Use `-e new_cluster=<cluster name>` only to give up all data that are not there now.
+
+  support-ends:
+    severity: [warning]
+    meaning: >-
+      The vendor's support for the running series has ended, or ends within 90 days, by the release schedule that this
+      collection knows.
+    remedy: >-
+      Plan an upgrade with playbook `upgrade_plan`.
+
+  surplus-node:
+    severity: [unhealthy, start]
+    meaning: >-
+      There is one more voting node than `ClusterSize` allows. From 20.6 on, the leader makes it exit each time it
+      joins. A network partition while it runs could cause a split brain.
+    remedy: >-
+      If the node was replaced, stop and disable its service. To keep it, make it a read-only replica with
+      `eventstore_role`, or enlarge the cluster with playbook `scale`.
+
+  temporary-disk:
+    severity: [preflight]
+    meaning: >-
+      The data directory of a new node is on the temporary disk of an Azure Windows machine, which is erased when the
+      machine is resized or moved. If the node already has data there, the playbook only warns.
+    remedy: >-
+      Set `eventstore_data_dir` to a directory on a data disk.
+
+  tls-changes:
+    severity: [preflight]
+    meaning: >-
+      `eventstore_tls` would switch TLS on or off while nodes run. Nodes with and without TLS cannot form one cluster,
+      so they cannot change one at a time.
+    remedy: >-
+      Prepare the clients, schedule an outage, and run playbook `full_stop_upgrade`. If the change is a mistake, set
+      `eventstore_tls` back.
+
+  tls-differs:
+    severity: [inventory]
+    meaning: >-
+      The option `Insecure` contradicts `eventstore_tls`.
+    remedy: >-
+      Remove `Insecure` from the options, and set `eventstore_tls` for the whole cluster.
+
+  tls-expected:
+    severity: [unhealthy]
+    meaning: >-
+      The query used plain HTTP, but the node expects TLS. The opposite case is [plain-http].
+    remedy: >-
+      Set `eventstore_tls: certificates`, and put the nodes' CA into the directory `ca` of `eventstore_certificates`. In
+      your own task, set `tls.ca`.
+
+  tls-handshake:
+    severity: [unhealthy]
+    meaning: >-
+      The TLS handshake with a node fails. A node starts with a 1024-bit key or a SHA-1 signature, but then no
+      connection to it works.
+    remedy: >-
+      Install a certificate with an RSA key of at least 2048 bits and a SHA-256 signature, and send the node SIGHUP or
+      restart it. If the certificate is sound, check which program listens on that port.
+
+  two-databases:
+    severity: [unhealthy, preflight, start]
+    meaning: >-
+      The nodes of one cluster hold different databases, or some hold data from before a restore. When such nodes join,
+      one side deletes its events.
+    remedy: >-
+      Start no node until you know which database has the events that clients need. Playbook `status` shows how far each
+      log goes, and the commands that keep either database.
+
+  two-hops:
+    severity: [refusal]
+    meaning: >-
+      Playbook `scale` would change the cluster size by more than two nodes in one run.
+    remedy: >-
+      Add or remove two nodes in the inventory, run the playbook, and repeat.
+
+  two-masters:
+    severity: [preflight]
+    meaning: >-
+      Nodes would start with another `ClusterSize` than the running nodes have, so that a network partition could cause
+      a split brain. It has not happened yet; an actual split brain is [several-masters].
+    remedy: >-
+      To add nodes to a running cluster, use playbook `scale`.
+
+  two-services:
+    severity: [refusal]
+    meaning: >-
+      Playbook `take_over` found two running services that use the same database directory. With [second-service], the
+      other service is enabled but stopped.
+    remedy: >-
+      Find out from `/gossip` which of the two the cluster knows. Stop and disable the other one.
+
+  unexpected-member:
+    severity: [unhealthy]
+    meaning: >-
+      Gossip lists a live server that is not in the inventory. It was left out, or two clusters share a seed or a DNS
+      name. For a dead one, see [old-member].
+    remedy: >-
+      If the server belongs to this cluster, add it to the inventory, or to `endpoints` of the module. Otherwise correct
+      `GossipSeed` or `ClusterDns` on its machine.
+
+  unknown-option:
+    severity: [inventory]
+    meaning: >-
+      The options contain a name that this version of the server does not know. With [wrong-option], the name is known,
+      but its value or its use is wrong.
+    remedy: >-
+      Correct or remove the name in `eventstore_database_options` or `eventstore_manager_options`.
+
+  unknown-series:
+    severity: [preflight]
+    meaning: >-
+      A new cluster is to be deployed in a series that is newer than any that this collection knows.
+    remedy: >-
+      Upgrade the collection. To deploy the version as if it were the newest known one, add `-e
+      upgrade_accept=<version>`.
+
+  unknown-variable:
+    severity: [inventory]
+    meaning: >-
+      A variable that begins with `eventstore_`, or a key in `eventstore_nodes`, is not one of this collection, or does
+      not apply to `eventstore_version`.
+    remedy: >-
+      Correct the spelling as the message suggests, or remove the variable. Give variables of your own another prefix.
+
+  unknown-version:
+    severity: [refusal]
+    meaning: >-
+      No upgrade can be planned, because some nodes do not answer and their version is not known.
+    remedy: >-
+      Start these nodes, and try again. If they cannot run, name the version that they last ran with `-e
+      upgrade_from=<version>`.
+
+  unreached-seed:
+    severity: [warning]
+    meaning: >-
+      Servers have a seed that they have not reached, and no server of the cluster has that address. It is usually left
+      over, and does no harm. With [unresolved-seed], a server of the cluster may be missing there.
+    remedy: >-
+      If a node will be started there, do nothing. Otherwise remove the address from `GossipSeed` or from the records of
+      the cluster's DNS name.
+
+  unresolved-seed:
+    severity: [unhealthy]
+    meaning: >-
+      Servers of 5.x or earlier have not reached a seed at which a server of this cluster should be. Despite the name,
+      this is not about DNS resolution. A seed that the cluster does not need is reported as [unreached-seed].
+    remedy: >-
+      If a server belongs at that address, start it, and check the network to it. Otherwise correct `GossipSeed`, or
+      `ClusterGossipPort` and the records of the cluster's DNS name.
+
+  user-refused:
+    severity: [unhealthy]
+    meaning: >-
+      A node shows its gossip only to authenticated users, and the query had no user or a wrong password.
+    remedy: >-
+      In your own task, set `user` and `password` to those of a member of `$ops` or `$admins`. Or allow anonymous gossip
+      on the node with `OverrideAnonymousEndpointAccessForGossip: true`.
+
+  variable-missing:
+    severity: [refusal]
+    meaning: >-
+      Playbook `take_over` found that the node runs with environment variables that the inventory does not have.
+    remedy: >-
+      Add them to `eventstore_environment`, and encrypt secrets with `ansible-vault encrypt_string`. To drop them, add
+      `-e take_over_changes=<cluster name>`.
+
+  versions-differ:
+    severity: [warning, refusal]
+    meaning: >-
+      The nodes run different versions, which is normal during a rolling upgrade. Playbook `take_over` refuses such a
+      cluster.
+    remedy: >-
+      Finish the upgrade in the way in which it was begun, for example by running playbook `rolling_upgrade` again.
+
+  watchdog-elsewhere:
+    severity: [inventory]
+    meaning: >-
+      The option `WatchdogConfig` names another file than the one in which the collection lists the manager's nodes.
+    remedy: >-
+      Remove `WatchdogConfig` from `eventstore_manager_options`.
+
+  watchdog-off:
+    severity: [inventory]
+    meaning: >-
+      The option `EnableWatchdog` is false, so the manager would not start its nodes.
+    remedy: >-
+      Remove `EnableWatchdog` from `eventstore_manager_options`, or set `eventstore_cluster_mode: nodes`.
+
+  watchdog-path:
+    severity: [inventory]
+    meaning: >-
+      The path of a node's configuration file contains a character that the manager's watchdog file cannot hold.
+    remedy: >-
+      Set `eventstore_config_dir` to a directory without spaces and quotes.
+
+  wildcard-address:
+    severity: [unhealthy, inventory]
+    meaning: >-
+      A server advertises `0.0.0.0`, or would do so. The other servers cannot connect to that address.
+    remedy: >-
+      Set `eventstore_int_ip` and `eventstore_ext_ip` to addresses of the machine. To keep listening on all interfaces,
+      set `eventstore_advertise_host`, or up to 5.x the options `IntIpAdvertiseAs` and `ExtIpAdvertiseAs`.
+
+  would-stop:
+    severity: [refusal]
+    meaning: >-
+      Playbook `take_over` must restart the only node, so the database would be unavailable for a few seconds.
+    remedy: >-
+      Choose a suitable time, and confirm with `-e stop_cluster=<cluster name>`.
+
+  writes-at-risk:
+    severity: [refusal]
+    meaning: >-
+      Playbook `recover` started nothing, because fewer than a majority of the nodes are reachable and have data. The
+      missing nodes may hold acknowledged writes that no other node has.
+    remedy: >-
+      Bring the missing machines back, and run the playbook again. If their data are lost for good, restore a backup on
+      all machines, or continue from the remaining data with the commands in the message. Both can lose the latest
+      writes.
+
+  writes-stop:
+    severity: [refusal]
+    meaning: >-
+      Playbook `scale` or `replace` needs steps during which the cluster can lose no other node, or writes stop. The
+      message lists these steps.
+    remedy: >-
+      Choose a quiet time, and confirm with `-e stop_cluster=<cluster name>`.
+
+  wrong-name:
+    severity: [refusal]
+    meaning: >-
+      The value of `take_over_changes` or `take_over_back` is not the name of this cluster.
+    remedy: >-
+      Check that you use the right inventory, and type the value of `eventstore_cluster_name`.
+
+  wrong-option:
+    severity: [inventory]
+    meaning: >-
+      A server option has a value that is not valid, or cannot be used in a configuration file or with this collection.
+      For an inventory variable, the code is [wrong-value].
+    remedy: >-
+      Correct or remove the option that the message names, in `eventstore_database_options` or
+      `eventstore_manager_options`.
+
+  wrong-value:
+    severity: [inventory]
+    meaning: >-
+      An `eventstore_` variable has a wrong type or value, or is needed and cannot be derived, as can happen with
+      `eventstore_int_ip`. For a server option, the code is [wrong-option].
+    remedy: >-
+      Set the variable that the message names. `ansible-doc -t role eventstore.cluster.preflight` describes all
+      variables.
