@@ -37,6 +37,11 @@ def values(expression: str) -> list[str]:
     return [each["value"][1] for each in found["result"]] if found else []
 
 
+def list_summaries() -> list[str]:
+    """Return the summaries of the alerts that fire or are pending."""
+    return [alert["annotations"]["summary"] for alert in ask("alerts")["alerts"]]
+
+
 @pytest.mark.slow  # unit/module_utils/test_metrics.py
 @pytest.mark.skipif(not PROMETHEUS, reason="Prometheus is not installed (Debian's package prometheus)")
 def test_prometheus_sees_the_cluster_and_a_node_that_does_not_run(cluster: Site, tmp_path: Path) -> None:
@@ -52,7 +57,9 @@ def test_prometheus_sees_the_cluster_and_a_node_that_does_not_run(cluster: Site,
             assert values("sum(eventstore_cluster_masters)") == ["3"]  # each machine sees one
             rules = [rule for group in ask("rules")["groups"] for rule in group["rules"]]
             assert {rule["health"] for rule in rules} == {"ok"}, rules
-            assert not ask("alerts")["alerts"]
+            wait_for(lambda: list_summaries() == ["The cluster has never been backed up"])
+            cluster.done("playbooks/backup.yml", "-e", f"eventstore_backup_dir={tmp_path}/backups")
+            wait_for(lambda: list_summaries() == ["No backup has ever been verified"])
             cluster.manager("node3").suspend()
             cluster.node("node3").kill()
             wait_for(lambda: "EventStoreNodeDead" in {each["labels"]["alertname"] for each in ask("alerts")["alerts"]})

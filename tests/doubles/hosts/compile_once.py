@@ -9,24 +9,25 @@ from __future__ import annotations
 import _imp
 import marshal
 import os
+import types
 import zipimport
 
 CACHE = "/var/cache/compile-once"
 _compile_source = zipimport._compile_source  # type: ignore[attr-defined]
 
 
-def compile_once(path: str, source: bytes) -> object:
+def compile_once(path: str, source: bytes) -> types.CodeType:
     kept = f"{CACHE}/{_imp.source_hash(0, source).hex()}"
     try:
         with open(kept, "rb") as stream:
-            code = marshal.loads(stream.read())  # noqa: S302 -- only root writes there
+            code: types.CodeType = marshal.loads(stream.read())  # noqa: S302 -- only root writes there
     except (OSError, EOFError, ValueError):
         code = _compile_source(path, source)
         if os.access(CACHE, os.W_OK):
             with open(f"{kept}.{os.getpid()}", "wb") as stream:
                 marshal.dump(code, stream)
             os.replace(stream.name, kept)
-    _imp._fix_co_filename(code, path)
+    _imp._fix_co_filename(code, path)  # type: ignore[attr-defined]
     return code
 
 
