@@ -5,19 +5,19 @@
   ansible.builtin.meta: end_batch
   when: not rolling_patch | bool or services_patched is defined
 
-- name: Ask which node is leader
-  eventstore.cluster.es_gossip_facts:
-    cluster: "{{ preflight_plan.cluster }}"
-    await_election: true
-
-- name: Leave the machine of the leader until last
-  ansible.builtin.meta: end_batch
-  when:
-    - not rolling_last_turn | bool
-    - (ansible_facts.es_gossip.master or {}).host | default('') == inventory_hostname
-
 - name: Work on this machine
   block:
+    - name: Ask which node is leader
+      eventstore.cluster.es_gossip_facts:
+        cluster: "{{ preflight_plan.cluster }}"
+        await_election: true
+
+    - name: Leave the machine of the leader until last
+      ansible.builtin.meta: end_batch
+      when:
+        - not rolling_last_turn | bool
+        - (ansible_facts.es_gossip.master or {}).host | default('') == inventory_hostname
+
     - name: Update this machine
       ansible.builtin.include_role:
         name: eventstore.cluster.services

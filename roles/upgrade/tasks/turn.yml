@@ -5,18 +5,18 @@
   ansible.builtin.meta: end_batch
   when: ansible_check_mode or not __upgrade_waits
 
-- name: Ask which node is leader now
-  eventstore.cluster.es_gossip_facts:
-    cluster: "{{ preflight_plan.cluster }}"
-    await_election: true
-  when: not upgrade_last_turn
-
-- name: Skip this machine if it runs the leader
-  ansible.builtin.meta: end_batch
-  when: not upgrade_last_turn and __upgrade_is_master
-
 - name: Work on this machine
   block:
+    - name: Ask which node is leader now
+      eventstore.cluster.es_gossip_facts:
+        cluster: "{{ preflight_plan.cluster }}"
+        await_election: true
+      when: not upgrade_last_turn
+
+    - name: Skip this machine if it runs the leader
+      ansible.builtin.meta: end_batch
+      when: not upgrade_last_turn and __upgrade_is_master
+
     - name: Restart the services in the new version
       ansible.builtin.import_role:
         name: eventstore.cluster.services
