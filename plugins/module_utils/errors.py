@@ -46,10 +46,10 @@ def sentence(text: str) -> str:
 def problem_places(problems: t.Iterable[ProblemFacts]) -> dict[tuple[str, str, str], list[str]]:
     """Each problem once, as its code and two sentences, with all places that have it."""
     places: dict[tuple[str, str, str], list[str]] = {}
-    for each in problems:
-        where = places.setdefault((each["code"], sentence(each["text"]), sentence(each["hint"])), [])
-        if each.get("where") and each["where"] not in where:
-            where.append(each["where"])
+    for problem in problems:
+        where = places.setdefault((problem["code"], sentence(problem["text"]), sentence(problem["hint"])), [])
+        if problem.get("where") and problem["where"] not in where:
+            where.append(problem["where"])
     return places
 
 

@@ -15,8 +15,8 @@ Spec = t.Mapping[str, t.Mapping[str, t.Any]]
 
 def nearest(key: str, known: t.Iterable[str]) -> str:
     """The known key that is most like this one, whatever its case and punctuation; "" if none is near."""
-    by_letters = {_letters(name): name for name in known}
-    close = difflib.get_close_matches(_letters(key), by_letters, n=1, cutoff=0.6)
+    by_letters = {_normalize(name): name for name in known}
+    close = difflib.get_close_matches(_normalize(key), by_letters, n=1, cutoff=0.6)
     return by_letters[close[0]] if close else ""
 
 
@@ -28,9 +28,11 @@ def unknown(given: object, spec: Spec, place: str, meant: t.Mapping[str, str] | 
     if isinstance(given, (list, tuple)):
         for index, item in enumerate(given):
             yield from unknown(item, spec, f"{place}[{index}]", meant)
-    for key, value in given.items() if isinstance(given, t.Mapping) else ():
+    if not isinstance(given, t.Mapping):
+        return
+    for key, value in given.items():
         if key not in spec:
-            yield _sentence(str(key), spec, place, meant or {})
+            yield _describe_unknown(str(key), spec, place, meant or {})
         elif "options" in spec[key]:
             yield from unknown(value, spec[key]["options"], f"{place}.{key}", meant)
 
@@ -42,7 +44,7 @@ def require_known(sentences: t.Iterable[str]) -> None:
         raise ConfigError(found, hint="Nothing was changed")
 
 
-def _sentence(key: str, spec: Spec, place: str, meant: t.Mapping[str, str]) -> str:
+def _describe_unknown(key: str, spec: Spec, place: str, meant: t.Mapping[str, str]) -> str:
     # In {password:abc} and {password: ab,c}, YAML reads the password or a part of it as a key.
     has_secret = any(option.get("no_log") for option in spec.values())
     word = re.split("[:=]", key)[0] if has_secret else key
@@ -52,7 +54,7 @@ def _sentence(key: str, spec: Spec, place: str, meant: t.Mapping[str, str]) -> s
     return f"{place} has {'an unknown key' if has_secret else 'the unknown key ' + key}: there are {', '.join(spec)}"
 
 
-def _letters(key: str) -> str:
+def _normalize(key: str) -> str:
     return re.sub("[^a-z0-9]", "", key.lower())
 
 

@@ -30,10 +30,10 @@ def path_problem(path: str, *, windows: bool) -> str:
         return f"is {path!r}, with a space at an end"
     if path.startswith("~"):
         return f"is {path!r}, but the server does not expand ~"
-    return _windows_problem(path) if windows else _linux_problem(path)
+    return _check_windows_path(path) if windows else _check_linux_path(path)
 
 
-def _linux_problem(path: str) -> str:
+def _check_linux_path(path: str) -> str:
     if not path.startswith("/"):
         return f"is {path!r}, not an absolute path"
     if ".." in path.split("/"):
@@ -41,7 +41,7 @@ def _linux_problem(path: str) -> str:
     return f"is {path!r}, the whole file system" if not path.strip("/") else ""
 
 
-def _windows_problem(path: str) -> str:
+def _check_windows_path(path: str) -> str:
     if not WINDOWS_ABSOLUTE.match(path):
         return f"is {path!r}, not an absolute path with a drive such as 'd:\\es-data'"
     parts = [part for part in re.split(r"[\\/]", path[3:]) if part]

@@ -183,7 +183,7 @@ def is_supported(version: str) -> bool:
 
 def is_known(version: str) -> bool | None:
     """Whether there is a series of this version; None for one that is later than all that are known."""
-    known, asked = [parse(each)[:2] for each in RELEASES], parse(version)[:2]
+    known, asked = [parse(release)[:2] for release in RELEASES], parse(version)[:2]
     return None if asked > known[-1] else asked in known
 
 

@@ -33,17 +33,17 @@ def problem(free: int, place: str, nodes: int = 1) -> Problem | None:
 def free_in(stats: t.Any) -> int | None:
     """The free bytes of the data's disk, in what a node answers to ``GET /stats``; None where it does not say them."""
     system = stats.get("sys") if isinstance(stats, dict) else None
-    return _free(system.get("drive") if isinstance(system, dict) else None)
+    return _find_free_bytes(system.get("drive") if isinstance(system, dict) else None)
 
 
-def _free(drive: t.Any) -> int | None:
+def _find_free_bytes(drive: t.Any) -> int | None:
     """A dash in the name of a disk makes one more level."""
     if not isinstance(drive, dict):
         return None
     free = drive.get("availableBytes")
     if isinstance(free, int):
         return free
-    return next((each for each in map(_free, drive.values()) if each is not None), None)
+    return next((inner for inner in map(_find_free_bytes, drive.values()) if inner is not None), None)
 
 
 __all__ = ["CHUNK_BYTES", "FULL", "MIB", "NEARLY_FULL", "free_in", "problem"]

@@ -24,7 +24,7 @@ def parse_json(raw: bytes | str) -> t.Any:
     """The value, at most MAX_DEPTH deep, with finite numbers of at most MAX_DIGITS, and text that can be printed."""
     try:
         text = raw.decode("utf-8-sig") if isinstance(raw, bytes) else raw
-        value = json.loads(text, parse_int=_whole, parse_float=_finite, parse_constant=_refuse)
+        value = json.loads(text, parse_int=_parse_integer, parse_float=_parse_finite, parse_constant=_refuse)
         if _SURROGATE.search(text):
             json.dumps(value, ensure_ascii=False).encode()  # half of a pair cannot be printed or logged
     except RecursionError:
@@ -35,7 +35,7 @@ def parse_json(raw: bytes | str) -> t.Any:
         raise FormatError(str(error)) from None
     level = [value]
     for _depth in range(MAX_DEPTH):
-        level = [inner for outer in level for inner in _inside(outer)]
+        level = [inner for outer in level for inner in _list_children(outer)]
         if not level:
             return value
     raise FormatError("it is nested too deep")
@@ -54,19 +54,19 @@ def printable(text: str, limit: int = 200) -> str:
     return shown if len(text) <= limit else f"{shown}..."
 
 
-def _inside(value: object) -> t.Iterable[t.Any]:
+def _list_children(value: object) -> t.Iterable[t.Any]:
     if isinstance(value, dict):
         return value.values()
     return value if isinstance(value, list) else ()
 
 
-def _whole(text: str) -> int:
+def _parse_integer(text: str) -> int:
     if len(text) > MAX_DIGITS:
         raise FormatError(f"a number has {len(text)} digits")
     return int(text)
 
 
-def _finite(text: str) -> float:
+def _parse_finite(text: str) -> float:
     if len(text) > MAX_DIGITS or not math.isfinite(float(text)):
         raise FormatError(f"the number {text[:MAX_DIGITS]} is too long")
     return float(text)

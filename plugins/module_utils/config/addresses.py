@@ -99,8 +99,11 @@ def listeners(options: Options) -> list[tuple[str, str, int]]:
     found = []
     for name, port in ports(options).items():
         if name in _SIDES and port.ip in options:
-            read = sorted(_read(prefixes(options, _SIDES[name])), key=lambda each: not _answers(each, options[port.ip]))
-            found += [(name, _ip_of(each, options[port.ip]), each.port) for each in read]
+            own_ip = options[port.ip]
+            parsed = sorted(
+                _parse_prefixes(prefixes(options, _SIDES[name])), key=lambda prefix: not _answers(prefix, own_ip)
+            )
+            found += [(name, _choose_ip(prefix, own_ip), prefix.port) for prefix in parsed]
         elif options.get(name):
             found.append((name, options[port.ip], options[name]))
     return list(dict.fromkeys(found))
@@ -135,14 +138,16 @@ def known_as(options: Options) -> frozenset[Endpoint]:
     names = http_ports(options)
     found = {Endpoint(ip, port) for name, ip, port in listeners(options) if name in names}
     found |= {for_clients(options), *(advertised(options, name) for name in names)}
-    return frozenset(each for each in found if not is_any(each.host))
+    return frozenset(endpoint for endpoint in found if not is_any(endpoint.host))
 
 
 def asked(options: Options, name: str) -> Endpoint:
     """Where the collection itself asks: at the server's own address, or if it does not answer there the advertised."""
     own = [Endpoint(ip, port) for option, ip, port in listeners(options) if option == name]
     side = _SIDES.get(name)
-    answering = [each for each in own if not is_any(each.host) and (not side or answers_to(options, side, *each))]
+    answering = [
+        endpoint for endpoint in own if not is_any(endpoint.host) and (not side or answers_to(options, side, *endpoint))
+    ]
     return answering[0] if answering else advertised(options, name)
 
 
@@ -152,7 +157,7 @@ def prefixes(options: Options, side: str) -> list[str]:
     ip, port = options[f"{side}Ip"], options[f"{side}HttpPort"]
     if not options.get("AddInterfacePrefixes", True):
         return given
-    if not any(is_any(options[f"{each}Ip"]) for each in SIDES):
+    if not any(is_any(options[f"{any_side}Ip"]) for any_side in SIDES):
         given += [f"http://{ip}:{port}/", *([f"http://localhost:{port}/"] if ip == "127.0.0.1" else [])]
     elif is_any(ip):  # and where only the other side is, this one gets none (KurrentDB#790)
         given.append(f"http://*:{port}/")
@@ -161,7 +166,9 @@ def prefixes(options: Options, side: str) -> list[str]:
 
 def answers_to(options: Options, side: str, host: str, port: int | None = None) -> bool:
     """Whether a request with this host in its Host header is answered, and not with 400 Invalid host."""
-    return any(_answers(each, host) and port in (None, each.port) for each in _read(prefixes(options, side)))
+    return any(
+        _answers(prefix, host) and port in (None, prefix.port) for prefix in _parse_prefixes(prefixes(options, side))
+    )
 
 
 def _answers(prefix: Endpoint, host: str) -> bool:
@@ -184,7 +191,7 @@ def refused_prefixes(options: Options, side: str) -> dict[str, str]:
     return {text: why for text, why in problems.items() if why}
 
 
-def _read(texts: t.Iterable[str]) -> t.Iterator[Endpoint]:
+def _parse_prefixes(texts: t.Iterable[str]) -> t.Iterator[Endpoint]:
     """Prefixes, as HttpListener and http.sys take them; the host is ``*`` or ``+`` where one answers to any name."""
     for text in texts:
         match = None if prefix_problem(text) else _PREFIX.fullmatch(text)
@@ -193,7 +200,7 @@ def _read(texts: t.Iterable[str]) -> t.Iterator[Endpoint]:
             yield Endpoint(match[1].lower(), int(match[2] or default))
 
 
-def _ip_of(prefix: Endpoint, own: str) -> str:
+def _choose_ip(prefix: Endpoint, own: str) -> str:
     try:
         return str(ipaddress.IPv4Address(prefix.host))
     except ValueError:

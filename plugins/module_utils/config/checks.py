@@ -45,10 +45,11 @@ def check(
         option = options.find(name)
         if isinstance(given, dict) and not option:
             wrong = "" if permits else options.section_problem(name)
-            problems += [f"{name}: has settings below it, but is {wrong}"] if wrong else []
+            if wrong:
+                problems.append(f"{name}: has settings below it, but is {wrong}")
             values[name] = given
             continue
-        why = _why_unknown(options, name, option)
+        why = _explain_unknown(options, name, option)
         if why and (option or not permits):
             unknown[name] = why
         written = option.name if option else name
@@ -62,11 +63,15 @@ def check(
     # If another option is wrong too, unknown names are always reported: both may be slips of the same hand.
     if problems or refuse_unknown:
         problems = [*unknown.values(), *problems]
-    if len(problems) > 1:
-        problems = [f"{number}) {problem}" for number, problem in enumerate(problems, 1)]
     if problems:
-        raise ConfigError(" ".join(problems), where=where)
+        raise ConfigError(_join_problems(problems), where=where)
     return Checked(values, unknown)
+
+
+def _join_problems(problems: t.Sequence[str]) -> str:
+    if len(problems) == 1:
+        return problems[0]
+    return " ".join(f"{number}) {problem}" for number, problem in enumerate(problems, 1))
 
 
 def _permits_unknown(options: OptionSet, wanted: t.Mapping[str, object]) -> bool:
@@ -76,7 +81,7 @@ def _permits_unknown(options: OptionSet, wanted: t.Mapping[str, object]) -> bool
     )
 
 
-def _why_unknown(options: OptionSet, name: str, option: Option | None) -> str:
+def _explain_unknown(options: OptionSet, name: str, option: Option | None) -> str:
     if option:
         return f"{name} is an option of the built-in manager, but not of the vendor's" if option.builtin else ""
     meant = renamed_options.meant(options, name)

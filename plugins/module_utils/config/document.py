@@ -84,30 +84,42 @@ def read(text: str, *, where: str, keyed: bool = False) -> Document:
             "expected lines of the form 'Option: value'; the server crashes on a list, a single value or nothing",
             where=f"{where}, line {root.start_mark.line + 1}",
         )
-    for each in roots[:1] if keyed else roots:
-        _refuse_unread(each, where, keyed=keyed)
+    _refuse_unread(root, where, keyed=keyed)
+    if not keyed:
+        for later_root in roots[1:]:
+            _refuse_unread(later_root, where, keyed=keyed)
     items = []
     ignored = []
     sections = []
     for key, value in root.value:
-        line = key.start_mark.line + 1
-        entries = value.value if keyed and isinstance(value, yaml.SequenceNode) else ()
-        if isinstance(value, yaml.MappingNode) or any(not isinstance(each, yaml.ScalarNode) for each in entries):
-            sections.append((str(key.value), line))
+        if not _is_section(value, keyed=keyed):
+            items.append(_read_item(key, value, where, keyed=keyed))
             continue
-        last = value.value[-1] if isinstance(value, yaml.SequenceNode) and value.value else value
-        end = (value if isinstance(value, yaml.SequenceNode) and value.flow_style else last).end_mark
-        # A block scalar ends where the next line begins.
-        last_line = end.line if end.column == 0 and end.line >= line else end.line + 1
-        items.append(Item(key.value, _raw(key, value, where, keyed=keyed), line, last_line, end.column))
-    if not keyed:
-        ignored = [
-            f"{where}, line {line}: {name} has nested settings, which the server skips" for name, line in sections
-        ]
+        line = key.start_mark.line + 1
+        sections.append((str(key.value), line))
+        if not keyed:
+            ignored.append(f"{where}, line {line}: {key.value} has nested settings, which the server skips")
     if len(roots) > 1:
         line = roots[1].start_mark.line + 1
         ignored.append(f"{where}, line {line}: a second document begins, and the server reads only the first")
     return Document(where, tuple(items), tuple(ignored), tuple(sections))
+
+
+def _is_section(value: t.Any, *, keyed: bool) -> bool:
+    """Tell whether a YAML node holds nested settings: a mapping, or from 21.6 on a list of more than scalars."""
+    if keyed and isinstance(value, yaml.SequenceNode):
+        return any(not isinstance(child, yaml.ScalarNode) for child in value.value)
+    return isinstance(value, yaml.MappingNode)
+
+
+def _read_item(key: t.Any, value: t.Any, where: str, *, keyed: bool) -> Item:
+    """Read one option from its YAML nodes, with the place at which its value ends."""
+    line = key.start_mark.line + 1
+    is_block_list = isinstance(value, yaml.SequenceNode) and value.value and not value.flow_style
+    end = value.value[-1].end_mark if is_block_list else value.end_mark
+    # A block scalar ends where the next line begins.
+    last_line = end.line if end.column == 0 and end.line >= line else end.line + 1
+    return Item(key.value, _read_raw(key, value, where, keyed=keyed), line, last_line, end.column)
 
 
 def _compose(text: str, where: str) -> list[t.Any]:
@@ -169,7 +181,7 @@ def _refuse_unread(root: t.Any, where: str, *, keyed: bool) -> None:
             nodes += [(key, flow), (value, flow)]
 
 
-def _raw(key: t.Any, value: t.Any, where: str, *, keyed: bool) -> str | tuple[str, ...]:
+def _read_raw(key: t.Any, value: t.Any, where: str, *, keyed: bool) -> str | tuple[str, ...]:
     if isinstance(value, yaml.ScalarNode):
         return "" if keyed and value.tag == "tag:yaml.org,2002:null" else str(value.value)
     for entry in value.value:
@@ -197,7 +209,7 @@ def read_written(text: str, *, where: str, keyed: bool) -> Document:
     return Document(where, (), ()) if is_blank(text) else read(text, where=where, keyed=keyed)
 
 
-def _as_texts(text: str) -> dict[t.Any, t.Any] | None:
+def _load_strings(text: str) -> dict[t.Any, t.Any] | None:
     """What a file holds, each value as it is written; None if it is no YAML."""
     try:
         data = yaml.load(text, yaml.BaseLoader)  # noqa: S506 (it makes nothing but texts)
@@ -208,18 +220,18 @@ def _as_texts(text: str) -> dict[t.Any, t.Any] | None:
 
 def secrets(text: str) -> set[str]:
     """The secrets in a file, to be masked in every text; none of one that is no YAML."""
-    return texts(options=_as_texts(text) or {})
+    return texts(options=_load_strings(text) or {})
 
 
 def has_secret(text: str) -> bool:
     """Whether a file holds any, other than in its comments."""
-    data = _as_texts(text)
+    data = _load_strings(text)
     return tells_of_secret(text) if data is None else bool(parted(data)[1])
 
 
 def mask(text: str) -> str:
     """A file without its secrets: where it has any, each option in the form of ``to_text``, below the comments."""
-    data = _as_texts(text)
+    data = _load_strings(text)
     if data is None:
         return _NOT_SHOWN if tells_of_secret(text) else text
     shown, hidden = parted(data)
@@ -242,16 +254,16 @@ def to_text(checked: t.Mapping[str, Value], *, header: str = "") -> str:
 def entry(name: str, value: t.Any) -> str:
     """One option as it stands in a file."""
     text = str(value).lower() if isinstance(value, bool) else str(value)
-    if isinstance(value, dict) or (isinstance(value, list) and any(isinstance(each, dict) for each in value)):
+    if isinstance(value, dict) or (isinstance(value, list) and any(isinstance(element, dict) for element in value)):
         text = json.dumps(value)  # a section in one line, which is YAML too
     elif isinstance(value, (tuple, list)):
-        text = f"[{', '.join(_quoted(str(each)) for each in value)}]"
+        text = f"[{', '.join(_quote(str(element)) for element in value)}]"
     elif not _PLAIN.fullmatch(text):
-        text = _quoted(text)
+        text = _quote(text)
     return f"{name}: {text}"
 
 
-def _quoted(text: str) -> str:
+def _quote(text: str) -> str:
     return "'" + text.replace("'", "''") + "'"
 
 

@@ -86,9 +86,9 @@ class Layers:
 
     def effective(self) -> Effective:
         groups: dict[str, list[Given]] = {}
-        for each in self.given:
-            groups.setdefault(each.option.name, []).append(each)
-        settings = {option.name: self._setting(option, groups.get(option.name, [])) for option in self.options}
+        for given in self.given:
+            groups.setdefault(given.option.name, []).append(given)
+        settings = {option.name: self._choose_setting(option, groups.get(option.name, [])) for option in self.options}
         for old in list(settings.values()):
             new = settings.get(old.option.renamed)
             # An old name counts while the new one has its default, in any layer (measured on 23.10.6 and 24.10.4).
@@ -102,16 +102,16 @@ class Layers:
                 settings[new.option.name] = replace(old, option=new.option, hides=new.hides)
         return Effective(self.options, settings, self.ignored)
 
-    def _setting(self, option: Option, given: list[Given]) -> Setting:
+    def _choose_setting(self, option: Option, given: list[Given]) -> Setting:
         if not given:
             raw = "" if option.default in (None, ()) else str(option.default)
             return Setting(option, t.cast("Value", option.default), raw, DEFAULT)
         *hidden, winner = given
         hidden.reverse()
         self.ignored += [
-            f"{each.where}: ignored, as {winner.where} gives {option.name}, too"
-            for each in hidden
-            if each.source == winner.source
+            f"{loser.where}: ignored, as {winner.where} gives {option.name}, too"
+            for loser in hidden
+            if loser.source == winner.source
         ]
         try:
             value = values.parse(option, winner.text, self.options.traits)
@@ -119,7 +119,7 @@ class Layers:
             raise Refused(error.problem, where=winner.where, hint=error.hint, option=option.name) from None
         if option.type == "bool" and not self.options.keyed and winner.text.lower() not in ("true", "false", "1", "0"):
             self.ignored.append(f"{winner.where}: {winner.text!r} is true for the server; only false and 0 are false")
-        return Setting(option, value, winner.raw, winner.source, tuple((each.source, each.raw) for each in hidden))
+        return Setting(option, value, winner.raw, winner.source, tuple((loser.source, loser.raw) for loser in hidden))
 
 
 __all__ = ["DEFAULT", "Effective", "Given", "Layers", "Refused", "Setting"]

@@ -34,16 +34,16 @@ def read(
 ) -> None:
     """Add what the text of a file, the environment and the command line give."""
     if file is not None:
-        _file(layers, file, where)
-    _environment(layers, environment)
-    _command_line(layers, arguments)
+        _read_file(layers, file, where)
+    _read_environment(layers, environment)
+    _read_command_line(layers, arguments)
 
 
 def config_file(options: OptionSet, arguments: t.Sequence[str], environment: t.Mapping[str, str]) -> str | None:
     """The file that the command line chooses, or the environment."""
     layers = Layers(options)
     read(layers, None, "", environment, arguments)
-    chosen = [each.text for each in layers.given if each.option.name == "Config"]
+    chosen = [given.text for given in layers.given if given.option.name == "Config"]
     return chosen[-1] if chosen else None
 
 
@@ -56,36 +56,52 @@ def other_options(options: OptionSet, home: str) -> t.Iterator[Problem]:
         return
     roots = [_ROOTS[prefix] for prefix in options.traits.prefixes]
     folders = dict.fromkeys((home, "/etc/eventstore", os.path.dirname(options.traits.config)))
-    for path in (path for folder in folders for path in sorted(glob.glob(f"{glob.escape(folder)}/config/*.json"))):
-        try:
-            content = json.loads(Path(path).read_text("utf-8-sig", "replace"))
-        except ValueError as error:
-            yield Problem("other-options", f"not valid JSON: {error}", "Correct the file, or remove it", path)
-            continue
-        for root, inside in content.items() if isinstance(content, dict) else ():
-            # Servers of the new name take names without a root, too.
-            named = inside if root.lower() in roots else {root: inside} if len(roots) > 1 else {}
-            for name, value in named.items() if isinstance(named, dict) else ():
-                option = _option(options, name)
-                if (
-                    option.name.lower() == name.lower()
-                    if option
-                    else not isinstance(value, (dict, list)) and ":" not in name
-                ):
-                    yield Problem(
-                        "other-options",
-                        "every node of this machine reads this option, and most versions prefer it to the node's own "
-                        "file",
-                        "Remove it there, and set it in eventstore_database_options",
-                        f"{path}, {name}",
-                    )
+    for folder in folders:
+        for path in sorted(glob.glob(f"{glob.escape(folder)}/config/*.json")):
+            yield from _check_json_file(options, path, roots)
+
+
+def _check_json_file(options: OptionSet, path: str, roots: t.Sequence[str]) -> t.Iterator[Problem]:
+    try:
+        content = json.loads(Path(path).read_text("utf-8-sig", "replace"))
+    except ValueError as error:
+        yield Problem("other-options", f"not valid JSON: {error}", "Correct the file, or remove it", path)
+        return
+    for name, value in _list_json_settings(content, roots):
+        if _is_read_as_option(options, name, value):
+            yield Problem(
+                "other-options",
+                "every node of this machine reads this option, and most versions prefer it to the node's own file",
+                "Remove it there, and set it in eventstore_database_options",
+                f"{path}, {name}",
+            )
+
+
+def _list_json_settings(content: object, roots: t.Sequence[str]) -> t.Iterator[tuple[str, object]]:
+    """Yield the name and the value of each setting that the server reads from a JSON file."""
+    if not isinstance(content, dict):
+        return
+    for key, value in content.items():
+        if key.lower() in roots:
+            if isinstance(value, dict):
+                yield from value.items()
+        elif len(roots) > 1:  # KurrentDB takes names without a root, too
+            yield key, value
+
+
+def _is_read_as_option(options: OptionSet, name: str, value: object) -> bool:
+    """Tell whether the server takes a JSON setting for an option, known or not, rather than for a section."""
+    option = _find_option(options, name)
+    if option:
+        return option.name.lower() == name.lower()
+    return not isinstance(value, (dict, list)) and ":" not in name
 
 
 def _has_sections(options: OptionSet) -> bool:
     return options.traits.reader == server_traits.SECTIONS
 
 
-def _option(options: OptionSet, name: str) -> Option | None:
+def _find_option(options: OptionSet, name: str) -> Option | None:
     return options.find(re.sub("[-_]", "", name.rpartition(":")[2]))
 
 
@@ -96,7 +112,7 @@ def _add_section(layers: Layers, name: str, where: str) -> None:
         layers.ignored.append(f"{where}: the server passes over it and what is below it: {problem}")
 
 
-def _file(layers: Layers, text: str, where: str) -> None:
+def _read_file(layers: Layers, text: str, where: str) -> None:
     has_sections = _has_sections(layers.options)
     read = document.read(text.removeprefix("\ufeff"), where=where, keyed=True)
     layers.ignored += read.ignored
@@ -104,7 +120,7 @@ def _file(layers: Layers, text: str, where: str) -> None:
         _add_section(layers, name, f"{where}, line {line}, {name}")
     for item in read.items:
         place = f"{where}, line {item.line}, {item.key}"
-        option = _option(layers.options, item.key)
+        option = _find_option(layers.options, item.key)
         if item.key.lower() == "config":
             layers.ignored.append(f"{place}: not followed; --config or the environment chooses the file")
         elif option and option.name.lower() == item.key.lower():
@@ -121,14 +137,14 @@ def _file(layers: Layers, text: str, where: str) -> None:
             layers.unknown.append((item.key, place))
 
 
-def _environment(layers: Layers, environment: t.Mapping[str, str]) -> None:
+def _read_environment(layers: Layers, environment: t.Mapping[str, str]) -> None:
     has_sections, prefixes = _has_sections(layers.options), layers.options.traits.prefixes
     for prefix, variable in ((prefix, variable) for prefix in reversed(prefixes) for variable in environment):
         if not variable.upper().startswith(prefix):
             continue
         where = f"environment variable {variable}"
         name = variable[len(prefix) :].lstrip("_")
-        option = _option(layers.options, name)
+        option = _find_option(layers.options, name)
         if not has_sections and not variable.startswith(prefix):
             layers.ignored.append(f"{where}: not read; the server wants the prefix {prefix} in capital letters")
         elif has_sections and "__" in name:
@@ -140,11 +156,11 @@ def _environment(layers: Layers, environment: t.Mapping[str, str]) -> None:
             layers.unknown.append(("".join(map(str.capitalize, name.split("_"))), where))
 
 
-def _command_line(layers: Layers, arguments: t.Sequence[str]) -> None:
+def _read_command_line(layers: Layers, arguments: t.Sequence[str]) -> None:
     has_sections = _has_sections(layers.options)
     roots = [_ROOTS[prefix] for prefix in layers.options.traits.prefixes]
     given = []
-    for name, value in _words(arguments):
+    for name, value in _split_arguments(arguments):
         where = f"command line, {name}"
         root, colon, inner = name.partition(":") if has_sections else ("", "", "")
         bare = inner if colon else name
@@ -159,10 +175,10 @@ def _command_line(layers: Layers, arguments: t.Sequence[str]) -> None:
         else:
             layers.unknown.append((bare, where))
     # With the old root they are weaker, wherever they are.
-    layers.given += sorted(given, key=lambda each: each.source != OLD_COMMAND_LINE)
+    layers.given += sorted(given, key=lambda setting: setting.source != OLD_COMMAND_LINE)
 
 
-def _words(arguments: t.Sequence[str]) -> t.Iterator[tuple[str, str | None]]:
+def _split_arguments(arguments: t.Sequence[str]) -> t.Iterator[tuple[str, str | None]]:
     """Name and value of each option; None for a word that the server passes over."""
     if "" in arguments:
         raise ConfigError("an empty argument; the server crashes", where="command line", hint="Remove it")

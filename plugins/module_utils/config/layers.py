@@ -50,13 +50,13 @@ def effective(
         keyed.read(layers, file, file_name or "the configuration file", environment or {}, arguments)
     else:
         if file is not None:
-            _file(layers, file, file_name)
-        _environment(layers, environment or {})
-        _command_line(layers, arguments)
+            _read_file(layers, file, file_name)
+        _read_environment(layers, environment or {})
+        _read_command_line(layers, arguments)
     result = layers.effective()
     if not result.value("Help") and not result.value("Version"):
         if layers.unknown and not ("AllowUnknownOptions" in result and result.value("AllowUnknownOptions")):
-            raise _unknown(options, layers.unknown)
+            raise _build_unknown_error(options, layers.unknown)
         result.ignored += tuple(
             f"{where}: no option that {options.version} knows; AllowUnknownOptions lets the server pass over it"
             for _name, where in layers.unknown
@@ -65,9 +65,9 @@ def effective(
     return result
 
 
-def _unknown(options: OptionSet, unknown: t.Sequence[tuple[str, str]]) -> Refused:
+def _build_unknown_error(options: OptionSet, unknown: t.Sequence[tuple[str, str]]) -> Refused:
     meant = [renamed_options.meant(options, name) for name, _where in unknown]
-    told = [f"nor is {where}{f'; {each}' if each else ''}" for (_name, where), each in zip(unknown, meant)]
+    told = [f"nor is {where}{f'; {advice}' if advice else ''}" for (_name, where), advice in zip(unknown, meant)]
     told[0] = f"not an option of a {options.kind} node {options.version}{f'; {meant[0]}' if meant[0] else ''}"
     hint = f"Correct or remove it{', or set AllowUnknownOptions' if options.find('AllowUnknownOptions') else ''}"
     names = tuple(name for name, _where in unknown)
@@ -80,14 +80,14 @@ def config_file(
     """The file that ``--config`` on the command line chooses; from 21.6 on a variable of the environment can too."""
     if options.keyed:
         return keyed.config_file(options, arguments, environment or {})
-    for name, value in _words(options, arguments):
+    for name, value in _split_arguments(options, arguments):
         # The server looks the word up before it removes dashes: --con-fig sets the option and chooses no file.
         if name.lower() == "config" and value not in (None, "", "+", "-"):
             return value
     return None
 
 
-def _file(layers: Layers, text: str, file_name: str) -> None:
+def _read_file(layers: Layers, text: str, file_name: str) -> None:
     options, where = layers.options, file_name or "the configuration file"
     found = document.read(text, where=where)
     layers.ignored += found.ignored
@@ -106,7 +106,7 @@ def _file(layers: Layers, text: str, file_name: str) -> None:
         layers.given.append(Given(config, file_name, file_name, CONFIG_FILE, where))
 
 
-def _environment(layers: Layers, environment: t.Mapping[str, str]) -> None:
+def _read_environment(layers: Layers, environment: t.Mapping[str, str]) -> None:
     options = layers.options
     names = {option.environment_name: option for option in options}
     for variable, text in environment.items():
@@ -141,10 +141,10 @@ def reference(version: str, text: str) -> str:
     return match[1] if match else ""
 
 
-def _command_line(layers: Layers, arguments: t.Sequence[str]) -> None:
+def _read_command_line(layers: Layers, arguments: t.Sequence[str]) -> None:
     names = set()
     given = []
-    for name, value in _words(layers.options, arguments):
+    for name, value in _split_arguments(layers.options, arguments):
         where = f"command line, --{name.partition('=')[0]}"  # with one dash and =, the value is a part of the name
         option = layers.options.find(name)
         if value is None:
@@ -170,7 +170,7 @@ def _command_line(layers: Layers, arguments: t.Sequence[str]) -> None:
     layers.given += reversed(given)  # of two spellings the first one counts
 
 
-def _words(options: OptionSet, arguments: t.Sequence[str]) -> t.Iterator[tuple[str, str | None]]:
+def _split_arguments(options: OptionSet, arguments: t.Sequence[str]) -> t.Iterator[tuple[str, str | None]]:
     """Name and value of each option; None for a word that the server passes over.
 
     Source: CommandLine.cs; 3.4.0 was measured to do the same.

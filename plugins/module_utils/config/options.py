@@ -141,7 +141,7 @@ def option_set(kind: str, version: str) -> OptionSet:
             hint="Give kind: database, or a version from 3.x to 5.x",
         )
     there = (option for option in table(kind) if _has(option, version) is not False)
-    return OptionSet(kind, version, (_in_version(option, version) for option in there))
+    return OptionSet(kind, version, (_adapt_to_version(option, version) for option in there))
 
 
 @functools.cache
@@ -152,12 +152,12 @@ def table(kind: str) -> tuple[Option, ...]:
     if kind == "manager":
         return _MANAGER
     return tuple(
-        Option(name, type_, _no_list(default), **{fact: _no_list(value) for fact, value in more.items()})
+        Option(name, type_, _freeze(default), **{fact: _freeze(value) for fact, value in more.items()})
         for name, type_, default, more in node_options_generated.OPTIONS
     )
 
 
-def _no_list(value: t.Any) -> t.Any:
+def _freeze(value: t.Any) -> t.Any:
     return tuple(value) if isinstance(value, list) else value
 
 
@@ -165,7 +165,7 @@ def _has(option: Option, version: str) -> bool | None:
     return server_traits.has(version, option.since, after=option.after, until=option.until, earlier=option.earlier)
 
 
-def _in_version(option: Option, version: str) -> Option:
+def _adapt_to_version(option: Option, version: str) -> Option:
     if option.change == "reload" and server_traits.traits(version).managers:
         option = replace(option, change="restart")
     for since, default in option.later.items():

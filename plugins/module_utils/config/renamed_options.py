@@ -44,19 +44,19 @@ def present(options: OptionSet, name: str) -> tuple[Option | None, bool]:
         option = options.find({flat(old): new, flat(new): old}.get(flat(name), ""))
         if option:
             return option, True
-    there = [option for each in _names().get(flat(name), (name,)) if (option := options.find(each))]
+    there = [option for alias in _group_names().get(flat(name), (name,)) if (option := options.find(alias))]
     certain = [option for option in there if not options.doubt(option)]
     return next(iter([*certain, *there]), None), False
 
 
 @functools.cache
-def _names() -> dict[str, tuple[str, ...]]:
+def _group_names() -> dict[str, tuple[str, ...]]:
     """Each name, as of ``flat`` -> all names of the same option, the newest first."""
     found = {}
     for old in table("database"):
         if old.renamed:
             group = (old.renamed, old.name, *(legacy for legacy, new in _RENAMED.items() if new == old.name))
-            found.update({flat(each): group for each in group})
+            found.update({flat(alias): group for alias in group})
     return found
 
 
@@ -71,12 +71,12 @@ def meant(options: OptionSet, name: str, spell: t.Callable[[Option], str] = lamb
         return f"it is one of a {other_kind} node"
     known = _find(table("database")[:: -1 if options.traits.managers else 1], name)  # those up to 5.x are the last
     if not known:
-        close = difflib.get_close_matches(flat(name), [flat(each.name) for each in options], 1)
+        close = difflib.get_close_matches(flat(name), [flat(candidate.name) for candidate in options], 1)
         nearest = options.find(close[0]) if close else None
         return f"did you mean {spell(nearest)}?" if nearest else ""
     when = f"it was removed after {known.until}"
     if not server_traits.has(options.version, known.since):
-        patches = "".join(f", in {each.rpartition('.')[0]} from {each} on" for each in known.earlier)
+        patches = "".join(f", in {patch.rpartition('.')[0]} from {patch} on" for patch in known.earlier)
         when = f"it is available from {known.since} on{patches}"
     return f"{when}{f'; {_INSTEAD[known.name]}' if known.name in _INSTEAD else ''}"
 

@@ -38,9 +38,9 @@ _PREFIXED = re.compile("(?:EVENTSTORE_|KURRENTDB_)(.+)", re.IGNORECASE)
 
 def is_secret_option(name: str) -> bool:
     """Whether an option of the server, or what is probably meant to be one, holds a secret."""
-    known = _KNOWN.get(_key(name))
+    known = _KNOWN.get(_normalize(name))
     if known is None and not _TELLING.search(name):
-        close = difflib.get_close_matches(_key(name), _KNOWN, 1, cutoff=0.9)
+        close = difflib.get_close_matches(_normalize(name), _KNOWN, 1, cutoff=0.9)
         known = _KNOWN[close[0]] if close else bool(_SOUNDING.search(name))
     return known is not False
 
@@ -58,10 +58,10 @@ def tells_of_secret(name: str) -> bool:
 
     Not AuthorizationType and the like: its value, internal, is in many a text that is no secret.
     """
-    return bool(_TELLING.search(name) or _SOUNDING.search(name)) and _KNOWN.get(_key(name)) is not False
+    return bool(_TELLING.search(name) or _SOUNDING.search(name)) and _KNOWN.get(_normalize(name)) is not False
 
 
-def _key(name: str) -> str:
+def _normalize(name: str) -> str:
     """An option's name in a file, on a command line or as a variable, in one form."""
     prefixed = _PREFIXED.fullmatch(name)
     return re.sub("[-_]", "", prefixed[1] if prefixed else name).lower()
@@ -76,10 +76,10 @@ def parted(options: t.Mapping[t.Any, t.Any], instead: str | None = MASK) -> tupl
 
     def part(value: t.Any, place: list[str]) -> t.Any:
         if isinstance(value, dict):
-            found = {str(name): part(each, [*place, str(name)]) for name, each in value.items()}
-            return {name: each for name, each in found.items() if each is not None} or None
-        if isinstance(value, list) and any(isinstance(each, dict) for each in value):
-            return [part(each, [*place, str(number)]) for number, each in enumerate(value)]
+            found = {str(name): part(inner, [*place, str(name)]) for name, inner in value.items()}
+            return {name: inner for name, inner in found.items() if inner is not None} or None
+        if isinstance(value, list) and any(isinstance(item, dict) for item in value):
+            return [part(item, [*place, str(number)]) for number, item in enumerate(value)]
         if not _is_secret(place, value):
             return value
         secrets[":".join(place)] = value
@@ -113,7 +113,7 @@ def texts(
         prefixed = _PREFIXED.fullmatch(name)
         if tells_of_secret(name) or (prefixed and is_secret_option(prefixed[1])):
             values.append(value)
-    found = {str(each) for value in values for each in (value if isinstance(value, (list, tuple)) else [value])}
+    found = {str(item) for value in values for item in (value if isinstance(value, (list, tuple)) else [value])}
     return {text for text in found | secrets_in(command) if len(text) > 3}  # a shorter one is in every text
 
 
@@ -147,11 +147,14 @@ def secrets_in(command: t.Sequence[str]) -> set[str]:
 def concealed(command: t.Sequence[str]) -> list[str]:
     """A command line without them: everybody may read what a log, a message or a file of this collection says."""
     hidden = secrets_in(command)
-    parts = (word.partition("=") for word in command)
-    return [
-        MASK if "".join(part) in hidden else f"{part[0]}={MASK}" if part[2] in hidden else "".join(part)
-        for part in parts
-    ]
+    return [_mask_word(word, hidden) for word in command]
+
+
+def _mask_word(word: str, secrets: t.Container[str]) -> str:
+    if word in secrets:
+        return MASK
+    name, _equals, value = word.partition("=")
+    return f"{name}={MASK}" if value in secrets else word
 
 
 def without_credentials(url: str) -> str:
@@ -172,14 +175,14 @@ def has_credentials(url: str) -> bool:
 def redacted(value: t.Any, secrets: t.Collection[str]) -> t.Any:
     """A result, or any part of one, with each secret replaced wherever it is in a text or a number."""
     if isinstance(value, dict):
-        return {name: redacted(each, secrets) for name, each in value.items()}
+        return {name: redacted(inner, secrets) for name, inner in value.items()}
     if isinstance(value, (list, tuple)):
-        return [redacted(each, secrets) for each in value]
+        return [redacted(item, secrets) for item in value]
     if isinstance(value, (int, float)) and not isinstance(value, bool):
         return MASK if redacted(str(value), secrets) != str(value) else value
     if isinstance(value, str):
-        for each in sorted(filter(None, secrets), key=len, reverse=True):
-            value = value.replace(each, MASK)
+        for secret in sorted(filter(None, secrets), key=len, reverse=True):
+            value = value.replace(secret, MASK)
     return value
 
 
@@ -189,7 +192,7 @@ def shown(arguments: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     if isinstance(found.get("options"), dict):
         found["options"] = parted(found["options"])[0]
     if isinstance(found.get("files"), list):
-        found["files"] = [shown(each) if isinstance(each, dict) else each for each in found["files"]]
+        found["files"] = [shown(file) if isinstance(file, dict) else file for file in found["files"]]
     if isinstance(found.get("arguments"), list):
         found["arguments"] = concealed([*map(str, found["arguments"])])
     if isinstance(found.get("environment"), dict):

@@ -24,26 +24,26 @@ _CERTIFICATES = ("CertificateStoreLocation", "CertificateStoreName", "Certificat
 
 def check(effective: Effective) -> None:
     """``Refused`` for the first thing that stops a start."""
-    of_nodes = _until_5 if effective.options.traits.managers else _from_20
-    findings = _ports if effective.options.kind == "manager" else of_nodes
+    of_nodes = _check_until_5 if effective.options.traits.managers else _check_from_20
+    findings = _check_ports if effective.options.kind == "manager" else of_nodes
     for name, problem, hint in findings(effective, effective.value):
         raise Refused(problem, where=f"{name} ({effective[name].source})", hint=hint, option=name)
 
 
-def _ports(effective: Effective, _value: Value) -> t.Iterator[Finding]:
+def _check_ports(effective: Effective, _value: Value) -> t.Iterator[Finding]:
     for name, setting in effective.items():
         if "Port" in name and isinstance(setting.value, int) and not 0 <= setting.value <= 65535:
             yield name, f"is {setting.value}, which is not a port", "Write a number from 1 to 65535"
 
 
-def _until_5(effective: Effective, value: Value) -> t.Iterator[Finding]:
-    yield from _ports(effective, value)
+def _check_until_5(effective: Effective, value: Value) -> t.Iterator[Finding]:
+    yield from _check_ports(effective, value)
     if not value("Db"):
         yield "Db", "is empty, so the server crashes", "Write the directory of the data"
     for name in ("Db", "Log"):
         if value(name).startswith("~") and not value("Force"):
             yield name, "begins with ~, which the server refuses", "Write the absolute path"
-    yield from _seeds(effective, value)
+    yield from _check_seeds(effective, value)
     internal_tls = value("UseInternalSsl") and value("IntSecureTcpPort")
     if value("UseInternalSsl") and not (internal_tls and value("SslTargetHost") not in ("", "n/a")):
         yield "UseInternalSsl", "is true without SslTargetHost or without IntSecureTcpPort", "Set both"
@@ -58,7 +58,7 @@ def _until_5(effective: Effective, value: Value) -> t.Iterator[Finding]:
         yield "DisableInsecureTCP", problem, "Set all three"
 
 
-def _seeds(effective: Effective, value: Value) -> t.Iterator[Finding]:
+def _check_seeds(effective: Effective, value: Value) -> t.Iterator[Finding]:
     by_dns, is_alone = value("DiscoverViaDns"), value("ClusterSize") <= 1
     if by_dns and not value("ClusterDns").strip():
         yield "ClusterDns", "is empty while DiscoverViaDns is true", "Write the DNS name, or DiscoverViaDns: false"
@@ -66,7 +66,7 @@ def _seeds(effective: Effective, value: Value) -> t.Iterator[Finding]:
         yield "GossipSeed", "is empty while DiscoverViaDns is false", "Write the addresses of the other nodes"
 
 
-def _from_20(effective: Effective, value: Value) -> t.Iterator[Finding]:
+def _check_from_20(effective: Effective, value: Value) -> t.Iterator[Finding]:
     """In the order of the server's own checks, of which --what-if makes only the first ones."""
     for name, setting in effective.items():
         is_elsewhere = setting.source not in ("<DEFAULT>", "Environment Variables", "Event Store Environment Variables")
@@ -79,17 +79,17 @@ def _from_20(effective: Effective, value: Value) -> t.Iterator[Finding]:
             if name in effective and value(name) != effective[name].option.default:
                 yield name, f"is set while {why}", "Remove one of the two"
     if not value("WhatIf"):
-        yield from _in_cluster(effective, value)
-        yield from _alone(effective, value)
+        yield from _check_cluster_options(effective, value)
+        yield from _check_local_options(effective, value)
 
 
-def _in_cluster(effective: Effective, value: Value) -> t.Iterator[Finding]:
+def _check_cluster_options(effective: Effective, value: Value) -> t.Iterator[Finding]:
     size = value("ClusterSize")
     if size < 1:
         yield "ClusterSize", "is less than 1", "Write the number of voting nodes"
     if size == 1 and len(value("GossipSeed")) > 1:
         yield "GossipSeed", "has several nodes while ClusterSize is 1", "Write the number of voting nodes"
-    yield from _seeds(effective, value)
+    yield from _check_seeds(effective, value)
     if value("ReadOnlyReplica") and size <= 1:
         yield "ReadOnlyReplica", "is true while ClusterSize is 1", "Write the number of voting nodes"
     if value("Archiver"):
@@ -99,10 +99,10 @@ def _in_cluster(effective: Effective, value: Value) -> t.Iterator[Finding]:
             yield "Archiver", "is true with UnsafeIgnoreHardDelete", "Remove one of the two"
 
 
-def _alone(effective: Effective, value: Value) -> t.Iterator[Finding]:
+def _check_local_options(effective: Effective, value: Value) -> t.Iterator[Finding]:
     if value("Db").startswith("~"):
         yield "Db", "begins with ~, which the server refuses", "Write the whole path"
-    if value("Index") and _full(value("Index")) == _full(value("Db")):
+    if value("Index") and _normalize_path(value("Index")) == _normalize_path(value("Db")):
         yield "Index", "is the same directory as Db", "Leave Index out: it is a directory in Db then"
     if value("InitializationThreads") < 1:
         yield "InitializationThreads", "is less than 1", "Write 1 or more"
@@ -121,13 +121,13 @@ def _alone(effective: Effective, value: Value) -> t.Iterator[Finding]:
             f"is {append}, less than MaxAppendEventSize, which is {event}",
             f"Write MaxAppendEventSize: {append} too, or remove MaxAppendSize",
         )
-    yield from _ports(effective, value)
+    yield from _check_ports(effective, value)
     if not any(map(value, ("Insecure", "Dev", *_CERTIFICATES))):
         hint = "Set CertificateFile, CertificatePrivateKeyFile and TrustedRootCertificatesPath, or Insecure: true"
         yield "CertificateFile", "is missing while Insecure is false: TLS needs a certificate", hint
 
 
-def _full(path: str) -> str:
+def _normalize_path(path: str) -> str:
     return posixpath.normpath(path.replace("\\", "/"))
 
 

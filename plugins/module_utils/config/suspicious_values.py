@@ -13,10 +13,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import
 
 def doubts(effective: layers.Effective) -> list[str]:
     """One sentence each, with the option and where its value comes from."""
-    return [f"{name} ({effective[name].source}): {why}" if name else why for name, why in _doubts(effective)]
+    return [f"{name} ({effective[name].source}): {why}" if name else why for name, why in _find_doubts(effective)]
 
 
-def _doubts(effective: layers.Effective) -> t.Iterator[tuple[str, str]]:
+def _find_doubts(effective: layers.Effective) -> t.Iterator[tuple[str, str]]:
     """Name of an option, or none, and what is doubtful."""
     value, version = effective.value, effective.options.version
     given = {name: setting.option for name, setting in effective.items() if setting.source != layers.DEFAULT}
@@ -32,21 +32,22 @@ def _doubts(effective: layers.Effective) -> t.Iterator[tuple[str, str]]:
                 until = f"; later versions than {option.until} do not start with it" if option.until else ""
                 yield name, f"{f'the old name of {option.renamed}' if option.renamed else 'deprecated'}{until}"
     elif "ClusterSize" in effective:
-        yield from _http_doubts(effective, value("ClusterSize") == 1)
+        yield from _find_http_doubts(effective, value("ClusterSize") == 1)
     else:
         for name in ("IntIp", "ExtIp"):
             if is_any(value(name)):
                 yield name, f"a manager advertises {addresses.ANY_IP}, which other servers cannot reach"
 
 
-def _http_doubts(effective: layers.Effective, is_alone: bool) -> t.Iterator[tuple[str, str]]:
-    for side in addresses.SIDES if not (effective.value("AddInterfacePrefixes") or is_alone) else ():
-        if is_any(addresses.advertised(effective.by_name, f"{side}HttpPort").host):
-            yield (
-                f"{side}Ip",
-                f"with AddInterfacePrefixes false the node gives {addresses.ANY_IP} to the others, which cannot reach "
-                f"it; set {side}IpAdvertiseAs",
-            )
+def _find_http_doubts(effective: layers.Effective, is_alone: bool) -> t.Iterator[tuple[str, str]]:
+    if not (effective.value("AddInterfacePrefixes") or is_alone):
+        for side in addresses.SIDES:
+            if is_any(addresses.advertised(effective.by_name, f"{side}HttpPort").host):
+                yield (
+                    f"{side}Ip",
+                    f"with AddInterfacePrefixes false the node advertises {addresses.ANY_IP}, which other servers "
+                    f"cannot reach; set {side}IpAdvertiseAs",
+                )
     for side, word in addresses.SIDES.items():
         doubt = prefix_doubt(effective.by_name, side)
         if doubt and (side == "Ext" or not is_alone):
@@ -62,7 +63,7 @@ def prefix_doubt(options: addresses.Options, side: str) -> str:
         why = f"where {other}Ip is {addresses.ANY_IP} the server adds a prefix for that side only"
         why = why if options.get("AddInterfacePrefixes", True) else "AddInterfacePrefixes is false"
         return f"has no prefix, so it does not listen: {side}HttpPrefixes is empty, and {why}"
-    if port not in {each.port for each in addresses.http_listeners(options, side)} and not options.get(
+    if port not in {listener.port for listener in addresses.http_listeners(options, side)} and not options.get(
         f"{side}HttpPortAdvertiseAs"
     ):
         shown = ", ".join(given)
@@ -86,8 +87,8 @@ def client_doubt(options: addresses.Options) -> str:
 
 def any_prefixes(options: addresses.Options) -> str:
     """Options with which both sides answer to every name; an IP next to * on one port is an address in use on Linux."""
-    each = (f"{side}HttpPrefixes: ['http://*:{options[f'{side}HttpPort']}/']" for side in addresses.SIDES)
-    return f"{', '.join(each)} and AddInterfacePrefixes: false"
+    settings = (f"{side}HttpPrefixes: ['http://*:{options[f'{side}HttpPort']}/']" for side in addresses.SIDES)
+    return f"{', '.join(settings)} and AddInterfacePrefixes: false"
 
 
 __all__ = ["any_prefixes", "client_doubt", "doubts", "prefix_doubt"]

@@ -46,46 +46,46 @@ def translated(options: OptionSet, given: t.Mapping[str, t.Any]) -> tuple[dict[s
     """
     if options.traits.managers:
         return dict(given), []
-    found: dict[str, t.Any] = {}
+    result: dict[str, t.Any] = {}
     changes = []
     canonical = {flat(name) for name in given}
     for name, value in given.items():
         option, is_opposite = present(options, name)
         written = option.name if option else ""
-        why = "" if _is_default(name, value) else _why_left_out(options, name, given)
+        why = "" if _is_default(name, value) else _explain_omission(options, name, given)
         if written and flat(written) != flat(name) and flat(written) in canonical:
             changes.append(Change(name, "", f"{written} is given too"))
         elif written and flat(written) != flat(name):
-            found[written] = _opposite(value) if is_opposite else value
+            result[written] = _negate(value) if is_opposite else value
             opposite = ", with the opposite value" if is_opposite else ""
             changes.append(Change(name, written, f"{options.version} has it under this name{opposite}"))
         elif why:
             changes.append(Change(name, "", why))
         elif options.find(name) or not _is_default(name, value):
-            found[name] = value
-    return found, changes
+            result[name] = value
+    return result, changes
 
 
-def _why_left_out(options: OptionSet, name: str, given: t.Mapping[str, t.Any]) -> str:
+def _explain_omission(options: OptionSet, name: str, given: t.Mapping[str, t.Any]) -> str:
     """Why nothing is lost without the option, which this version does not have; empty if something is."""
     key = flat(name)
     if options.find(name):
         return ""
-    switched_on = any(flat(each) == flat(CLIENT_TCP[0]) and _opposite(on) is False for each, on in given.items())
+    switched_on = any(flat(other) == flat(CLIENT_TCP[0]) and _negate(on) is False for other, on in given.items())
     if key in map(flat, CLIENT_TCP) and not switched_on:
         return f"{options.version} has no TCP for clients, and it was not switched on"
     return next((why for why, names in _LEFT_OUT.items() if key in map(flat, names)), "")
 
 
-def _opposite(value: object) -> object:
+def _negate(value: object) -> object:
     return {"true": False, "false": True}.get(str(value).lower(), value)
 
 
 def _is_default(name: str, value: object) -> bool:
     """Whether it is the default of this option in any version that has or had it."""
     options = (option for option in table("database") if flat(option.name) == flat(name))
-    defaults = (each for option in options for each in (option.default, *option.later.values()))
-    return any(str(each).lower() == str(value).lower() for each in defaults)
+    defaults = (default for option in options for default in (option.default, *option.later.values()))
+    return any(str(default).lower() == str(value).lower() for default in defaults)
 
 
 __all__ = ["Change", "translated"]

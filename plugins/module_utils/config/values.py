@@ -104,19 +104,19 @@ _READERS: dict[str, t.Callable[[Option, str], Value]] = {
 # -- from 21.6 on --------------------------------------------------------------------------------------------------
 
 
-def _keyed_bool(_option: Option, raw: str) -> bool:
+def _parse_keyed_bool(_option: Option, raw: str) -> bool:
     if raw.strip().lower() not in ("true", "false"):
         raise ValueError
     return raw.strip().lower() == "true"
 
 
-def _keyed_int(option: Option, raw: str) -> int:
+def _parse_keyed_int(option: Option, raw: str) -> int:
     """.NET's converter of numbers: decimal, or hexadecimal behind 0x, # or &h."""
     match = re.fullmatch(r"(?:0[xX]|#|&[hH])([0-9A-Fa-f]{1,16})", raw.strip())
     return _parse_int(option, str(int(match[1], 16))) if match else _parse_int(option, raw)
 
 
-def _keyed_endpoint(text: str) -> Endpoint:
+def _parse_keyed_endpoint(text: str) -> Endpoint:
     """A name or an address, and no IPv6 in any form."""
     host, colon, port = text.rpartition(":")
     if not colon or not re.fullmatch(r"[^:/\[\]; \t]+", host) or not re.fullmatch(r"[0-9]{1,5}", port):
@@ -128,11 +128,13 @@ def _keyed_endpoint(text: str) -> Endpoint:
 
 _KEYED: dict[str, t.Callable[[Option, str], Value]] = {
     **_READERS,
-    "bool": _keyed_bool,
-    "int": _keyed_int,
-    "int64": _keyed_int,
+    "bool": _parse_keyed_bool,
+    "int": _parse_keyed_int,
+    "int64": _parse_keyed_int,
     # Spaces and empty entries do not count.
-    "endpoint[]": lambda _option, raw: tuple(_keyed_endpoint(item.strip()) for item in raw.split(",") if item.strip()),
+    "endpoint[]": lambda _option, raw: tuple(
+        _parse_keyed_endpoint(item.strip()) for item in raw.split(",") if item.strip()
+    ),
 }
 
 

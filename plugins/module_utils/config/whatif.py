@@ -35,29 +35,29 @@ def parse(text: str) -> dict[str, tuple[str, str]]:
 
     A value can have line breaks, and spaces at its edges.
     """
-    found: dict[str, tuple[str, str]] = {}
+    dump: dict[str, tuple[str, str]] = {}
     in_dump, title, lines = False, "", [""]
-    column = _column(text)
+    column = _find_value_column(text)
     for line in text.split("\n"):
         start = _START.match(line) if in_dump else None
         if _HEADING.fullmatch(line):
             in_dump, title = True, ""
         elif start:  # what was open before had no source: it is the title of a group
-            title, lines = start[2], [_behind(line, start, column)]
+            title, lines = start[2], [_read_after_title(line, start, column)]
         else:
             lines.append(line)
-        last, source = _cut(lines[-1]) if title else ("", "")
+        last, source = _split_source(lines[-1]) if title else ("", "")
         if source:
             raw = "\n".join([*lines[:-1], last])
-            found[title] = ("" if raw == _EMPTY else raw, source)
+            dump[title] = ("" if raw == _EMPTY else raw, source)
             title = ""
-    if not found:
+    if not dump:
         first = next((line.strip() for line in text.splitlines() if line.strip()), "nothing")
         raise ConfigError(
             f"expected a dump of options with the heading MODIFIED OPTIONS, got {first[:200]!r}",
             hint="Up to 20.10 the server reports wrong options on standard error and exits with 0",
         )
-    return found
+    return dump
 
 
 def read(text: str) -> Effective | None:
@@ -65,14 +65,16 @@ def read(text: str) -> Effective | None:
 
     None up to 20.10, where nothing separates the parts of a list.
     """
-    found = parse(text[max(text.rfind(HEADING), 0) :])
+    dump = parse(text[max(text.rfind(HEADING), 0) :])
     versions = (option_set("database", version) for version in reversed(server_traits.SAMPLES))
-    options = min(versions, key=lambda each: len({option.title for option in each} ^ found.keys()))
-    settings = {option.name: _setting(options, option, *found.get(option.title, ("", DEFAULT))) for option in options}
+    options = min(versions, key=lambda candidate: len({option.title for option in candidate} ^ dump.keys()))
+    settings = {
+        option.name: _read_setting(options, option, *dump.get(option.title, ("", DEFAULT))) for option in options
+    }
     return Effective(options, settings, ()) if options.keyed else None
 
 
-def _setting(options: OptionSet, option: Option, raw: str, source: str) -> Setting:
+def _read_setting(options: OptionSet, option: Option, raw: str, source: str) -> Setting:
     value = t.cast("values.Value", option.default)
     if source != DEFAULT or (option.path and raw):  # that of a path depends on which directories there are
         try:
@@ -82,13 +84,13 @@ def _setting(options: OptionSet, option: Option, raw: str, source: str) -> Setti
     return Setting(option, value, raw, source)
 
 
-def _column(text: str) -> int:
+def _find_value_column(text: str) -> int:
     """Where most values begin: those of which nothing is in the way, as most are defaults."""
     starts = collections.Counter(match.end() for match in map(_VALUE.match, text.splitlines()) if match)
     return starts.most_common(1)[0][0] if starts else 0
 
 
-def _behind(line: str, start: re.Match[str], column: int) -> str:
+def _read_after_title(line: str, start: re.Match[str], column: int) -> str:
     """What stands behind a title, without what aligns it."""
     if start[1] == "\t":
         column = max(start.end(), len(start[1]) + _WIDTH) + 1
@@ -96,7 +98,7 @@ def _behind(line: str, start: re.Match[str], column: int) -> str:
     return line[column:] if is_aligned else line[start.end() :].lstrip()
 
 
-def _cut(line: str) -> tuple[str, str]:
+def _split_source(line: str) -> tuple[str, str]:
     """The end of a value, and its source behind it; "" where there is none."""
     at = line.rfind("(")
     match = _SOURCE.fullmatch(line, at) if at >= 0 else None

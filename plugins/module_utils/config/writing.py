@@ -37,7 +37,7 @@ def edit(text: str, checked: t.Mapping[str, values.Value], *, options: OptionSet
     newline = "\r\n" if "\r\n" in text else "\n"
     if lines and not lines[-1].endswith(("\n", "\r")):
         lines[-1] += newline
-    first = {_name(options, item.key): item for item in reversed(document.items)}
+    first = {_normalize_name(options, item.key): item for item in reversed(document.items)}
     end = max((item.last_line for item in document.items), default=len(lines))
     added = [entry(name, value) + newline for name, value in checked.items() if name not in first]
     lines[end:end] = added
@@ -51,12 +51,14 @@ def edit(text: str, checked: t.Mapping[str, values.Value], *, options: OptionSet
 
 
 def _verify_edit(document: Document, edited: str, checked: t.Mapping[str, values.Value], options: OptionSet) -> None:
-    kept = [(item.key, item.raw) for item in document.items if _name(options, item.key) not in checked]
+    kept = [(item.key, item.raw) for item in document.items if _normalize_name(options, item.key) not in checked]
     try:
-        found = read(edited, where=document.where, keyed=options.keyed)
-        same = [name for name, _line in document.sections] == [name for name, _line in found.sections]
-        if same and kept == [(item.key, item.raw) for item in found.items if _name(options, item.key) not in checked]:
-            first = {_name(options, item.key): item for item in reversed(found.items)}
+        reread = read(edited, where=document.where, keyed=options.keyed)
+        same = [name for name, _line in document.sections] == [name for name, _line in reread.sections]
+        if same and kept == [
+            (item.key, item.raw) for item in reread.items if _normalize_name(options, item.key) not in checked
+        ]:
+            first = {_normalize_name(options, item.key): item for item in reversed(reread.items)}
             if all(_reads_as(options, name, first[name], value) for name, value in checked.items()):
                 return
     except (ConfigError, KeyError):
@@ -68,7 +70,7 @@ def _verify_edit(document: Document, edited: str, checked: t.Mapping[str, values
     )
 
 
-def _name(options: OptionSet, key: str) -> str:
+def _normalize_name(options: OptionSet, key: str) -> str:
     option = options.find(key)
     return option.name if option else key
 

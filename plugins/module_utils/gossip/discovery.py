@@ -38,7 +38,7 @@ def compare_records(found: t.Iterable[str], expected: t.Iterable[str]) -> tuple[
     return sorted(want - have, key=by_number), sorted(have - want, key=by_number)
 
 
-def _not_found(name: str, asked: str, reason: str) -> GossipError:
+def _build_not_found_error(name: str, asked: str, reason: str) -> GossipError:
     return GossipError(
         f"expected an address for each machine of the cluster, got from {asked}: {reason}",
         where=f"DNS name {name}",
@@ -53,7 +53,7 @@ def _ask_system(name: str, timeout_s: float) -> list[str]:
         reason = f"no answer within {timeout_s:g} s"
     except OSError as error:
         reason = error.strerror or str(error)
-    raise _not_found(name, "the system's resolver", reason)
+    raise _build_not_found_error(name, "the system's resolver", reason)
 
 
 def _ask(name: str, nameservers: t.Sequence[str], timeout_s: float) -> list[str]:
@@ -68,21 +68,23 @@ def _ask(name: str, nameservers: t.Sequence[str], timeout_s: float) -> list[str]
         ) from None
     resolver = dns.resolver.Resolver(configure=False)
     for server in nameservers:
-        ip, port = _nameserver(server)
+        ip, port = _parse_nameserver(server)
         resolver.nameservers = [*resolver.nameservers, ip]
         resolver.nameserver_ports[ip] = port
     # A question has to get past all name servers that are silent, and past a packet that is lost.
     resolver.timeout = timeout_s / (len(nameservers) + 1)
     with ThreadPoolExecutor(max_workers=2) as pool:
-        found = list(pool.map(lambda kind: _question(resolver, name, kind, timeout_s), ("A", "AAAA")))
+        found = list(pool.map(lambda kind: _query_records(resolver, name, kind, timeout_s), ("A", "AAAA")))
     addresses = [address for records, _why in found for address in records]
     if not addresses:
         reasons = [why for _records, why in found if why]
-        raise _not_found(name, ", ".join(nameservers), reasons[0] if reasons else "the name has no A or AAAA record")
+        raise _build_not_found_error(
+            name, ", ".join(nameservers), reasons[0] if reasons else "the name has no A or AAAA record"
+        )
     return addresses
 
 
-def _question(resolver: dns.resolver.Resolver, name: str, kind: str, timeout_s: float) -> tuple[list[str], str]:
+def _query_records(resolver: dns.resolver.Resolver, name: str, kind: str, timeout_s: float) -> tuple[list[str], str]:
     """The addresses, or why there are none; neither where the name has no such record."""
     import dns.exception
     import dns.message
@@ -91,7 +93,7 @@ def _question(resolver: dns.resolver.Resolver, name: str, kind: str, timeout_s: 
         answer = resolver.resolve(name, kind, search=False, raise_on_no_answer=False, lifetime=timeout_s)
     except (dns.exception.DNSException, OSError, ValueError) as error:
         tries = getattr(error, "kwargs", {}).get("errors", ())
-        if any(isinstance(failure, dns.message.Truncated) for each in tries for failure in each):
+        if any(isinstance(failure, dns.message.Truncated) for attempt in tries for failure in attempt):
             return (
                 [],
                 f"more {kind} records than fit into a packet, and over TCP, where all would fit, it does not answer",
@@ -100,7 +102,7 @@ def _question(resolver: dns.resolver.Resolver, name: str, kind: str, timeout_s: 
     return [record.address for record in answer], ""
 
 
-def _nameserver(text: str) -> Endpoint:
+def _parse_nameserver(text: str) -> Endpoint:
     ip = text.strip("[]")
     try:
         return Endpoint.parse(f"[{ip}]:53" if is_ip(ip) else text)

@@ -121,7 +121,7 @@ def _gather(
     sweeper: sweep.Sweeper,
     tell: Tell,
 ) -> GossipFacts:
-    until, look = params["until"], _Look(targets, params, sweeper)
+    until, look = params["until"], _Observer(targets, params, sweeper)
     if until == "none":
         longest_s = max(params["watch"], look.election_s) + 2 * CONFIRM_AFTER_S
         return wait_until(look, look.is_over, timeout_s=longest_s).last
@@ -135,7 +135,7 @@ def _gather(
         why = (
             f"the condition was not true for {params['settle']:g} s without interruption"
             if holds(waited.last)
-            else _failure(until, waited.last)
+            else _describe_failure(until, waited.last)
         )
         first = f"{why}, {time.monotonic() - began:.1f} s after the first query (until: {until})"
         happened = [f"- watched: {line}." for line in lines(waited.last["watched"]) if until == "steady"]
@@ -143,7 +143,7 @@ def _gather(
     return waited.last
 
 
-def _failure(until: str, facts: GossipFacts) -> str:
+def _describe_failure(until: str, facts: GossipFacts) -> str:
     is_unknown = any(problem["code"] == QUORUM_UNKNOWN for problem in facts["problems"])
     return "whether the cluster has quorum is not known" if is_unknown and until == "quorum" else _FAILURES[until]
 
@@ -164,7 +164,7 @@ def _refuse_numbers(params: t.Mapping[str, t.Any]) -> None:
         raise GossipError(f"it is longer than wait_timeout ({params['wait_timeout']:g} s)", where="settle")
 
 
-class _Look:
+class _Observer:
     """Gives the facts of one more sweep, and of what was seen since the first."""
 
     def __init__(self, targets: t.Sequence[view.Target], params: t.Mapping[str, t.Any], sweeper: sweep.Sweeper) -> None:
@@ -187,7 +187,7 @@ class _Look:
     def copies(self) -> bool:
         """Whether a node that copies the log has come further since this was asked last."""
         own = [node.own for node in self.cluster.nodes if node.own and node.own.state in _COPYING]
-        before, self._copied = self._copied, {each.key: each.writer_checkpoint for each in own}
+        before, self._copied = self._copied, {member.key: member.writer_checkpoint for member in own}
         return any(position > before.get(key, -1) for key, position in self._copied.items())
 
     def is_over(self, facts: GossipFacts) -> bool:

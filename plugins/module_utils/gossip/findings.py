@@ -20,11 +20,11 @@ if t.TYPE_CHECKING:
 
 
 class Doubt(t.NamedTuple):
-    """A problem that is reported only if it persists; ``nodes`` have it; ``until_then`` comes first."""
+    """A problem that is reported only if it persists; ``nodes`` have it; ``provisional`` comes first."""
 
     nodes: tuple[Endpoint, ...]
     problem: Problem
-    until_then: Problem
+    provisional: Problem
 
     @property
     def name(self) -> tuple[object, ...]:
@@ -50,12 +50,15 @@ class Doubts:
         """The problems to report after this sweep; ``now`` is on the monotonic clock."""
         names = [finding.name for finding in findings if isinstance(finding, Doubt)]
         self._since = {name: self._since.get(name, now) for name in names}
-        sure = {name for name, since in self._since.items() if now - since >= CONFIRM_AFTER_S}
-        self.open = len(sure) < len(self._since)
-        return [
-            finding if isinstance(finding, Problem) else finding.problem if finding.name in sure else finding.until_then
-            for finding in findings
-        ]
+        confirmed = {name for name, since in self._since.items() if now - since >= CONFIRM_AFTER_S}
+        self.open = len(confirmed) < len(self._since)
+        return [_choose_problem(finding, confirmed) for finding in findings]
+
+
+def _choose_problem(finding: Finding, confirmed: t.Container[tuple[object, ...]]) -> Problem:
+    if isinstance(finding, Problem):
+        return finding
+    return finding.problem if finding.name in confirmed else finding.provisional
 
 
 def titles(views: t.Iterable[View]) -> str:

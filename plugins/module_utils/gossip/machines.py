@@ -114,33 +114,33 @@ def find(known: t.Sequence[Entry], timeout_s: float, sweeper: sweep.Sweeper | No
     """All servers that the known ones list, as entries of ``endpoints``; GossipError if none answers with gossip."""
     cluster = view.ClusterView(query.ask(query.read_endpoints(known), timeout_s, sweeper))
     if not cluster.trusted:
-        said = "; ".join(f"{each.target.label}: {each.text or each.error}" for each in cluster.views)
-        otherwise = _UNREACHED if all(each.answer.is_unreached for each in cluster.views) else _ADDRESS
+        failures = "; ".join(f"{asked.target.label}: {asked.text or asked.error}" for asked in cluster.views)
+        otherwise = _UNREACHED if all(asked.answer.is_unreached for asked in cluster.views) else _ADDRESS
         raise GossipError(
-            f"expected gossip from one of the endpoints, got none: {said}",
+            f"expected gossip from one of the endpoints, got none: {failures}",
             where="endpoints",
-            hint=next(filter(None, (_REMEDIES.get(each.error) for each in cluster.views)), otherwise),
+            hint=next(filter(None, (_REMEDIES.get(asked.error) for asked in cluster.views)), otherwise),
         )
-    return [_entry(cluster, node) for node in cluster.servers if node.target or node.member]
+    return [_build_entry(cluster, node) for node in cluster.servers if node.target or node.member]
 
 
 def machines(gossip: GossipFacts) -> list[Machine]:
     """The machines of the fact ``es_gossip``, sorted by address, names last."""
     found: dict[str, Machine] = {}
     for node in gossip["members"]:
-        found.setdefault(_host(node), Machine(_host(node))).nodes.append(node)
+        found.setdefault(_find_host(node), Machine(_find_host(node))).nodes.append(node)
     for manager in gossip["managers"]:
-        found.setdefault(_host(manager), Machine(_host(manager))).manager = manager
+        found.setdefault(_find_host(manager), Machine(_find_host(manager))).manager = manager
     return sorted(found.values(), key=lambda machine: by_number(machine.host))
 
 
-def _host(server: ServerFacts) -> str:
+def _find_host(server: ServerFacts) -> str:
     """The internal address; a server that listens everywhere has only that at which it was asked."""
     internal, asked = (Endpoint.parse(server[name], names=True).host for name in ("internal", "address"))
     return asked if is_any(internal) else internal
 
 
-def _entry(cluster: view.ClusterView, node: view.ServerView) -> Entry:
+def _build_entry(cluster: view.ClusterView, node: view.ServerView) -> Entry:
     """A server as an entry of ``endpoints``: it is asked where gossip says that it listens."""
     address = str(node.target.address if node.target else node.seen[0][1].external_http)
     kind = view.MANAGER if node in cluster.managers else view.DATABASE

@@ -97,8 +97,8 @@ class Member:
     @property
     def hosts(self) -> frozenset[str]:
         """All addresses and names that it shows."""
-        each = (self.internal_http, self.external_http, self.internal_tcp, self.external_tcp)
-        return frozenset(endpoint.host for endpoint in each if endpoint.host)
+        endpoints = (self.internal_http, self.external_http, self.internal_tcp, self.external_tcp)
+        return frozenset(endpoint.host for endpoint in endpoints if endpoint.host)
 
     @property
     def is_manager(self) -> bool:
@@ -156,14 +156,14 @@ class ClusterInfo:
 def parse(body: bytes, *, where: str) -> ClusterInfo:
     """Read an answer of any era; GossipError says what was expected and what came."""
     data = parse_object(body, where=where)
-    entries = _field(data, "members", _LIST, where)
+    entries = _read_field(data, "members", _LIST, where)
     if len(entries) > MAX_MEMBERS:
         raise GossipError(f"expected at most {MAX_MEMBERS} members, got {len(entries)}", where=where)
-    members = tuple(_member(entry, f"{where}, member {number}") for number, entry in enumerate(entries, start=1))
+    members = tuple(_read_member(entry, f"{where}, member {number}") for number, entry in enumerate(entries, start=1))
     if len({member.key for member in members}) != len(members):
         raise GossipError("expected every internal HTTP endpoint once, but two members have the same", where=where)
     is_modern = bool(entries) and "internalHttpIp" not in entries[0]
-    return ClusterInfo(members, _endpoint(data, "server", where), is_modern)
+    return ClusterInfo(members, _read_endpoint(data, "server", where), is_modern)
 
 
 def parse_object(body: bytes, *, where: str) -> dict[str, t.Any]:
@@ -181,7 +181,7 @@ def parse_object(body: bytes, *, where: str) -> dict[str, t.Any]:
     except FormatError as error:
         raise GossipError(f"expected JSON, got {len(body)} bytes that are none: {error}", where=where) from None
     if not isinstance(data, dict):
-        raise GossipError(f"expected a JSON object, got {_shown(data)}", where=where)
+        raise GossipError(f"expected a JSON object, got {_abbreviate(data)}", where=where)
     return data
 
 
@@ -209,7 +209,7 @@ class _Kind(t.NamedTuple):
     fits: t.Callable[[t.Any], bool] = lambda _value: True
 
 
-def _integer(low: int, high: int) -> _Kind:
+def _define_integer(low: int, high: int) -> _Kind:
     return _Kind(int, f"an integer from {low} to {high}", lambda value: low <= value <= high)
 
 
@@ -229,32 +229,36 @@ _TEXT = _Kind(
 )
 _TIME = _Kind(str, "a time of the form 2026-11-22T22:46:08.7874Z", _is_time)
 _FLAG, _LIST = _Kind(bool, "true or false"), _Kind(list, "a list")
-_PORT, _NUMBER, _POSITION = _integer(0, 65535), _integer(-(2**31), 2**31 - 1), _integer(-(2**63), 2**63 - 1)
+_PORT, _NUMBER, _POSITION = (
+    _define_integer(0, 65535),
+    _define_integer(-(2**31), 2**31 - 1),
+    _define_integer(-(2**63), 2**63 - 1),
+)
 
 
-def _field(data: dict[str, t.Any], name: str, kind: _Kind, where: str) -> t.Any:
+def _read_field(data: dict[str, t.Any], name: str, kind: _Kind, where: str) -> t.Any:
     """Take a field out of a JSON object; GossipError if it is missing or holds something else."""
     if name not in data:
         raise GossipError(f"expected the field {name}, but it is missing", where=where)
     value = data[name]
     is_kind = isinstance(value, kind.type) and isinstance(value, bool) is (kind.type is bool)  # True is an int, too
     if not is_kind or not kind.fits(value):
-        raise GossipError(f"expected {name} to be {kind.expected}, got {_shown(value)}", where=where)
+        raise GossipError(f"expected {name} to be {kind.expected}, got {_abbreviate(value)}", where=where)
     return value
 
 
-def _endpoint(data: dict[str, t.Any], prefix: str, where: str) -> Endpoint:
-    return Endpoint(_field(data, f"{prefix}Ip", _TEXT, where), _field(data, f"{prefix}Port", _PORT, where))
+def _read_endpoint(data: dict[str, t.Any], prefix: str, where: str) -> Endpoint:
+    return Endpoint(_read_field(data, f"{prefix}Ip", _TEXT, where), _read_field(data, f"{prefix}Port", _PORT, where))
 
 
-def _shown(value: object) -> str:
+def _abbreviate(value: object) -> str:
     text = json.dumps(value)
     return text if len(text) <= 60 else f"{text[:57]}..."
 
 
-def _member(entry: t.Any, where: str) -> Member:
+def _read_member(entry: t.Any, where: str) -> Member:
     if not isinstance(entry, dict):
-        raise GossipError(f"expected an object, got {_shown(entry)}", where=where)
+        raise GossipError(f"expected an object, got {_abbreviate(entry)}", where=where)
     # From 20.x on these addresses are null where TCP is off, and nodes have one HTTP port.
     no_tcp = {name: "" for name in ("internalTcpIp", "externalTcpIp") if entry.get(name, "") is None}
     is_modern = "internalHttpIp" not in entry
@@ -263,19 +267,19 @@ def _member(entry: t.Any, where: str) -> Member:
     data = {**optional, **entry, **no_tcp}
 
     def read(name: str, kind: _Kind) -> t.Any:
-        return _field(data, name, kind, where)
+        return _read_field(data, name, kind, where)
 
     return Member(
         instance_id=read("instanceId", _TEXT),
         time_stamp=read("timeStamp", _TIME),
         state=read("state", _TEXT),
         is_alive=read("isAlive", _FLAG),
-        internal_tcp=_endpoint(data, "internalTcp", where),
+        internal_tcp=_read_endpoint(data, "internalTcp", where),
         internal_secure_tcp_port=read("internalSecureTcpPort", _PORT),
-        external_tcp=_endpoint(data, "externalTcp", where),
+        external_tcp=_read_endpoint(data, "externalTcp", where),
         external_secure_tcp_port=read("externalSecureTcpPort", _PORT),
-        internal_http=_endpoint(data, internal, where),
-        external_http=_endpoint(data, "httpEndPoint" if is_modern else "externalHttp", where),
+        internal_http=_read_endpoint(data, internal, where),
+        external_http=_read_endpoint(data, "httpEndPoint" if is_modern else "externalHttp", where),
         last_commit_position=read("lastCommitPosition", _POSITION),
         writer_checkpoint=read("writerCheckpoint", _POSITION),
         chaser_checkpoint=read("chaserCheckpoint", _POSITION),

@@ -53,19 +53,20 @@ def changes(before: Members, after: Members, why: str) -> list[str]:
         old, new = before.get(key), after.get(key)
         if new is None:
             lines.append(
-                f"{_label(t.cast('Member', old))} is forgotten: dead for {DEAD_MEMBER_REMOVAL_S // 60} minutes"
+                f"{_describe(t.cast('Member', old))} is forgotten: dead for {DEAD_MEMBER_REMOVAL_S // 60} minutes"
             )
         elif old is None or (old.is_unresolved_seed and not new.is_unresolved_seed):
-            lines.append(f"{_label(new)} joined{'' if new.is_alive else ', dead'}: {why}")
+            lines.append(f"{_describe(new)} joined{'' if new.is_alive else ', dead'}: {why}")
         elif old.is_alive != new.is_alive:
-            lines.append(f"{_label(new)} is {'alive again' if new.is_alive else 'dead'}: {why}")
+            lines.append(f"{_describe(new)} is {'alive again' if new.is_alive else 'dead'}: {why}")
         elif old.instance_id != new.instance_id:
-            lines.append(f"{_label(new)} was restarted: {why}")
-    old_master, new_master = (each and each.key for each in (master(before.values()), master(after.values())))
-    if new_master is None and old_master is not None:
-        lines.append(f"there is no live leader any more; it was {old_master}")
-    elif new_master != old_master:
-        lines.append(f"the leader is now {new_master}; it was {old_master or 'none'}")
+            lines.append(f"{_describe(new)} was restarted: {why}")
+    old_leader = _find_leader_key(before)
+    new_leader = _find_leader_key(after)
+    if new_leader is None and old_leader is not None:
+        lines.append(f"there is no live leader any more; it was {old_leader}")
+    elif new_leader != old_leader:
+        lines.append(f"the leader is now {new_leader}; it was {old_leader or 'none'}")
     return lines
 
 
@@ -75,7 +76,12 @@ def master(members: t.Iterable[Member]) -> Member | None:
     return max(masters, key=lambda member: member.epoch_number, default=None)
 
 
-def _label(member: Member) -> str:
+def _find_leader_key(members: Members) -> Endpoint | None:
+    leader = master(members.values())
+    return leader.key if leader else None
+
+
+def _describe(member: Member) -> str:
     if member.is_unresolved_seed:
         return f"seed {member.key}"
     return f"manager {member.key}" if member.is_manager else f"database node {member.key}"

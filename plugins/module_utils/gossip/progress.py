@@ -21,9 +21,9 @@ class Progress:
 
     def lines(self, cluster: ClusterView, now: float) -> list[str]:
         """One line for each node of the endpoints that is not in sync."""
-        return [self._line(cluster, node, now) for node in cluster.asked if node not in cluster.in_sync]
+        return [self._describe(cluster, node, now) for node in cluster.asked if node not in cluster.in_sync]
 
-    def _line(self, cluster: ClusterView, node: ServerView, now: float) -> str:
+    def _describe(self, cluster: ClusterView, node: ServerView, now: float) -> str:
         text = f"{node.name} is {node.state if node.answers else 'silent'}"
         lag = cluster.lag_bytes(node) if node.answers else None
         if lag is None:

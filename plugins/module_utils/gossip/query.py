@@ -13,7 +13,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import v
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep, tls
 
 
-def _servers(ca: str, *, required: bool) -> dict[str, dict[str, t.Any]]:
+def _build_server_options(ca: str, *, required: bool) -> dict[str, dict[str, t.Any]]:
     """How to ask all servers of a cluster. ``ca``: the type of the CAs, which machines get as text."""
     return {
         "endpoints": {"type": "list", "elements": "raw", "required": required},
@@ -26,11 +26,14 @@ def _servers(ca: str, *, required: bool) -> dict[str, dict[str, t.Any]]:
 CLUSTER: dict[str, t.Any] = {
     "type": "dict",
     "required": True,
-    "options": {"name": {"type": "str", "required": True}, **_servers("str", required=True)},
+    "options": {"name": {"type": "str", "required": True}, **_build_server_options("str", required=True)},
 }
 
 # The options of modules that take the servers also one by one, and the rules for them.
-PARTS: dict[str, dict[str, t.Any]] = {"cluster": {**CLUSTER, "required": False}, **_servers("path", required=False)}
+PARTS: dict[str, dict[str, t.Any]] = {
+    "cluster": {**CLUSTER, "required": False},
+    **_build_server_options("path", required=False),
+}
 RULES: dict[str, t.Any] = {
     "required_one_of": [("cluster", "endpoints")],
     "mutually_exclusive": [("cluster", part) for part in ("endpoints", "cluster_size", "tls")],
@@ -77,7 +80,7 @@ def read_endpoints(entries: t.Sequence[t.Any], *, names: bool = False) -> list[v
 
 def _read_endpoint(entry: t.Any, where: str, names: bool) -> view.Target:
     if isinstance(entry, str):
-        return view.Target(_address(entry, where, names))
+        return view.Target(_read_address(entry, where, names))
     known = ("name", "host", "kind", "address", "internal", "server_name", "cluster_dns", "cluster_size")
     if not isinstance(entry, t.Mapping) or "address" not in entry or not set(entry) <= set(known):
         raise GossipError(
@@ -89,17 +92,17 @@ def _read_endpoint(entry: t.Any, where: str, names: bool) -> view.Target:
         raise GossipError(f"expected kind to be {view.DATABASE} or {view.MANAGER}, got {kind!r}", where=where)
     internal = entry.get("internal")
     return view.Target(
-        address=_address(entry["address"], f"{where}, address", names),
+        address=_read_address(entry["address"], f"{where}, address", names),
         name=str(entry.get("name") or ""),
         host=str(entry.get("host") or ""),
         kind=str(kind),
-        internal=_address(internal, f"{where}, internal", names) if internal else None,
-        server_name=_server_name(tls.server_names(entry), f"{where}, server_name"),
+        internal=_read_address(internal, f"{where}, internal", names) if internal else None,
+        server_name=_read_server_name(tls.server_names(entry), f"{where}, server_name"),
         cluster_size=int(entry.get("cluster_size") or 0),
     )
 
 
-def _address(text: t.Any, where: str, names: bool) -> Endpoint:
+def _read_address(text: t.Any, where: str, names: bool) -> Endpoint:
     try:
         return Endpoint.parse(str(text), names=names)
     except ValueError as error:
@@ -107,7 +110,7 @@ def _address(text: t.Any, where: str, names: bool) -> Endpoint:
         raise GossipError(str(error), where=where, hint="" if names else hint) from None
 
 
-def _server_name(text: t.Any, where: str) -> str:
+def _read_server_name(text: t.Any, where: str) -> str:
     name = str(text or "")
     if name and not all(is_ip(part) or is_name(part) for part in name.split(",")):
         raise GossipError(f"expected a name or an address, got {name!r}", where=where)

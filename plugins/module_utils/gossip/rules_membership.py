@@ -18,9 +18,16 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ClusterView, ServerView, View
 
 
+class _DeadManager(t.NamedTuple):
+    """The text of the problem about a dead manager, and the database node that runs without it."""
+
+    text: str
+    node: ServerView
+
+
 def forgotten_nodes(cluster: ClusterView) -> Findings:
     """Who asks all planned nodes sees the silent ones; gossip alone has forgotten them after 30 minutes."""
-    known = sum(1 for node in cluster.nodes if not node.member or node.member.is_voting)
+    known = cluster.count_voters()
     if known < cluster.cluster_size:
         yield Problem(
             "node-forgotten",
@@ -32,7 +39,7 @@ def forgotten_nodes(cluster: ClusterView) -> Findings:
 
 def dead_managers(cluster: ClusterView) -> Findings:
     """Dead managers that were not asked; those that were asked and are silent have separate problems."""
-    for text, node in _bereft(cluster).values():
+    for text, node in _find_dead_managers(cluster).values():
         yield Problem(
             "dead-manager",
             text,
@@ -41,77 +48,83 @@ def dead_managers(cluster: ClusterView) -> Findings:
         )
 
 
-def _bereft(cluster: ClusterView) -> dict[Endpoint, tuple[str, ServerView]]:
+def _find_dead_managers(cluster: ClusterView) -> dict[Endpoint, _DeadManager]:
     """Dead managers whose machine's database node runs -> (text of the problem, that node)."""
     served = {node.key.host for node in cluster.managers if node.is_alive}
     alone = {node.key.host: node for node in cluster.nodes if node.is_alive and node.key.host not in served}
-    found = {}
+    dead = {}
     for manager in cluster.managers:
         if not manager.target and manager.key.host in alone:
             node = alone[manager.key.host]
-            told = titles(view for view, _member in manager.seen)
-            text = f"the manager {manager.key} is dead in the gossip of {told}, and {node.name} runs without it"
-            found[manager.key] = (text, node)
+            reporters = titles(view for view, _member in manager.seen)
+            text = f"the manager {manager.key} is dead in the gossip of {reporters}, and {node.name} runs without it"
+            dead[manager.key] = _DeadManager(text, node)
     for seed in cluster.seeds:  # after 30 minutes it is forgotten, and a node that was restarted has never known it
-        if seed.host in alone and cluster.node_at(seed) is None and _is_managers(cluster, seed):
+        if seed.host in alone and cluster.node_at(seed) is None and _is_manager_seed(cluster, seed):
             node = alone[seed.host]
-            found[seed] = (f"{node.name} did not reach {seed}, the manager of its machine", node)
-    return found
+            dead[seed] = _DeadManager(f"{node.name} did not reach {seed}, the manager of its machine", node)
+    return dead
 
 
-def _is_managers(cluster: ClusterView, seed: Endpoint) -> bool:
+def _is_manager_seed(cluster: ClusterView, seed: Endpoint) -> bool:
     """Whether a seed is a manager: it has the managers' port, or is its nodes' only seed and no other machine's."""
     if any(node.key.port == seed.port for node in cluster.managers):
         return True
-    views = _views(cluster, [seed])
+    views = _find_views_listing(cluster, [seed])
     seeds = {member.key.host for view in views for member in view.listed if member.is_unresolved_seed}
     return seeds | {view.own.key.host for view in views if view.own} == {seed.host}
 
 
 def unresolved_seeds(cluster: ClusterView) -> Findings:
     """Seeds where a server of this cluster should be; of one that is silent or dead other problems tell."""
-    bereft = _bereft(cluster)
-    asked = [seed for seed in cluster.seeds if seed not in bereft and not cluster.is_spare(seed)]
-    known = {seed: cluster.node_at(seed) for seed in asked}
-    seeds = [
-        seed
-        for seed, server in known.items()
-        if server is None or server.own or (server.is_alive and not server.target)
-    ]
+    seeds = _find_unexplained_seeds(cluster)
     if not seeds:
         return
     there = [server.key for server in cluster.servers if server.key.host in {seed.host for seed in seeds}]
     is_port = there and {seed.port for seed in seeds}.isdisjoint(server.key.port for server in cluster.servers)
     which = f"these machines have {joined(map(str, there))}" if there else "no given endpoint has these addresses"
-    told, places = _listing(cluster, seeds)
+    reporters, places = _describe_reporters(cluster, seeds)
     yield Problem(
         "gossip-port" if is_port else "unresolved-seed",
-        f"{told} did not reach {joined(map(str, seeds))} yet, given as seeds; {which}",
+        f"{reporters} did not reach {joined(map(str, seeds))} yet, given as seeds; {which}",
         f"If a manager or a node should be there, start it, and check the network to it from {places}. If not, correct "
         "GossipSeed on these machines, or ClusterGossipPort and the records of ClusterDns",
     )
+
+
+def _find_unexplained_seeds(cluster: ClusterView) -> list[Endpoint]:
+    """Find the unreached seeds that are not spare, and at which no server is known to be silent or dead."""
+    dead = _find_dead_managers(cluster)
+    seeds = []
+    for seed in cluster.seeds:
+        if seed in dead or cluster.is_spare(seed):
+            continue
+        server = cluster.node_at(seed)
+        if server is None or server.own or (server.is_alive and not server.target):
+            seeds.append(seed)
+    return seeds
 
 
 def unreached_seeds(cluster: ClusterView) -> Findings:
     """Seeds that do no harm, as no server of this cluster can be there."""
     seeds = list(filter(cluster.is_spare, cluster.seeds))
     if seeds:
-        told, places = _listing(cluster, seeds)
+        reporters, places = _describe_reporters(cluster, seeds)
         yield Problem(
             "unreached-seed",
-            f"{told} did not reach {joined(map(str, seeds))}, given as seeds, and no node has these addresses",
+            f"{reporters} did not reach {joined(map(str, seeds))}, given as seeds, and no node has these addresses",
             f"Nothing, if nodes will be started there. If not, on {places} correct GossipSeed, or the records of "
             "ClusterDns",
         )
 
 
-def _listing(cluster: ClusterView, seeds: t.Sequence[Endpoint]) -> tuple[str, str]:
+def _describe_reporters(cluster: ClusterView, seeds: t.Sequence[Endpoint]) -> tuple[str, str]:
     """The servers that list one of these as a seed not reached, and their machines."""
-    views = _views(cluster, seeds)
+    views = _find_views_listing(cluster, seeds)
     return titles(views), joined(dict.fromkeys(view.target.place for view in views))
 
 
-def _views(cluster: ClusterView, seeds: t.Sequence[Endpoint]) -> list[View]:
+def _find_views_listing(cluster: ClusterView, seeds: t.Sequence[Endpoint]) -> list[View]:
     return [
         view
         for view in cluster.trusted
@@ -175,7 +188,7 @@ def _is_dead_to_peers(cluster: ClusterView, node: ServerView) -> bool:
 
 def surplus_node(cluster: ClusterView) -> Findings:
     """The leader ends it as soon as it has joined, with exit code 0, and it comes back if it is supervised."""
-    for node in _surplus(cluster):
+    for node in _find_surplus(cluster):
         yield Problem(
             "surplus-node",
             f"{node.label} is a member ({life(node)}), but the leader has the {cluster.cluster_size} nodes of its "
@@ -185,22 +198,22 @@ def surplus_node(cluster: ClusterView) -> Findings:
         )
 
 
-def _surplus(cluster: ClusterView) -> list[ServerView]:
+def _find_surplus(cluster: ClusterView) -> list[ServerView]:
     """Voters that want to join, or wanted to a moment ago, where no node is missing."""
     if not cluster.is_modern or not cluster.has_quorum or len(cluster.in_sync) < cluster.cluster_size:
         return []
     wants = members.JOINING | members.STOPPING
-    found = [(node, node.member) for node in cluster.nodes if node.member and node.member.is_voting]
-    return [node for node, member in found if member.state in wants and cluster.is_recent(member)]
+    voters = [(node, node.member) for node in cluster.nodes if node.member and node.member.is_voting]
+    return [node for node, member in voters if member.state in wants and cluster.is_recent(member)]
 
 
 def unexpected_member(cluster: ClusterView) -> Findings:
     are_all_given = len(cluster.asked) >= cluster.cluster_size
-    bereft = _bereft(cluster)
-    managers = [node for node in cluster.managers if node.key not in bereft]
+    dead = _find_dead_managers(cluster)
+    managers = [node for node in cluster.managers if node.key not in dead]
     if not any(node.target for node in cluster.managers):
         managers = [node for node in managers if not node.is_alive]  # who asks no manager expects none
-    surplus = _surplus(cluster) if are_all_given else []
+    surplus = _find_surplus(cluster) if are_all_given else []
     for node in [*cluster.nodes, *managers]:
         if node.target or node in surplus:
             continue

@@ -22,32 +22,44 @@ QUORUM_UNKNOWN = "quorum-unknown"
 
 
 def no_quorum(cluster: ClusterView) -> Findings:
-    if cluster.has_quorum:
-        return
-    hidden = [node.name for node in cluster.asked if node.view and node.view.error in tls.MISTRUSTED]
-    if len(hidden) >= cluster.quorum_size and not any(node.own for node in cluster.asked):
-        # Nodes whose certificates have ended go on acknowledging writes, until they lose a connection (measured).
-        yield Problem(
-            QUORUM_UNKNOWN,
-            f"whether the cluster has quorum is not known: the certificates of {joined(hidden)} are not trusted",
-            "If they have ended, run playbook eventstore.cluster.renew_certificates. Until then restart no node, and "
-            "do not cut it off from the others: it would not come back",
-        )
-        return
+    """Report a lost quorum, or why the answers do not show whether there is one."""
+    if not cluster.has_quorum:
+        yield _report_untrusted_majority(cluster) or _report_unreached_majority(cluster) or _report_lost_quorum(cluster)
+
+
+def _report_untrusted_majority(cluster: ClusterView) -> Problem | None:
+    """Report an unknown quorum if no node describes itself and a majority has certificates that are not trusted."""
+    untrusted = [node.name for node in cluster.asked if node.view and node.view.error in tls.MISTRUSTED]
+    if len(untrusted) < cluster.quorum_size or any(node.own for node in cluster.asked):
+        return None
+    # Nodes whose certificates have expired go on acknowledging writes, until they lose a connection (measured).
+    return Problem(
+        QUORUM_UNKNOWN,
+        f"whether the cluster has quorum is not known: the certificates of {joined(untrusted)} are not trusted",
+        "If they have ended, run playbook eventstore.cluster.renew_certificates. Until then restart no node, and "
+        "do not cut it off from the others: it would not come back",
+    )
+
+
+def _report_unreached_majority(cluster: ClusterView) -> Problem | None:
+    """Report an unknown quorum if no server answers with gossip and a majority cannot be reached at all."""
     unreached = [node for node in cluster.asked if node.view and node.view.answer.is_unreached]
-    if len(unreached) >= cluster.quorum_size and not any(view.gossip for view in cluster.views):
-        detours = dict.fromkeys(node.view.answer.detour for node in unreached if node.view and node.view.answer.detour)
-        yield Problem(
-            QUORUM_UNKNOWN,
-            f"whether the cluster has quorum is not known: {joined(node.name for node in unreached)} cannot be reached"
-            + "".join(f"; {detour}" for detour in detours),
-            "The nodes may be working: recover nothing yet. Check that the machines run, and that the controller "
-            "reaches the HTTP port of the nodes or logs in to a machine (ansible -m ping). eventstore_query_from "
-            "chooses between these ways",
-        )
-        return
+    if len(unreached) < cluster.quorum_size or any(view.gossip for view in cluster.views):
+        return None
+    detours = dict.fromkeys(node.view.answer.detour for node in unreached if node.view and node.view.answer.detour)
+    return Problem(
+        QUORUM_UNKNOWN,
+        f"whether the cluster has quorum is not known: {joined(node.name for node in unreached)} cannot be reached"
+        + "".join(f"; {detour}" for detour in detours),
+        "The nodes may be working: recover nothing yet. Check that the machines run, and that the controller "
+        "reaches the HTTP port of the nodes or logs in to a machine (ansible -m ping). eventstore_query_from "
+        "chooses between these ways",
+    )
+
+
+def _report_lost_quorum(cluster: ClusterView) -> Problem:
     names = joined(node.name for node in cluster.in_sync) or "none"
-    yield Problem(
+    return Problem(
         "no-quorum",
         f"no quorum: {cluster.quorum_size} of {cluster.cluster_size} nodes must be in sync with one leader; in sync: "
         f"{names}",
@@ -80,35 +92,36 @@ def cluster_size(cluster: ClusterView) -> Findings:
 def several_masters(cluster: ClusterView) -> Findings:
     if len(cluster.claimants) < 2:
         return
-    claims = f"{len(cluster.claimants)} nodes report themselves as leader: {joined(n.label for n in cluster.claimants)}"
+    labels = joined(node.label for node in cluster.claimants)
+    claims = f"{len(cluster.claimants)} nodes report themselves as leader: {labels}"
     yield Doubt(
         tuple(node.key for node in cluster.claimants),
         Problem(
             "several-masters",
             f"{claims}. Writes to one of them are missing on the others",
-            f"This may last some seconds after an election. If it persists, {_which_to_stop(cluster)}",
+            f"This may last some seconds after an election. If it persists, {_advise_on_split_brain(cluster)}",
         ),
         Problem("no-master", f"{claims}, in one sweep", f"This may last some seconds after an election. {ASK_AGAIN}"),
     )
 
 
-def _which_to_stop(cluster: ClusterView) -> str:
-    groups = {master.name: _followers(cluster, master) for master in cluster.claimants}
+def _advise_on_split_brain(cluster: ClusterView) -> str:
+    groups = {master.name: _list_followers(cluster, master) for master in cluster.claimants}
     alone = [master for master, names in groups.items() if not names]
     if 0 < len(alone) < len(groups):
         return f"stop {joined(alone)}, which no node follows, and correct ClusterSize and seeds before the next start"
     if alone:
         return "stop all but one of them, and correct ClusterSize and seeds before the next start"
     # In 7 of 7 cuts of 3.4.0 and 4.1.4 one side's events were gone from every node within 7 s of its end.
-    told = "; ".join(joined([master, *names]) for master, names in groups.items())
+    details = "; ".join(joined([master, *names]) for master, names in groups.items())
     return (
-        f"these are separate clusters: {told}. Each acknowledges writes, and when they join, one of them loses all "
+        f"these are separate clusters: {details}. Each acknowledges writes, and when they join, one of them loses all "
         "writes since the cut. Stop the writers, and copy the data directory of one node of each cluster, before you "
         "repair the network or start a node; then set the same ClusterSize on all nodes"
     )
 
 
-def _followers(cluster: ClusterView, master: ServerView) -> list[str]:
+def _list_followers(cluster: ClusterView, master: ServerView) -> list[str]:
     others = [node for node in cluster.nodes if not node.claims_master]
     return [node.name for node in others if node.view and node.view.masters == {master.key}]
 
@@ -165,11 +178,11 @@ def disagree(cluster: ClusterView) -> Findings:
         (joined(map(cluster.name_at, sorted(view.masters))) or "none", view.target.title) for view in cluster.trusted
     )
     if len(masters) > 1:
-        said = "; ".join(f"{joined(names)}: {master}" for master, names in masters.items())
-        text = f"the nodes do not agree on the leader ({said})"
+        details = "; ".join(f"{joined(names)}: {master}" for master, names in masters.items())
+        text = f"the nodes do not agree on the leader ({details})"
     else:
-        said = "; ".join(itertools.islice(_different_states(cluster), MAX_NAMES))
-        text = f"the nodes do not agree on the states: {said}"
+        details = "; ".join(itertools.islice(_describe_differences(cluster), MAX_NAMES))
+        text = f"the nodes do not agree on the states: {details}"
     yield Problem(
         "disagree",
         text,
@@ -178,13 +191,13 @@ def disagree(cluster: ClusterView) -> Findings:
     )
 
 
-def _different_states(cluster: ClusterView) -> t.Iterator[str]:
+def _describe_differences(cluster: ClusterView) -> t.Iterator[str]:
     views = [(view.target.title, dict(live_states(view))) for view in cluster.trusted]
     for key in sorted({key for _view, states in views for key in states}):
         words = grouped((states.get(key, "dead or not listed"), name) for name, states in views)
         if len(words) > 1:
-            said = ", ".join(f"{word} for {joined(names)}" for word, names in words.items())
-            yield f"{cluster.name_at(key)} is {said}"
+            details = ", ".join(f"{word} for {joined(names)}" for word, names in words.items())
+            yield f"{cluster.name_at(key)} is {details}"
 
 
 def lagging(cluster: ClusterView) -> Findings:
@@ -238,8 +251,8 @@ def versions_differ(cluster: ClusterView) -> Findings:
         (node.view.es_version, node.name) for node in cluster.nodes if node.view and node.view.es_version
     )
     if len(versions) > 1:
-        told = "; ".join(f"{version} on {joined(names)}" for version, names in sorted(versions.items()))
-        yield Problem("versions-differ", f"the nodes run different versions: {told}", "Finish the upgrade")
+        details = "; ".join(f"{version} on {joined(names)}" for version, names in sorted(versions.items()))
+        yield Problem("versions-differ", f"the nodes run different versions: {details}", "Finish the upgrade")
 
 
 __all__ = [

@@ -45,13 +45,13 @@ def own_cluster(cluster: ClusterView) -> Findings:
             Problem(
                 "cluster-size-one",
                 f"{node.label} reports {node.state} in /info, but never answers /gossip: it runs as a separate "
-                f"cluster{_seen(cluster, node)}",
+                f"cluster{_describe_listing(cluster, node)}",
                 # With its own data it returned as the later leader, and the other nodes ended (molecule/faults).
                 f"On {node.place} stop the node and set ClusterSize: {cluster.cluster_size} in its configuration. If "
                 "the other nodes form the cluster, move its data directory away before the start: writes to this node "
                 "alone are not in the cluster, and could replace those of the cluster",
             ),
-            _silent_in_gossip(cluster, node),
+            _report_hanging_gossip(cluster, node),
         )
 
 
@@ -60,11 +60,11 @@ def _hides_gossip(node: ServerView) -> bool:
     return bool(node.view and node.view.state and not node.own and lets_gossip_hang(node.view))
 
 
-def _silent_in_gossip(cluster: ClusterView, node: ServerView) -> Problem:
+def _report_hanging_gossip(cluster: ClusterView, node: ServerView) -> Problem:
     why = node.view.text if node.view else ""
     return Problem(
         "no-answer",
-        f"{node.label} answers /info (it is {node.state}), but not /gossip: {why}{_seen(cluster, node)}",
+        f"{node.label} answers /info (it is {node.state}), but not /gossip: {why}{_describe_listing(cluster, node)}",
         f"The node is slow, or was frozen until now. {ASK_AGAIN}. If it persists, check the load of {node.place} "
         "and the node's log",
     )
@@ -74,13 +74,13 @@ def silent_master(cluster: ClusterView) -> Findings:
     if cluster.master:
         return  # the others have elected one, and have not all heard of it yet
     for node in cluster.asked:
-        views = _seen_as_master(node)
+        views = _find_views_with_leader(node)
         if not views or not node.view or node.own:
             continue
         text = f"{node.label} is a live leader in the gossip of {titles(views)}, but does not answer: {node.view.text}"
-        followers = [each.name for each in cluster.asked if each.own and each.own.state in members.SLAVES]
+        followers = [other.name for other in cluster.asked if other.own and other.own.state in members.SLAVES]
         if not _is_stuck(node.view):
-            yield Problem("master-silent", text, _fault(cluster, node, node.view).hint)
+            yield Problem("master-silent", text, _explain_silence(cluster, node, node.view).hint)
         elif followers:
             yield Problem(
                 "master-silent",
@@ -106,26 +106,31 @@ def _is_stuck(view: View) -> bool:
     return view.error == sweep.TIMEOUT and not view.answer.is_unreached
 
 
-def _seen_as_master(node: ServerView) -> list[View]:
+def _find_views_with_leader(node: ServerView) -> list[View]:
     return [view for view, member in node.seen if member.is_master and member.is_alive]
 
 
 def no_answer(cluster: ClusterView) -> Findings:
     for node in [*cluster.asked, *cluster.managers]:
         view = node.view
-        if view is None or view.gossip or node is cluster.master or (_seen_as_master(node) and not cluster.master):
+        if (
+            view is None
+            or view.gossip
+            or node is cluster.master
+            or (_find_views_with_leader(node) and not cluster.master)
+        ):
             continue
         if not _hides_gossip(node):
-            yield _fault(cluster, node, view)
+            yield _explain_silence(cluster, node, view)
             continue
-        silent = _silent_in_gossip(cluster, node)
+        silent = _report_hanging_gossip(cluster, node)
         if node.is_seen_alive or node.state not in members.MASTERS | members.SEEKING:
             yield silent
         elif node.state in members.SEEKING:
             # Who follows a cluster has found its seeds; and others see only who gossips.
             problem = Problem(
                 "gossip-not-ready",
-                f"{node.label} answers /info (it is {node.state}), but not /gossip: {view.text}{_seen(cluster, node)}",
+                f"{node.label} answers /info (it is {node.state}), but not /gossip: {view.text}{_describe_listing(cluster, node)}",
                 f"The node has not resolved its seeds yet. On {node.place}, if DiscoverViaDns is on, check that "
                 "ClusterDns resolves, and search the node's log for 'Error while retrieving cluster members'",
             )
@@ -151,18 +156,18 @@ def impostor(cluster: ClusterView) -> Findings:
             continue
         yield Problem(
             "not-itself",
-            f"the server at {view.target.label} advertises {server}, {_whose(cluster, view, server)}; its answer is "
+            f"the server at {view.target.label} advertises {server}, {_explain_wrong_address(cluster, view, server)}; its answer is "
             "ignored",
             "Check address and internal of this endpoint, and that there is no proxy, port forwarding or second "
             "machine with the same address. With *AdvertiseAs options, internal is the advertised address",
         )
 
 
-def _whose(cluster: ClusterView, view: View, server: Endpoint) -> str:
+def _explain_wrong_address(cluster: ClusterView, view: View, server: Endpoint) -> str:
     """Why the address that a server gives as its own is wrong, as the end of a sentence."""
     if not view.own:
         return "but lists no such member"
-    others = [each for each in cluster.views if each is not view]
+    others = [other for other in cluster.views if other is not view]
     for other in others:
         if server in (other.target.address, other.target.internal):
             return f"which is the address of {other.target.label}"
@@ -195,11 +200,11 @@ def certificates_end(cluster: ClusterView) -> Findings:
             )
 
 
-def _no_answer(hint: str) -> Problem:
+def _build_no_answer(hint: str) -> Problem:
     return Problem("no-answer", "{label} does not answer: {why}", hint)
 
 
-_STRANGER = _no_answer("Something other than a {kind}, or a proxy, answers on {address}: check address and port")
+_STRANGER = _build_no_answer("Something other than a {kind}, or a proxy, answers on {address}: check address and port")
 _FAULTS = {
     sweep.UNRESOLVED: Problem(
         "name-unresolved",
@@ -248,20 +253,20 @@ _FAULTS = {
         "{place} another certificate, and reload by SIGHUP or restart. If that is not it, check what listens at "
         "{address}",
     ),
-    sweep.REFUSED: _no_answer(
+    sweep.REFUSED: _build_no_answer(
         "Nothing is listening on {address}. Check on {place} that the {kind} is running, and that {options} match. If "
         "it does not start, check its log"
     ),
-    sweep.UNREACHABLE: _no_answer(
+    sweep.UNREACHABLE: _build_no_answer(
         "There is no route to {ip} from the machine that asks: check address and network, and that {place} is up"
     ),
-    sweep.CLOSED: _no_answer(
+    sweep.CLOSED: _build_no_answer(
         "Check the {kind}'s log on {place}: it is stopping, or a proxy or firewall closes connections"
     ),
-    sweep.TIMEOUT: _no_answer("{place} is down, or a firewall drops packets to {address}"),
+    sweep.TIMEOUT: _build_no_answer("{place} is down, or a firewall drops packets to {address}"),
     **dict.fromkeys((sweep.NOT_HTTP, sweep.TOO_LONG, NOT_GOSSIP), _STRANGER),
 }
-_STUCK = _no_answer(
+_STUCK = _build_no_answer(
     "The {kind} is slow, hangs or is frozen: check its process on {place}, and restart it if this persists"
 )
 _USER_REFUSED = Problem(
@@ -282,7 +287,7 @@ _TRUNCATES = ". After an election a node may have to truncate its log: it ends o
 _HTTP_SERVERS = ("Microsoft-HTTPAPI", "Mono-HTTPAPI")
 
 
-def _of_status(cluster: ClusterView, view: View) -> Problem:
+def _explain_status(cluster: ClusterView, view: View) -> Problem:
     """By the HTTP status. Only a server that answers /info is known to be a node: strangers give any status."""
     answer = view.answer
     runs_http = answer.status != 404 and answer.server.startswith(_HTTP_SERVERS)
@@ -292,20 +297,20 @@ def _of_status(cluster: ClusterView, view: View) -> Problem:
         if cluster.is_modern or answer.certificate:
             return _GOSSIP_OFF
         # Up to 5.x it may be the other port of two.
-        return _no_answer(
+        return _build_no_answer(
             "On {place} set GossipOnExt: true, or use the internal HTTP address as the endpoint's address"
         )
     if runs_http and answer.status == 400:
-        return _no_answer(
+        return _build_no_answer(
             "The server does not accept this address, or is stopping: query an address of its HTTP prefixes"
         )
-    return _no_answer("Check the {kind}'s log on {place}") if view.state or runs_http else _STRANGER
+    return _build_no_answer("Check the {kind}'s log on {place}") if view.state or runs_http else _STRANGER
 
 
-def _fault(cluster: ClusterView, node: ServerView, view: View) -> Problem:
+def _explain_silence(cluster: ClusterView, node: ServerView, view: View) -> Problem:
     """Why a server does not answer for itself, and the remedy."""
     if view.error == sweep.STATUS:
-        found = _of_status(cluster, view)
+        found = _explain_status(cluster, view)
     else:
         found = _STUCK if _is_stuck(view) else _FAULTS[view.error]
     address = view.target.address
@@ -316,13 +321,17 @@ def _fault(cluster: ClusterView, node: ServerView, view: View) -> Problem:
         ip=address.host,
         options=view.target.options or ("NodeIp and NodePort" if cluster.is_modern else "ExtIp and ExtHttpPort"),
     )
-    if view.error == sweep.REFUSED and cluster.is_modern and any(cluster.is_recent(each) for _view, each in node.seen):
+    if (
+        view.error == sweep.REFUSED
+        and cluster.is_modern
+        and any(cluster.is_recent(member) for _view, member in node.seen)
+    ):
         hint += _TRUNCATES
     text = found.text.format(label=node.label, why=view.text)
-    return Problem(found.code, f"{text}{mention(view.answer.certificate)}{_seen(cluster, node)}", hint)
+    return Problem(found.code, f"{text}{mention(view.answer.certificate)}{_describe_listing(cluster, node)}", hint)
 
 
-def _seen(cluster: ClusterView, node: ServerView) -> str:
+def _describe_listing(cluster: ClusterView, node: ServerView) -> str:
     """How the other nodes list this one, to be added to a sentence."""
     if not node.seen:
         return ". No other node lists it" if any(view.target != node.target for view in cluster.trusted) else ""

@@ -203,12 +203,22 @@ class ServerView:
         return bool(self.own and self.own.is_master) or bool(self.view and self.view.state in members.MASTERS)
 
 
+class _Servers(t.NamedTuple):
+    nodes: list[ServerView]
+    managers: list[ServerView]
+
+
+class _Identified(t.NamedTuple):
+    server: ServerView
+    is_manager: bool
+
+
 class ClusterView:
     """Master, quorum, agreement and lag of a cluster, from the views of all its servers."""
 
     def __init__(self, views: t.Sequence[View], cluster_size: int | None = None) -> None:
         self.views = tuple(views)
-        self.impostors = tuple(_impostors(views))
+        self.impostors = tuple(_find_impostors(views))
         self.trusted = tuple(view for view in views if view.gossip and view not in self.impostors)
         self.is_modern = any(view.gossip and view.gossip.is_modern for view in self.trusted)
         self.nodes, self.managers = self._sort_members()
@@ -216,18 +226,13 @@ class ClusterView:
         self._by_key = {node.key: node for node in reversed(self.servers)}
         self.seeds = self._find_seeds()
         self.asked = [node for node in self.nodes if node.target]
-        voting = sum(1 for node in self.nodes if not node.member or node.member.is_voting)
         self.size_is_given = cluster_size is not None
-        self.cluster_size = cluster_size or max(1, voting)
+        self.cluster_size = cluster_size or max(1, self.count_voters())
         self.quorum_size = quorum(self.cluster_size)
         self.claimants = [node for node in self.nodes if node.claims_master]
         self.master = self._find_master()
         self.in_sync = [node for node in self.nodes if self._is_in_sync(node)]
-        self.has_quorum = (
-            self.master is not None
-            and len(self.claimants) == 1
-            and self.quorum_size <= len(self.in_sync) <= self.cluster_size
-        )
+        self.has_quorum = self._has_quorum()
         self.can_lose = len(self.in_sync) - self.quorum_size if self.has_quorum else 0
         self.agreed = self._all_agree()
 
@@ -241,6 +246,10 @@ class ClusterView:
         """The largest difference between the clocks of two servers; the asker's own clock cancels out."""
         offsets = [view.clock_offset_s for view in self.trusted if view.clock_offset_s is not None]
         return max(offsets) - min(offsets) if offsets else 0.0
+
+    def count_voters(self) -> int:
+        """Count the known nodes that have a vote. A node that no gossip describes is taken to have one."""
+        return sum(1 for node in self.nodes if not node.member or node.member.is_voting)
 
     def lag_bytes(self, node: ServerView) -> int | None:
         """Bytes of the log that the leader has written and the node has not; None if unknown."""
@@ -258,7 +267,7 @@ class ClusterView:
 
     def is_recent(self, member: Member) -> bool:
         """Whether a member is alive, or was a moment ago."""
-        now = max(members.seconds(each.time_stamp) for view in self.trusted for each in view.listed)
+        now = max(members.seconds(entry.time_stamp) for view in self.trusted for entry in view.listed)
         return member.is_alive or now - members.seconds(member.time_stamp) < JUST_ENDED_S
 
     @property
@@ -272,57 +281,63 @@ class ClusterView:
 
         Those that restart while a cluster grows know the machines whose nodes start later.
         """
-        return self.is_modern or (len(self.in_sync) >= self.cluster_size and seed.host not in self._known_hosts())
+        return self.is_modern or (len(self.in_sync) >= self.cluster_size and seed.host not in self._list_known_hosts())
 
     def _find_seeds(self) -> list[Endpoint]:
         """Seeds that are listed as such. From 20.x on those at a known machine stay listed, and are no news."""
         seeds = {member.key for view in self.trusted for member in view.listed if member.is_unresolved_seed}
-        known = self._known_hosts() if self.is_modern else frozenset()
+        known = self._list_known_hosts() if self.is_modern else frozenset()
         return sorted(seed for seed in seeds if seed.host not in known)
 
-    def _known_hosts(self) -> frozenset[str]:
+    def _list_known_hosts(self) -> frozenset[str]:
         """Addresses and names of all machines, those asked and those of members."""
         hosts = {endpoint.host for node in self.servers for endpoint in node.addresses}
         hosts |= {view.target.internal.host for view in self.views if view.target.internal}
-        hosts |= {host for member in self._listed_nodes() for host in member.hosts}
+        hosts |= {host for member in self._list_members() for host in member.hosts}
         return frozenset(hosts)
 
-    def _listed_nodes(self) -> list[Member]:
+    def _list_members(self) -> list[Member]:
         return [member for view in self.trusted for member in view.listed if not member.is_unresolved_seed]
 
-    def _sort_members(self) -> tuple[list[ServerView], list[ServerView]]:
-        """Bring targets and members together by key: (database nodes, managers)."""
+    def _sort_members(self) -> _Servers:
+        """Match targets and gossip members by key, in the order of the targets; members that were not asked follow."""
         nodes: dict[Endpoint, ServerView] = {}
         managers: dict[Endpoint, ServerView] = {}
         for view in self.views:
-            target, own = view.target, view.own if view in self.trusted else None
-            # A server's own answer decides its kind; the gossip of others is enough to find its key.
-            known = own or self._listed_at(target)
-            key = target.internal or (known.key if known else target.address)
-            if known and (own or self.is_modern):
-                key = known.key
-            is_manager = known.is_manager if known and (own or not target.kind) else target.kind == MANAGER
-            room = managers if is_manager else nodes
-            if key not in room:
-                room[key] = ServerView(key, target, None if view in self.impostors else view, own)
+            server, is_manager = self._identify(view)
+            same_kind = managers if is_manager else nodes
+            same_kind.setdefault(server.key, server)
         for view in self.trusted:
             own = view.own
             for member in view.listed:
                 if not member.is_unresolved_seed and member is not own:
-                    room = managers if member.is_manager else nodes
-                    room.setdefault(member.key, ServerView(member.key)).seen.append((view, member))
+                    same_kind = managers if member.is_manager else nodes
+                    same_kind.setdefault(member.key, ServerView(member.key)).seen.append((view, member))
         order = {view.target: number for number, view in enumerate(self.views)}
 
-        def by_target(node: ServerView) -> tuple[int, Endpoint]:
+        def rank(node: ServerView) -> tuple[int, Endpoint]:
             return (order[node.target] if node.target else len(order), node.key)
 
-        return sorted(nodes.values(), key=by_target), sorted(managers.values(), key=by_target)
+        return _Servers(sorted(nodes.values(), key=rank), sorted(managers.values(), key=rank))
 
-    def _listed_at(self, target: Target) -> Member | None:
+    def _identify(self, view: View) -> _Identified:
+        """Find the key and the kind of the server that a view has asked."""
+        target = view.target
+        own = view.own if view in self.trusted else None
+        # A server's own answer decides its kind; the gossip of others is enough to find its key.
+        known = own or self._find_listed(target)
+        if known and (own or self.is_modern or not target.internal):
+            key = known.key
+        else:
+            key = target.internal or target.address
+        is_manager = known.is_manager if known and (own or not target.kind) else target.kind == MANAGER
+        return _Identified(ServerView(key, target, None if view in self.impostors else view, own), is_manager)
+
+    def _find_listed(self, target: Target) -> Member | None:
         """How others list a target that does not answer with gossip."""
         addresses = [target.address, *([target.internal] if self.is_modern and target.internal else [])]
         for address in addresses:
-            for member in self._listed_nodes():
+            for member in self._list_members():
                 # A node that advertises a name shows the address of its machine for TCP alone.
                 if address in (member.external_http, member.internal_http) or (
                     self.is_modern and address.port == member.external_http.port and address.host in member.hosts
@@ -357,8 +372,17 @@ class ClusterView:
             and _info_fits(node)
         ):
             return False
-        word = next((member for view, member in node.seen if view is self.master.view), None)
-        return bool(node.view.masters == {self.master.key} and word and word.is_alive and word.is_in_sync)
+        by_leader = next((member for view, member in node.seen if view is self.master.view), None)
+        return bool(
+            node.view.masters == {self.master.key} and by_leader and by_leader.is_alive and by_leader.is_in_sync
+        )
+
+    def _has_quorum(self) -> bool:
+        return (
+            self.master is not None
+            and len(self.claimants) == 1
+            and self.quorum_size <= len(self.in_sync) <= self.cluster_size
+        )
 
     def _all_agree(self) -> bool:
         if len(self.claimants) != 1 or not all(_info_fits(node) for node in self.nodes):
@@ -383,7 +407,7 @@ def _info_fits(node: ServerView) -> bool:
     return not (node.own and node.view and node.view.state) or node.own.state == node.view.state
 
 
-def _impostors(views: t.Sequence[View]) -> t.Iterator[View]:
+def _find_impostors(views: t.Sequence[View]) -> t.Iterator[View]:
     """Views of a server that is not the target's: they are no one's word, and are not counted.
 
     Behind address translation a node may well give an address that was not asked; but not another target's.
@@ -400,9 +424,9 @@ def _impostors(views: t.Sequence[View]) -> t.Iterator[View]:
         if own is None and target.kind != MANAGER:
             yield view
             continue
-        said = {view.gossip.server, *((own.internal_http, own.external_http) if own else ())}
-        others = {owners[endpoint] for endpoint in said if endpoint in owners} - {target}
-        is_asked = target.address in said or target.internal in said
+        advertised = {view.gossip.server, *((own.internal_http, own.external_http) if own else ())}
+        others = {owners[endpoint] for endpoint in advertised if endpoint in owners} - {target}
+        is_asked = target.address in advertised or target.internal in advertised
         # From 20.x on a node may advertise a name, which is no address of anybody's.
         is_named = view.gossip.is_modern and not is_ip(view.gossip.server.host)
         is_translated = not others and (is_named or not target.internal)

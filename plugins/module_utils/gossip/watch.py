@@ -89,13 +89,13 @@ class Watch:
             self._began = datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
             self._first = now
         for node in cluster.nodes:
-            self._add_ends(node)
+            self._add_exits(node)
             self._add_starts(node)
         self._add_marks(cluster, now)
         self._add_master(cluster)
         self._two_masters.add(now, [node.name for node in cluster.claimants], len(cluster.claimants) > 1)
         self._no_quorum.add(now, [], not cluster.has_quorum)
-        signature = _signature(cluster)
+        signature = _compute_signature(cluster)
         if signature is None or signature != self._signature:
             self._calm_since = now
         self._signature = signature
@@ -151,15 +151,15 @@ class Watch:
 
     def _add_starts(self, node: ServerView) -> None:
         """An instance id is new at every start; one may hear of it before the node itself answers."""
-        said = {member.instance_id for member in _words(node)}
-        known = self._started.setdefault(node.key, set(said))
-        if said - known and not self._is_wanted(node):
+        instances = {member.instance_id for member in _list_entries(node)}
+        known = self._started.setdefault(node.key, set(instances))
+        if instances - known and not self._is_wanted(node):
             self._restarted.append(node.name)
-        known |= said
+        known |= instances
 
-    def _add_ends(self, node: ServerView) -> None:
+    def _add_exits(self, node: ServerView) -> None:
         """Who ends by itself says so before, and stays listed so; who is killed does not."""
-        for member in _words(node):
+        for member in _list_entries(node):
             instance = node.key, member.instance_id
             if member.state not in members.STOPPING or instance in self._stopping:
                 continue
@@ -190,14 +190,16 @@ class _Span:
             self._since = None
 
 
-def _words(node: ServerView) -> list[members.Member]:
+def _list_entries(node: ServerView) -> list[members.Member]:
     return [*([node.own] if node.own else []), *(member for _view, member in node.seen)]
 
 
-def _signature(cluster: ClusterView) -> tuple[object, ...] | None:
+def _compute_signature(cluster: ClusterView) -> tuple[object, ...] | None:
     """What stays as it is while the cluster is calm; None while it is not."""
-    ends = any(word.is_alive and word.state in members.STOPPING for node in cluster.nodes for word in _words(node))
-    if cluster.master is None or not cluster.has_quorum or ends:
+    is_stopping = any(
+        entry.is_alive and entry.state in members.STOPPING for node in cluster.nodes for entry in _list_entries(node)
+    )
+    if cluster.master is None or not cluster.has_quorum or is_stopping:
         return None
     master = cluster.master
     answering = sorted((node.key, node.own.instance_id) for node in cluster.nodes if node.own)
@@ -206,24 +208,24 @@ def _signature(cluster: ClusterView) -> tuple[object, ...] | None:
 
 def lines(watched: Watched) -> list[str]:
     """What happened, each in a sentence without its full stop; none if nothing did."""
-    said = []
+    events = []
     if watched["elections"]:
         epochs, masters = watched["epochs"], ", then ".join(watched["masters"])
         number = f"{watched['elections']} election{'s' if watched['elections'] > 1 else ''}"
-        said.append(f"{number}: epoch {epochs[0]} to {epochs[-1]}, leader {masters}")
+        events.append(f"{number}: epoch {epochs[0]} to {epochs[-1]}, leader {masters}")
     if watched["two_masters"]:
-        said.append(
+        events.append(
             f"{' and '.join(watched['two_masters'])} were leader at the same time for {watched['two_masters_s']:.1f} "
             "s: acknowledged writes of this time may be lost"
         )
     if watched["no_quorum_s"]:
-        said.append(f"no quorum for {watched['no_quorum_s']:.1f} s")
-    said += [f"{name} exited unexpectedly{times}; see its log" for name, times in _times(watched["ended"])]
-    said += [f"{name} restarted{times}" for name, times in _times(watched["restarted"])]
-    return said
+        events.append(f"no quorum for {watched['no_quorum_s']:.1f} s")
+    events += [f"{name} exited unexpectedly{times}; see its log" for name, times in _count_names(watched["ended"])]
+    events += [f"{name} restarted{times}" for name, times in _count_names(watched["restarted"])]
+    return events
 
 
-def _times(names: t.Iterable[str]) -> t.Iterator[tuple[str, str]]:
+def _count_names(names: t.Iterable[str]) -> t.Iterator[tuple[str, str]]:
     for name, same in itertools.groupby(sorted(names)):
         times = len(list(same))
         yield name, f" {times} times" if times > 1 else ""

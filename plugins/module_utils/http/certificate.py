@@ -68,15 +68,15 @@ class Certificate(t.NamedTuple):
         return {
             "subject": self.subject,
             "names": list(self.names),
-            "not_before": _text_of(self.begins),
-            "not_after": _text_of(self.ends),
+            "not_before": _format_time(self.begins),
+            "not_after": _format_time(self.ends),
             "thumbprint": self.thumbprint,
             "usages": list(self.usages),
         }
 
     def __str__(self) -> str:
         names = f", for {', '.join(self.names[:10])}" if self.names else ", without alternative names"
-        times = f"from {_text_of(self.begins)} to {_text_of(self.ends)}"
+        times = f"from {_format_time(self.begins)} to {_format_time(self.ends)}"
         return f"certificate {self.subject or 'without a subject'}{names}, {times}"
 
 
@@ -89,19 +89,21 @@ def parse(der: bytes) -> Certificate:
     """Read one certificate; FormatError if it is none."""
     if len(der) > MAX_BYTES:
         raise FormatError(f"a certificate of {len(der)} bytes, more than {MAX_BYTES}")
-    whole = _one(der, _SEQUENCE)
-    signed = _elements(_elements(whole)[0].content)
+    whole = _read_first(der, _SEQUENCE)
+    signed = _split_elements(_split_elements(whole)[0].content)
     fields = signed[1:] if signed and signed[0].tag == _VERSION else signed
     if len(fields) < 6:
         raise FormatError(f"a certificate of {len(fields)} fields")
     _serial, _algorithm, _issuer, validity, subject, _key, *rest = fields
-    times = _elements(validity.content)
+    times = _split_elements(validity.content)
     if len(times) != 2:
         raise FormatError("a certificate without two times")
-    begins, ends = map(_seconds, times)
-    extensions = dict(_extensions(rest))
-    names = tuple(_names(extensions)) if _ALTERNATIVE_NAMES in extensions else ()
-    return Certificate(_subject(subject.content), names, begins, ends, tls.thumbprint(der), tuple(_usages(extensions)))
+    begins, ends = map(_parse_time, times)
+    extensions = dict(_read_extensions(rest))
+    names = tuple(_read_names(extensions)) if _ALTERNATIVE_NAMES in extensions else ()
+    return Certificate(
+        _read_subject(subject.content), names, begins, ends, tls.thumbprint(der), tuple(_read_usages(extensions))
+    )
 
 
 def read(der: bytes) -> Certificate | None:
@@ -125,15 +127,15 @@ def in_pem(text: str) -> dict[str, Certificate]:
         raise FormatError(f"a certificate that is not base64: {error}") from None
 
 
-def _one(data: bytes, tag: int) -> bytes:
+def _read_first(data: bytes, tag: int) -> bytes:
     """The content of the first element, which has to be of this kind."""
-    found = _elements(data)
+    found = _split_elements(data)
     if not found or found[0].tag != tag:
         raise FormatError(f"not DER: expected an element of kind {tag:#x}")
     return found[0].content
 
 
-def _elements(data: bytes) -> list[_Element]:
+def _split_elements(data: bytes) -> list[_Element]:
     """The elements side by side in ``data``, not what is inside them; FormatError if they do not fill it."""
     found, position = [], 0
     while position < len(data):
@@ -156,7 +158,7 @@ def _elements(data: bytes) -> list[_Element]:
     return found
 
 
-def _seconds(time: _Element) -> int:
+def _parse_time(time: _Element) -> int:
     text = time.content.decode("ascii", "replace")
     if time.tag == _UTC_TIME:
         text = ("20" if text[:2] < "50" else "19") + text
@@ -168,50 +170,52 @@ def _seconds(time: _Element) -> int:
         raise FormatError(f"a certificate's time is {printable(text, 20)!r}") from None
 
 
-def _subject(content: bytes) -> str:
+def _read_subject(content: bytes) -> str:
     """``CN=eventstoredb-node, O=…``; attributes of no interest are left out."""
+    if not content:
+        return ""
     texts = []
-    for relative in _elements(content) if content else ():
-        for pair in _elements(relative.content):
-            kind, value, *_rest = [*_elements(pair.content), _Element(0, b"")]
+    for relative in _split_elements(content):
+        for pair in _split_elements(relative.content):
+            kind, value, *_rest = [*_split_elements(pair.content), _Element(0, b"")]
             if kind.content in _ATTRIBUTES:
                 text = value.content.decode(_ENCODINGS.get(value.tag, "latin-1"), "replace")
                 texts.append(f"{_ATTRIBUTES[kind.content]}={printable(text, MAX_TEXT)}")
     return ", ".join(texts[:MAX_NAMES])
 
 
-def _extensions(rest: t.Iterable[_Element]) -> t.Iterator[tuple[bytes, bytes]]:
+def _read_extensions(rest: t.Iterable[_Element]) -> t.Iterator[tuple[bytes, bytes]]:
     """The kind of each extension, and its value."""
     for part in rest:
         if part.tag != _EXTENSIONS:
             continue
-        for extension in _elements(_one(part.content, _SEQUENCE)):
-            kind, *values = _elements(extension.content)
+        for extension in _split_elements(_read_first(part.content, _SEQUENCE)):
+            kind, *values = _split_elements(extension.content)
             if values and values[-1].tag == _OCTETS:
                 yield kind.content, values[-1].content
 
 
-def _usages(extensions: t.Mapping[bytes, bytes]) -> t.Iterator[str]:
+def _read_usages(extensions: t.Mapping[bytes, bytes]) -> t.Iterator[str]:
     if _KEY_USAGE in extensions:
-        _unused, *octets = _one(extensions[_KEY_USAGE], _BIT_STRING) or b"\0"
+        _unused, *octets = _read_first(extensions[_KEY_USAGE], _BIT_STRING) or b"\0"
         yield from (name for bit, name in _BITS.items() if octets and octets[0] & bit)
     if _PURPOSES not in extensions:
         yield from _KNOWN_PURPOSES.values()
         return
-    found = {each.content for each in _elements(_one(extensions[_PURPOSES], _SEQUENCE))}
+    found = {element.content for element in _split_elements(_read_first(extensions[_PURPOSES], _SEQUENCE))}
     yield from (name for purpose, name in _KNOWN_PURPOSES.items() if purpose in found)
 
 
-def _names(extensions: t.Mapping[bytes, bytes]) -> t.Iterator[str]:
+def _read_names(extensions: t.Mapping[bytes, bytes]) -> t.Iterator[str]:
     """The alternative names, as far as they are DNS names and addresses."""
-    for name in _elements(_one(extensions[_ALTERNATIVE_NAMES], _SEQUENCE))[:MAX_NAMES]:
+    for name in _split_elements(_read_first(extensions[_ALTERNATIVE_NAMES], _SEQUENCE))[:MAX_NAMES]:
         if name.tag == _DNS_NAME:
             yield printable(name.content.decode("ascii", "replace"), MAX_TEXT)
         elif name.tag == _IP_ADDRESS and len(name.content) in (4, 16):
             yield str(ipaddress.ip_address(name.content))
 
 
-def _text_of(seconds: int) -> str:
+def _format_time(seconds: int) -> str:
     return datetime.fromtimestamp(seconds, timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 

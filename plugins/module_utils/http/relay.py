@@ -60,7 +60,7 @@ def encode(data: bytes) -> str:
 
 
 @functools.lru_cache(maxsize=8)
-def _context(authorities: str | None) -> ssl.SSLContext | None:
+def _build_context(authorities: str | None) -> ssl.SSLContext | None:
     """The reverse of ``tls.authorities_of``."""
     if authorities is None:
         return None
@@ -73,7 +73,7 @@ def _knock(asked: Message) -> list[int]:
 
 
 def _sweep(asked: Message) -> list[Message]:
-    access = sweep.Access(_context(asked["authorities"]))
+    access = sweep.Access(_build_context(asked["authorities"]))
     access.headers = asked["headers"]
     requests = [sweep.Request(Endpoint(*endpoint), *rest) for endpoint, *rest in asked["requests"]]
     with sweep.Sweeper(access) as sweeper:
@@ -89,7 +89,7 @@ def _send(asked: Message) -> Message:
             body=base64.b64decode(asked["body"]),
             headers=asked["headers"],
             timeout_s=asked["timeout_s"],
-            tls=_context(asked["authorities"]),
+            tls=_build_context(asked["authorities"]),
             server_name=asked["server_name"],
         )
     except GossipError as error:
@@ -97,7 +97,7 @@ def _send(asked: Message) -> Message:
     return {"answer": packed(answer)}
 
 
-def _addresses(asked: Message) -> Message:
+def _list_addresses(asked: Message) -> Message:
     """The IPv4 addresses of this machine, and those that its resolver has for some names."""
     found = names.addresses(asked["names"], asked["timeout_s"])
     resolved = {name: address for name, address in found.items() if isinstance(address, str)}
@@ -121,7 +121,7 @@ _WORK: dict[str, t.Callable[[Message], object]] = {
     "knock": _knock,
     "sweep": _sweep,
     "send": _send,
-    "addresses": _addresses,
+    "addresses": _list_addresses,
 }
 
 

@@ -201,27 +201,27 @@ class HttpServer:
                     await asyncio.sleep(ACCEPT_RETRY_S)
                 else:
                     last = None
-                    self._connected(connection, Endpoint(*address[:2]))
+                    self._add_connection(connection, Endpoint(*address[:2]))
                     # A queue of connections must not keep out everything else.
                     await asyncio.sleep(0)
 
-    def _connected(self, connection: socket.socket, peer: Endpoint) -> None:
+    def _add_connection(self, connection: socket.socket, peer: Endpoint) -> None:
         while len(self._connections) >= MAX_CONNECTIONS:
-            self._end_one()
+            self._evict_one()
         task = asyncio.get_running_loop().create_task(self._serve(connection, peer))
         self._connections[task] = _Connection(peer, connection)
-        task.add_done_callback(self._ended)
+        task.add_done_callback(self._forget)
 
-    def _end_one(self) -> None:
+    def _evict_one(self) -> None:
         """The oldest connection of the address that has most makes room."""
-        counts = collections.Counter(each.peer.host for each in self._connections.values())
+        counts = collections.Counter(connection.peer.host for connection in self._connections.values())
         busiest = max(counts, key=counts.__getitem__)
-        task = next(task for task, each in self._connections.items() if each.peer.host == busiest)
+        task = next(task for task, connection in self._connections.items() if connection.peer.host == busiest)
         del self._connections[task]
         self._ending.add(task)
         task.cancel()
 
-    def _ended(self, task: asyncio.Task[None]) -> None:
+    def _forget(self, task: asyncio.Task[None]) -> None:
         self._connections.pop(task, None)
         self._ending.discard(task)
         error = None if task.cancelled() else task.exception()
@@ -232,7 +232,7 @@ class HttpServer:
         writer = None
         try:
             local = Endpoint(*connection.getsockname()[:2])
-            reader, writer = await _streams(connection, self._tls() if self._tls else None)
+            reader, writer = await _open_streams(connection, self._tls() if self._tls else None)
             number = 1
             while await self._serve_one(reader, writer, peer, local, is_last=number == self._max_requests):
                 number += 1
@@ -265,7 +265,7 @@ class HttpServer:
                 return False
             # Both the head and the body have to come within this time.
             deadline = asyncio.get_running_loop().time() + READ_TIMEOUT_S
-            request, length = await _by(deadline, self._read_head(first, reader, peer, local))
+            request, length = await _await_until(deadline, self._read_head(first, reader, peer, local))
             if self._tls:
                 shown = writer.get_extra_info("ssl_object").getpeercert(True)
                 request = dataclasses.replace(request, certificate=shown or b"")
@@ -278,7 +278,7 @@ class HttpServer:
             with self._budget.share(length):
                 if request.headers.get("expect", "").lower() == "100-continue":
                     writer.write(b"HTTP/1.1 100 Continue\r\n\r\n")
-                body = await _by(deadline, reader.readexactly(length))
+                body = await _await_until(deadline, reader.readexactly(length))
                 response = await self._answer(dataclasses.replace(request, body=body))
         except BadRequest as error:
             await _write(writer, Response.of_text(str(error), error.status), keep=False)
@@ -331,7 +331,7 @@ def parse_head(raw: bytes) -> tuple[str, str, dict[str, str]]:
     return words[0].upper(), words[1], headers
 
 
-async def _streams(
+async def _open_streams(
     connection: socket.socket, context: ssl.SSLContext | None
 ) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
     loop = asyncio.get_running_loop()
@@ -351,7 +351,7 @@ async def _streams(
 T = t.TypeVar("T")
 
 
-async def _by(deadline: float, work: t.Awaitable[T]) -> T:
+async def _await_until(deadline: float, work: t.Awaitable[T]) -> T:
     return await asyncio.wait_for(work, max(0.0, deadline - asyncio.get_running_loop().time()))
 
 

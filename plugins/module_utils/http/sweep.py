@@ -128,9 +128,9 @@ class Sweeper:
         missing = [host for host in hosts if not isinstance(self._addresses.get(host), str)]
         self._addresses.update(names.addresses(missing, timeout_s))
         with ThreadPoolExecutor(MAX_THREADS) as pool:
-            return list(pool.map(self._result, requests, deadlines))
+            return list(pool.map(self._fetch, requests, deadlines))
 
-    def _result(self, request: Request, deadline: Deadline) -> Result:
+    def _fetch(self, request: Request, deadline: Deadline) -> Result:
         started = time.monotonic()
         address = self._addresses[request.endpoint.host]
         if isinstance(address, names.Unresolved):
@@ -140,7 +140,7 @@ class Sweeper:
             try:
                 result = self._ask(request, server, deadline)
             except NO_ANSWER as error:
-                result = self._look_into(error, request, server, deadline)
+                result = self._diagnose(error, request, server, deadline)
         return result._replace(seconds=time.monotonic() - started, time=time.time())
 
     def _ask(self, request: Request, server: Endpoint, deadline: Deadline) -> Result:
@@ -169,7 +169,7 @@ class Sweeper:
             return self._ask(request, server, deadline)
         return _read(answer, connection.certificate)
 
-    def _look_into(self, error: Exception, request: Request, server: Endpoint, deadline: Deadline) -> Result:
+    def _diagnose(self, error: Exception, request: Request, server: Endpoint, deadline: Deadline) -> Result:
         """The kind of failure; a second connection shows an untrusted certificate, or another protocol."""
         kind, text = _classify(error, deadline)
         with contextlib.suppress(*NO_ANSWER):  # then the first failure tells more

@@ -59,7 +59,7 @@ def trusting_text(authorities: str) -> ssl.SSLContext:
 
 def authorities(path: str) -> str:
     """The certificates in a file or folder in PEM form, for another machine; a key next to them is left out."""
-    return "".join(map(_certificates, _files(path)))
+    return "".join(map(_read_certificates, _list_files(path)))
 
 
 def authorities_of(context: ssl.SSLContext | None) -> str | None:
@@ -87,19 +87,19 @@ def looking() -> ssl.SSLContext:
     return context
 
 
-def _files(path: str) -> list[str]:
+def _list_files(path: str) -> list[str]:
     if not os.path.isdir(path):
         return [path]
     try:
         names = sorted(name for name in os.listdir(path) if name.endswith(ENDINGS))
     except OSError as error:
-        raise _no_authority(path, f"the folder cannot be read: {error.strerror}") from None
+        raise _build_ca_error(path, f"the folder cannot be read: {error.strerror}") from None
     if not names:
-        raise _no_authority(path, f"the folder has no file that ends in {', '.join(ENDINGS)}")
+        raise _build_ca_error(path, f"the folder has no file that ends in {', '.join(ENDINGS)}")
     return [os.path.join(path, name) for name in names[:MAX_AUTHORITIES]]
 
 
-def _certificates(file: str) -> str:
+def _read_certificates(file: str) -> str:
     try:
         with open(file, "rb") as opened:
             raw = opened.read(1024 * 1024)
@@ -107,14 +107,14 @@ def _certificates(file: str) -> str:
         found = "".join(_PEM.findall(raw.decode("ascii", "ignore"))) if is_pem else ssl.DER_cert_to_PEM_cert(raw)
         trusting_text(found)
     except ssl.SSLError:  # an OSError, too
-        raise _no_authority(file, "it holds no certificate that can be read") from None
+        raise _build_ca_error(file, "it holds no certificate that can be read") from None
     except (OSError, ValueError) as error:
         reason = error.strerror if isinstance(error, OSError) else "it holds no certificate that can be read"
-        raise _no_authority(file, str(reason)) from None
+        raise _build_ca_error(file, str(reason)) from None
     return found
 
 
-def _no_authority(path: str, reason: str) -> GossipError:
+def _build_ca_error(path: str, reason: str) -> GossipError:
     return GossipError(
         f"expected a certificate of a CA in PEM or DER form, or a folder of them, but {reason}",
         where=f"tls, ca, {path}",

@@ -118,7 +118,7 @@ def test_name_servers_need_dnspython(monkeypatch):
 @pytest.mark.parametrize("server", ["ns.example.org", "ns.example.org:53", "10.0.0.1:dns", "[::1", ""])
 def test_a_name_server_is_given_by_address(server):
     if server == "[::1":
-        assert discovery._nameserver(server) == ("::1", 53)
+        assert discovery._parse_nameserver(server) == ("::1", 53)
         return
     with pytest.raises(GossipError, match="expected the address of a name server as IP or IP:PORT"):
         discovery.resolve("cluster1.test", nameservers=[server])
@@ -135,4 +135,4 @@ def test_a_name_server_is_given_by_address(server):
     ],
 )
 def test_name_server_spellings(text, expected):
-    assert discovery._nameserver(text) == expected
+    assert discovery._parse_nameserver(text) == expected
