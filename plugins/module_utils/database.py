@@ -94,7 +94,7 @@ class Data:
         return f"{chunks}{self.size} bytes, log up to {self.writer}"
 
     def holds(self, other: Data) -> bool:
-        """Whether it is the other one, moved or copied, and nothing is missing."""
+        """Tell whether this database is the other one, moved or copied, with nothing missing."""
         return self.header == other.header and self.writer >= other.writer and self.epoch >= other.epoch
 
 
@@ -107,7 +107,7 @@ def find(directory: str) -> Data | None:
         chunks = sorted(filter(CHUNK.fullmatch, names))
         head = _read_head(directory, chunks)
         writer = _read_position(directory, WRITER, otherwise=1)  # without it no one knows how much is there
-        cut = _read_position(directory, TRUNCATE, otherwise=-1)
+        truncate = _read_position(directory, TRUNCATE, otherwise=-1)
         return Data(
             directory,
             len(chunks),
@@ -115,9 +115,9 @@ def find(directory: str) -> Data | None:
             writer,
             _read_position(directory, EPOCH, otherwise=-1),
             head[: identity.HEADER_BYTES],
-            # A node that has lost the first election is told to cut all, and then has no database of its own.
-            identity.of_chunk(head, find_log_end(writer, cut)),
-            cut,
+            # A node that has lost the first election is told to truncate all, and then has no database of its own.
+            identity.of_chunk(head, find_log_end(writer, truncate)),
+            truncate,
         )
     except (FileNotFoundError, NotADirectoryError):
         return None

@@ -19,7 +19,7 @@ _NO_NAMES = "names are not accepted here"
 
 
 class Endpoint(t.NamedTuple):
-    """A host (text) and a port; compares, sorts and hashes as a pair."""
+    """A host and a port; compares, sorts and hashes as a pair."""
 
     host: str
     port: int
@@ -49,7 +49,7 @@ class Endpoint(t.NamedTuple):
 
 @functools.lru_cache(maxsize=4096)  # reading the endpoints asks it, and then each query of them
 def is_ip(host: str) -> bool:
-    """It is an IPv4 or IPv6 address."""
+    """Tell whether the host is an IPv4 or IPv6 address."""
     try:
         ipaddress.ip_address(host)
     except ValueError:
@@ -58,7 +58,7 @@ def is_ip(host: str) -> bool:
 
 
 def by_number(host: str) -> tuple[int, int, str]:
-    """To sort by: addresses as numbers, names last."""
+    """Return a sort key that orders addresses as numbers, and puts names last."""
     if not is_ip(host):
         return 7, 0, host
     address = ipaddress.ip_address(host)
@@ -66,12 +66,12 @@ def by_number(host: str) -> tuple[int, int, str]:
 
 
 def is_any(ip: str) -> bool:
-    """Whether it stands for all addresses of a machine, and so for none to the others."""
+    """Tell whether the address is a wildcard such as 0.0.0.0, which other machines cannot connect to."""
     return is_ip(ip) and ipaddress.ip_address(ip).is_unspecified
 
 
 def is_name(host: str) -> bool:
-    """It can be the name of a machine in DNS; an address is none."""
+    """Tell whether the host is a valid DNS name, and not an address."""
     labels = host.rstrip(".").split(".") if len(host) <= _MAX_NAME else []
     return bool(labels) and all(map(_LABEL.match, labels)) and not labels[-1].isdigit()
 

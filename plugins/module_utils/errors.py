@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Problems and errors of the collection, all with a place and a way out.
+"""Problems and errors of the collection, all with a place and a remedy.
 
 A ``Problem`` is reported, an ``EventStoreError`` is raised; an error that stands for problems has their codes.
 """
@@ -24,7 +24,7 @@ class ProblemFacts(t.TypedDict):
 
 @dataclass(frozen=True)
 class Problem:
-    """``code`` for conditions, ``text``: a sentence, ``hint``: what to do.
+    """A reported problem. ``code`` is for conditions, ``text`` says what is wrong, ``hint`` what to do.
 
     ``where``: the host or server that has it, "" where the sentence names it or the whole cluster has it.
     """
@@ -39,12 +39,12 @@ class Problem:
 
 
 def sentence(text: str) -> str:
-    """The text with its full stop, where it does not end otherwise; nothing stays nothing."""
+    """Add a full stop, unless the text is empty or already ends with one or with a question mark."""
     return text if not text or text.endswith((".", "?")) else f"{text}."
 
 
 def problem_places(problems: t.Iterable[ProblemFacts]) -> dict[tuple[str, str, str], list[str]]:
-    """Each problem once, as its code and two sentences, with all places that have it."""
+    """Map each distinct problem, as its code and two sentences, to all places that have it."""
     places: dict[tuple[str, str, str], list[str]] = {}
     for problem in problems:
         where = places.setdefault((problem["code"], sentence(problem["text"]), sentence(problem["hint"])), [])
@@ -54,7 +54,7 @@ def problem_places(problems: t.Iterable[ProblemFacts]) -> dict[tuple[str, str, s
 
 
 def problem_lines(problems: t.Iterable[ProblemFacts]) -> list[str]:
-    """One line a problem: its code, where, what is wrong, what to do."""
+    """Format one line for each problem: its code, where, what is wrong, what to do."""
     return [
         f"- {code}: {', '.join(where)}{': ' if where else ''}{text} {hint}".rstrip()
         for (code, text, hint), where in problem_places(problems).items()
@@ -62,7 +62,9 @@ def problem_lines(problems: t.Iterable[ProblemFacts]) -> list[str]:
 
 
 class EventStoreError(Exception):
-    """``problem``: what was expected and what came; ``where``: file, line, option or address; ``hint``: what to do.
+    """The base of the collection's errors.
+
+    ``problem``: what was expected and what came; ``where``: file, line, option or address; ``hint``: what to do.
 
     ``codes``: of the problems that it stands for; a message ends with them.
     """
@@ -120,7 +122,7 @@ class UpgradeError(EventStoreError):
 
 
 class FormatError(EventStoreError, ValueError):
-    """A text of another program."""
+    """Malformed output of another program."""
 
 
 __all__ = [

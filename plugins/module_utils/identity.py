@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Which database a node has: HTTP does not tell, so two under one name look healthy, and one loses all its events.
+"""A database's identity. HTTP does not show it, so two under one name look healthy, and one loses its events.
 
-It begins with the record of its first epoch (SystemLogRecord.cs, EpochRecord.cs), which replicas and backups copy.
+A log begins with the record of its first epoch (SystemLogRecord.cs, EpochRecord.cs), which replicas and backups copy.
 """
 
 from __future__ import annotations
@@ -23,9 +23,9 @@ _RECORD = struct.Struct("<iBBqqBBqi")
 
 
 def of_chunk(head: bytes, log_end: int) -> str:
-    """The id of the database with this first chunk; empty if it is encrypted or damaged, or has only its first epoch.
+    """Read the database's id from its first chunk; empty if that is encrypted, damaged or has only the first epoch.
 
-    A leader that another one follows at once has written that, and from 20.6 on an event that repeats it, for no one.
+    A leader that is replaced at once has written only that epoch, and from 20.6 on an event that repeats it.
     """
     try:
         length, kind, version, position, _time, what, form, _reserved, size = _RECORD.unpack_from(head, HEADER_BYTES)
@@ -59,7 +59,7 @@ def are_different(one: str, other: str) -> bool:
 
 
 def seen(looks: t.Mapping[str, t.Mapping[str, t.Any]]) -> dict[str, t.Any]:
-    """Node -> what is known of it. ``looks``: machine -> the result of es_preflight."""
+    """Map each node's name to what es_preflight has seen of it. ``looks``: machine -> the result of es_preflight."""
     return {f"{host}/{node['name']}": node for host, look in looks.items() for node in look.get("nodes", ())}
 
 

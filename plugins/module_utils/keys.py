@@ -14,14 +14,14 @@ Spec = t.Mapping[str, t.Mapping[str, t.Any]]
 
 
 def nearest(key: str, known: t.Iterable[str]) -> str:
-    """The known key that is most like this one, whatever its case and punctuation; "" if none is near."""
+    """Find the known key that is most like this one, whatever its case and punctuation; "" if none is near."""
     by_letters = {_normalize(name): name for name in known}
     close = difflib.get_close_matches(_normalize(key), by_letters, n=1, cutoff=0.6)
     return by_letters[close[0]] if close else ""
 
 
 def unknown(given: object, spec: Spec, place: str, meant: t.Mapping[str, str] | None = None) -> t.Iterator[str]:
-    """One sentence for each unknown key of a dictionary or a list of dictionaries, at any depth.
+    """Yield one sentence for each unknown key of a dictionary or a list of dictionaries, at any depth.
 
     ``meant``: other programs' names for keys, which are too far from the right ones to be guessed.
     """
@@ -38,7 +38,7 @@ def unknown(given: object, spec: Spec, place: str, meant: t.Mapping[str, str] | 
 
 
 def require_known(sentences: t.Iterable[str]) -> None:
-    """ConfigError with all of these sentences, if there is one."""
+    """Raise ConfigError with all of these sentences, if there are any."""
     found = "; ".join(sentences)
     if found:
         raise ConfigError(found, hint="Nothing was changed")

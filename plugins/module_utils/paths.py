@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Paths of machines this code does not run on: Windows and Linux paths as text."""
+"""Windows and Linux paths of other machines, handled as strings."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ def join(directory: str, name: str) -> str:
 
 
 def path_problem(path: str, *, windows: bool) -> str:
-    """What is wrong with an absolute path, "" if nothing is."""
+    """Say what keeps a path from being a usable absolute path; "" if nothing does."""
     if not path:
         return "is empty"
     if any(ord(char) < 32 or ord(char) == 127 for char in path):
@@ -51,18 +51,18 @@ def _check_windows_path(path: str) -> str:
         return f"has {len(path)} characters, more than the {WINDOWS_LONGEST_PATH} of a Windows path"
     for part in parts:
         if re.search(r'[<>:"|?*]', part) or part == ".." or part.endswith((".", " ")) or WINDOWS_DEVICE.match(part):
-            return f"is {path!r}, and {part!r} is no name for a file on Windows"
+            return f"is {path!r}, and {part!r} is not a valid file name on Windows"
     return ""
 
 
 def same_path(path: str, *, windows: bool) -> str:
-    """One text for all spellings of a path, to compare with."""
+    """Normalize a path, so that all its spellings compare equal."""
     parts = [part for part in re.split(r"[\\/]" if windows else "/", path) if part not in ("", ".")]
     return "/".join(parts).lower() if windows else "/".join(parts)
 
 
 def is_within(path: str, directory: str) -> bool:
-    """Whether a path is a directory or lies in it; both as of ``same_path``."""
+    """Tell whether a path is the directory or lies in it; both must be normalized by ``same_path``."""
     return f"{path}/".startswith(f"{directory}/")
 
 

@@ -15,7 +15,7 @@ READ = date(2026, 10, 27)
 
 
 class Series(t.NamedTuple):
-    """``newest``: its newest release. ``began``: the day of its first one, from 20.6 on.
+    """A release series. ``newest``: its newest release. ``began``: the day of its first one, from 20.6 on.
 
     ``is_station``: an upgrade of several hops may stop there. From 20.6 on these are the long-term series.
     """

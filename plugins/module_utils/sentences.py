@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Names in a sentence: not too many, and together those of which the same is said."""
+"""Helpers for lists of names in messages: shortening them, and grouping them by what is said of them."""
 
 from __future__ import annotations
 
@@ -12,17 +12,17 @@ MAX_NAMES = 10
 
 
 def joined(names: t.Iterable[str]) -> str:
-    """The first ``MAX_NAMES`` names, and how many more there are."""
+    """Join the first ``MAX_NAMES`` names with commas, and say how many more there are."""
     listed = list(names)
     more = f" and {len(listed) - MAX_NAMES} more" if len(listed) > MAX_NAMES else ""
     return ", ".join(listed[:MAX_NAMES]) + more
 
 
-def grouped(said: t.Iterable[tuple[T, Name]]) -> dict[T, list[Name]]:
-    """What is said of names, each once with all of them, from pairs of what is said and a name."""
+def grouped(pairs: t.Iterable[tuple[T, Name]]) -> dict[T, list[Name]]:
+    """Group pairs of a statement and a name into a mapping from each statement to its names."""
     names: dict[T, list[Name]] = {}
-    for what, name in said:
-        names.setdefault(what, []).append(name)
+    for statement, name in pairs:
+        names.setdefault(statement, []).append(name)
     return names
 
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""What the servers of one version do differently from those of another. No other module compares versions.
+"""The differences in behaviour between versions of the server. No other module compares versions.
 
 ``legacy`` is 3.x to 5.x, ``esdb`` EventStoreDB 20.x to 24.x, ``kurrent`` KurrentDB from 25.0 on. Measured on 3.4.0,
 4.1.4, 5.0.11, 20.10.6, 22.10.5, 23.10.6, 24.10.4 and 26.1.0; between two of these, the vendor's changelog says when.
@@ -22,7 +22,7 @@ LEGACY, ESDB, KURRENT = "legacy", "esdb", "kurrent"
 RAGS, KEYS, SECTIONS = "rags", "keys", "sections"
 # Only the log says that a scavenge has ended; GET current says which one runs; GET last also how it ended.
 BY_LOG, BY_CURRENT, BY_LAST = "log", "current", "last"
-CRASH = 134  # the exit code of a process that an exception ends
+CRASH = 134  # the exit code of a process with an unhandled exception
 
 # The newest release of every series.
 RELEASES = tuple(series.newest for series in SERIES)
@@ -39,11 +39,11 @@ _VERSION = re.compile(
 
 @dataclass(frozen=True)
 class Traits:
-    """What the servers of one version do. The defaults are those of 3.x.
+    """The behaviour of the servers of one version. The defaults are those of 3.x.
 
     ``refused_option``, ``failed_start``, ``unreadable_file``: exit codes where an option is unknown or cannot be read,
     where its value stops the start later, and where the configuration file stops it. ``truncations``:
-    how often a node ends with 0 to cut its log before it joins.
+    how often a node exits with 0 to truncate its log before it joins.
     """
 
     family: str = LEGACY
@@ -82,8 +82,8 @@ class Traits:
     db: str = "/var/lib/eventstore"
     log: str = "/var/log/eventstore"
     lock_in_home: bool = False  # newer packages keep the lock of a database in .dotnet below the account's home
-    # -- ends
-    orderly_sigterm: bool = False  # the log has IS SHUT DOWN; up to 5.x the signal just ends the process
+    # -- exits
+    orderly_sigterm: bool = False  # the log has IS SHUT DOWN; up to 5.x the signal just kills the process
     truncations: int = 1
     sighup_reloads: bool = False
     # -- administration over HTTP
@@ -164,7 +164,7 @@ _CHANGES: tuple[tuple[str, dict[str, t.Any]], ...] = (
 
 @functools.cache
 def traits(version: str) -> Traits:
-    """What servers of ``version`` do, of a later one than any known what the last does; ConfigError for others."""
+    """Return the traits of ``version``, or of the newest known one if it is later; ConfigError if unsupported."""
     asked = parse(version)
     found = Traits()
     for since, change in _CHANGES:
@@ -174,7 +174,7 @@ def traits(version: str) -> Traits:
 
 
 def is_supported(version: str) -> bool:
-    """Whether a server of this version can be asked; that one of a later series answers as the last is likely."""
+    """Tell whether a server of this version can be queried; a later series probably answers like the last known."""
     try:
         return bool(parse(version))
     except ConfigError:
@@ -182,26 +182,26 @@ def is_supported(version: str) -> bool:
 
 
 def is_known(version: str) -> bool | None:
-    """Whether there is a series of this version; None for one that is later than all that are known."""
+    """Tell whether the version belongs to a released series; None if it is later than all known ones."""
     known, asked = [parse(release)[:2] for release in RELEASES], parse(version)[:2]
     return None if asked > known[-1] else asked in known
 
 
 @functools.cache
 def parse(version: str) -> Version:
-    """A version as an operator or a table gives it, also without its third number; ConfigError for an unknown one."""
+    """Read a version from an operator or a table, also without its third number; ConfigError if it is unsupported."""
     match = _VERSION.fullmatch(version)
     found = Version(*(int(number or 0) for number in match.groups())) if match else None
     if not found or not (3 <= found.major <= 5 or found[:2] >= (20, 6)):
         raise ConfigError(
             f"version {version!r} is not supported",
-            hint=f"Give a version of {RANGE} as text, such as 3.4.0 or {RELEASES[-1]}",
+            hint=f"Set a version of {RANGE} as a string, such as 3.4.0 or {RELEASES[-1]}",
         )
     return found
 
 
 def has(version: str, since: str, *, after: str = "", until: str = "", earlier: t.Collection[str] = ()) -> bool | None:
-    """Whether ``version`` has what came with ``since``; None where that is not known.
+    """Tell whether ``version`` has a feature that came with ``since``; None where that is not known.
 
     ``after``: the last version known to be without it, where ``since`` is only the first one seen with it. ``until``:
     the last series that has it. ``earlier``: patches with which older series got it too.
@@ -215,13 +215,13 @@ def has(version: str, since: str, *, after: str = "", until: str = "", earlier: 
 
 
 def lost_on_return(start: str, end: str) -> str:
-    """What a node of ``start`` loses of what a leader of ``end`` has written, once it leads again; empty if nothing."""
+    """Say what a rollback from ``end`` to ``start`` loses once a node of ``start`` leads again; empty if nothing."""
     finds_checkpoints = has(start, "24.10.0", earlier=("23.10.8",)) or not has(end, "24.10.0")
     return "" if finds_checkpoints else "persistent subscriptions would begin at event 0 again"
 
 
 def newest(family: str) -> str:
-    """The newest version of the family whose options are known."""
+    """Return the newest version of the family whose options are known."""
     return [version for version in SAMPLES if traits(version).family == family][-1]
 
 

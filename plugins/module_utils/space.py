@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Free space for databases. A node takes the whole of its next chunk at once, and ends where that does not fit."""
+"""Free space for databases. A node allocates its whole next chunk at once, and exits if that does not fit."""
 
 from __future__ import annotations
 
@@ -14,30 +14,30 @@ FULL, NEARLY_FULL = "disk-full", "disk-nearly-full"
 
 
 def problem(free: int, place: str, nodes: int = 1) -> Problem | None:
-    """What is wrong where ``nodes`` databases grow on a disk with so many free bytes; None if two chunks each fit."""
+    """Report a disk with too few free bytes for ``nodes`` growing databases; None if two chunks of each fit."""
     chunks = free // (nodes * CHUNK_BYTES)
     if chunks >= 2:
         return None
     many = f" of each of its {nodes} nodes" if nodes > 1 else ""
-    found = f"the disk of {place} has {free // MIB} MiB left, and the next chunk{many} takes {CHUNK_BYTES // MIB} MiB"
-    after = (
-        "a node ends when it begins one that does not fit" if chunks < 1 else "there is no room for the one after it"
+    situation = (
+        f"the disk of {place} has {free // MIB} MiB left, and the next chunk{many} takes {CHUNK_BYTES // MIB} MiB"
     )
+    after = "a node exits when its next chunk does not fit" if chunks < 1 else "there is no room for the one after it"
     return Problem(
         FULL if chunks < 1 else NEARLY_FULL,
-        f"{found}: {after}",
+        f"{situation}: {after}",
         "Free space there, or make the disk larger. Do not plan another directory: the data would stay behind",
     )
 
 
 def free_in(stats: t.Any) -> int | None:
-    """The free bytes of the data's disk, in what a node answers to ``GET /stats``; None where it does not say them."""
+    """Read the free bytes of the data disk from a node's answer to ``GET /stats``; None if it has none."""
     system = stats.get("sys") if isinstance(stats, dict) else None
     return _find_free_bytes(system.get("drive") if isinstance(system, dict) else None)
 
 
 def _find_free_bytes(drive: t.Any) -> int | None:
-    """A dash in the name of a disk makes one more level."""
+    """Search at any depth for the free bytes: a dash in the name of a disk makes one more level."""
     if not isinstance(drive, dict):
         return None
     free = drive.get("availableBytes")

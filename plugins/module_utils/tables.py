@@ -16,7 +16,7 @@ _NARROWEST = len("<machine>")
 
 
 def columns(lines: t.Sequence[Cells], width: int = 0) -> list[str]:
-    """Aligned columns; with ``width`` the first column is shortened so that the lines fit."""
+    """Align the cells in columns; with ``width`` the first column is shortened so that the lines fit."""
     widths = [max(map(len, column)) for column in zip(*lines)]
     rest = sum(widths[1:]) + 2 * (len(widths) - 1)
     names = [line[0] for line in lines]
@@ -29,7 +29,7 @@ def columns(lines: t.Sequence[Cells], width: int = 0) -> list[str]:
 
 
 def without_domain(cells: t.Sequence[str]) -> list[str]:
-    """Machines or ``machine/node`` without the domain that all of those with a domain are in."""
+    """Remove the domain that all qualified names share from cells of the form ``machine`` or ``machine/node``."""
     hosts = {cell: cell.partition("/")[0] for cell in cells}
     dotted = {host for host in hosts.values() if "." in host and is_name(host)}
     from_the_end = zip(*(host.split(".")[:0:-1] for host in dotted))
@@ -40,7 +40,7 @@ def without_domain(cells: t.Sequence[str]) -> list[str]:
 
 
 def shortened(names: t.Sequence[str], width: int) -> list[str]:
-    """Names cut in the middle to ``width`` so that different ones stay different; whole where that cannot be."""
+    """Shorten names in the middle to ``width`` so that they stay distinct; leave them whole if that is impossible."""
     keep = width - 3
     different = len(set(names))
     for head in sorted(range(keep + 1), key=lambda count: abs(count - keep // 2)):

@@ -21,7 +21,7 @@ _DIGITS = {10: re.compile("-?[0-9]+"), 16: re.compile("[0-9A-Fa-f]+")}
 
 
 def parse_json(raw: bytes | str) -> t.Any:
-    """The value, at most MAX_DEPTH deep, with finite numbers of at most MAX_DIGITS, and text that can be printed."""
+    """Parse JSON that is at most MAX_DEPTH deep, with finite numbers of at most MAX_DIGITS and printable strings."""
     try:
         text = raw.decode("utf-8-sig") if isinstance(raw, bytes) else raw
         value = json.loads(text, parse_int=_parse_integer, parse_float=_parse_finite, parse_constant=_refuse)
@@ -42,14 +42,14 @@ def parse_json(raw: bytes | str) -> t.Any:
 
 
 def parse_number(text: str, low: int, high: int, *, base: int = 10) -> int:
-    """An integer in ASCII digits from ``low`` to ``high``."""
+    """Parse an integer in ASCII digits from ``low`` to ``high``."""
     if len(text) > MAX_DIGITS or not _DIGITS[base].fullmatch(text) or not low <= int(text, base) <= high:
         raise FormatError(f"expected a number from {low} to {high}, got {text[:MAX_DIGITS]!r}")
     return int(text, base)
 
 
 def printable(text: str, limit: int = 200) -> str:
-    """Text of others for one line of a log, a table or a message: no line break, no escape, at most ``limit``."""
+    """Make foreign text safe for a log, a table or a message: no line break, no escape, at most ``limit`` long."""
     shown = "".join(char if char.isprintable() else "?" for char in text[:limit])
     return shown if len(text) <= limit else f"{shown}..."
 

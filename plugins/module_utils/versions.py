@@ -46,7 +46,7 @@ class Version(t.NamedTuple):
 
 
 def release(text: str) -> Version | None:
-    """The release that a text names; None if it names none."""
+    """Parse a release number; return None if the string is not one."""
     with contextlib.suppress(UpgradeError):
         return Version.parse(text)
     return None
@@ -59,7 +59,7 @@ def is_newer(one: str, other: str) -> bool:
 
 
 def is_release(said: str, version: str) -> bool:
-    """Whether what a server says is this release; it says 4.1.1.0 also where it is 4.1.1-hotfix1."""
+    """Tell whether the version that a server reports is this release; 4.1.1-hotfix1 reports 4.1.1.0, too."""
     found, wanted = release(said), release(version)
     return found is not None and wanted is not None and found[:3] == wanted[:3]
 
@@ -75,12 +75,12 @@ class Span(t.NamedTuple):
 
 
 def span(first: str, end: str) -> Span:
-    """The versions from ``first`` on and before ``end``."""
+    """Return the range of versions from ``first`` up to, but not including, ``end``."""
     return Span(Version.parse(first), Version.parse(end))
 
 
 def series(name: str) -> Span:
-    """All patch releases of a series such as ``20.10``."""
+    """Return the range of all patch releases of a series such as ``20.10``."""
     major, minor = map(int, name.split("."))
     return Span(Version(major, minor, 0), Version(major, minor + 1, 0))
 

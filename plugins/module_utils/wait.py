@@ -17,7 +17,7 @@ LEAST_REST = 3  # pauses for each second of the processor that an observation ta
 
 @dataclass(frozen=True)
 class Waited(t.Generic[T]):
-    """``ok``: the condition held; ``last``: the last observation; ``elapsed_s``: seconds waited."""
+    """The result of a wait. ``ok``: the condition held; ``last``: the last observation; ``elapsed_s``: its seconds."""
 
     ok: bool
     last: T

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""A server's addresses: where it listens, what it tells the others to be, to which Host headers it answers.
+"""A server's addresses: where it listens, what it advertises, and to which Host headers it answers.
 
-The three are equal only where nothing translates addresses. ``options`` maps names to values: those of a plan, or all
+The three are equal only without NAT. ``options`` maps names to values: those of a plan, or all
 of ``layers.Effective``. Managers have no *AdvertiseAs and no prefixes. Source: Program.cs of 3.4.0; VNodeBuilder.cs of
 4.0 to 5.0 does the same; what gossip gives was measured on 3.4.0.
 
@@ -25,7 +25,7 @@ _SIDES = {f"{side}HttpPort": side for side in SIDES}
 
 
 class Port(t.NamedTuple):
-    """The options that go with that of a port: its address, and what it advertises in place of both."""
+    """The options that belong to a port's option: its IP address, and the host and port that are advertised."""
 
     ip: str
     host_as: str
@@ -71,7 +71,7 @@ _PREFIX = re.compile(r"(?i:https?)://(\[[0-9A-Fa-f:.]+\]|[^/:\s\[\]]+)(?::([0-9]
 
 
 def ports(options: Options) -> dict[str, Port]:
-    """The options of the ports that this server has, and those that go with each."""
+    """Map the option of each port that this server has to the options that belong to it."""
     # A file may leave all ports at their defaults; NodeIp alone tells a version, as the addresses before had one name.
     first = _FROM_23 if "NodeIp" in options else _UNTIL_5
     found = next((ports for http, ports in _HTTP.items() if http in options), first)
@@ -81,17 +81,17 @@ def ports(options: Options) -> dict[str, Port]:
 
 
 def http_ports(options: Options) -> list[str]:
-    """The options of the HTTP ports: the first is that at which the others find the server, the last the clients'."""
+    """List the options of the HTTP ports: other servers use the first, clients the last."""
     return [name for name in ports(options) if name in _SIDES or name in _ONE_HTTP]
 
 
 def between_nodes(options: Options) -> list[str]:
-    """The options of the ports at which other servers come."""
+    """List the options of the ports to which other servers connect."""
     return [name for name in ports(options) if name.startswith(("Int", "Replication")) or name in _ONE_HTTP]
 
 
 def listeners(options: Options) -> list[tuple[str, str, int]]:
-    """(option, IP, port) of everything a server listens on; a port of 0 is off.
+    """List (option, IP, port) of everything a server listens on; a port of 0 is off.
 
     A prefix with another host than an IP counts for the side's own IP: there, at least, it is listened on. Those that
     answer to an IP come first.
@@ -110,18 +110,18 @@ def listeners(options: Options) -> list[tuple[str, str, int]]:
 
 
 def http_listeners(options: Options, side: str) -> list[Endpoint]:
-    """Where the HTTP server of a side listens; none if it has no prefix."""
+    """List the addresses on which the HTTP server of a side listens; none if it has no prefix."""
     return [Endpoint(ip, port) for option, ip, port in listeners(options) if option == f"{side}HttpPort"]
 
 
 def advertised(options: Options, name: str) -> Endpoint:
-    """What the server advertises for the option of a port; that of the first HTTP port is the server's name."""
+    """Return the address that is advertised for a port's option; that of the first HTTP port names the server."""
     port = ports(options)[name]
     return Endpoint(options.get(port.host_as) or options[port.ip], options.get(port.port_as) or options.get(name, 0))
 
 
 def for_clients(options: Options) -> Endpoint:
-    """What the server advertises to clients; from 20.6 on, that can be yet another address."""
+    """Return the address that the server advertises to clients; from 20.6 on, that can be yet another one."""
     others = advertised(options, http_ports(options)[-1])
     host, names = _CLIENTS
     port = next(filter(None, map(options.get, names)), others.port)
@@ -129,12 +129,12 @@ def for_clients(options: Options) -> Endpoint:
 
 
 def in_gossip(options: Options, *, lists_clients: bool) -> Endpoint:
-    """The address under which gossip lists the server, which is not that of the seeds where clients have another."""
+    """Return the address under which gossip lists the server; it is not the seed's where clients have another."""
     return for_clients(options) if lists_clients else advertised(options, http_ports(options)[0])
 
 
 def known_as(options: Options) -> frozenset[Endpoint]:
-    """Every HTTP address under which gossip, or someone who asks, can know the server."""
+    """Return every HTTP address under which gossip, or someone who asks, can know the server."""
     names = http_ports(options)
     found = {Endpoint(ip, port) for name, ip, port in listeners(options) if name in names}
     found |= {for_clients(options), *(advertised(options, name) for name in names)}
@@ -142,7 +142,7 @@ def known_as(options: Options) -> frozenset[Endpoint]:
 
 
 def asked(options: Options, name: str) -> Endpoint:
-    """Where the collection itself asks: at the server's own address, or if it does not answer there the advertised."""
+    """Return the address that the collection queries: the server's own if it answers there, else the advertised."""
     own = [Endpoint(ip, port) for option, ip, port in listeners(options) if option == name]
     side = _SIDES.get(name)
     answering = [
@@ -152,7 +152,7 @@ def asked(options: Options, name: str) -> Endpoint:
 
 
 def prefixes(options: Options, side: str) -> list[str]:
-    """What the HTTP server of a side registers: on Windows each needs a reservation, and other Host headers get 400."""
+    """List the HTTP prefixes that a side registers. On Windows each needs a URL ACL; other Host headers get 400."""
     given = list(options.get(f"{side}HttpPrefixes") or ())
     ip, port = options[f"{side}Ip"], options[f"{side}HttpPort"]
     if not options.get("AddInterfacePrefixes", True):
@@ -165,7 +165,7 @@ def prefixes(options: Options, side: str) -> list[str]:
 
 
 def answers_to(options: Options, side: str, host: str, port: int | None = None) -> bool:
-    """Whether a request with this host in its Host header is answered, and not with 400 Invalid host."""
+    """Tell whether a request with this host in its Host header is served, and not refused with 400 Invalid host."""
     return any(
         _answers(prefix, host) and port in (None, prefix.port) for prefix in _parse_prefixes(prefixes(options, side))
     )
@@ -176,7 +176,7 @@ def _answers(prefix: Endpoint, host: str) -> bool:
 
 
 def prefix_problem(text: str) -> str:
-    """Why HttpListener refuses a prefix, so that the server does not start; "" if it takes it."""
+    """Say why HttpListener refuses a prefix, so that the server does not start; "" if it accepts it."""
     match = _PREFIX.fullmatch(text)
     if not match:
         return "it must have the form http://*:2113/, with http:// or https://"
@@ -186,13 +186,13 @@ def prefix_problem(text: str) -> str:
 
 
 def refused_prefixes(options: Options, side: str) -> dict[str, str]:
-    """The prefixes of a side that HttpListener refuses, and why."""
+    """Map each prefix of a side that HttpListener refuses to the reason."""
     problems = {text: prefix_problem(text) for text in options.get(f"{side}HttpPrefixes") or ()}
     return {text: why for text, why in problems.items() if why}
 
 
 def _parse_prefixes(texts: t.Iterable[str]) -> t.Iterator[Endpoint]:
-    """Prefixes, as HttpListener and http.sys take them; the host is ``*`` or ``+`` where one answers to any name."""
+    """Parse prefixes as HttpListener and http.sys do; the host is ``*`` or ``+`` in one that matches any name."""
     for text in texts:
         match = None if prefix_problem(text) else _PREFIX.fullmatch(text)
         if match:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Which options and values are refused before they are written, as the server would misread them."""
+"""Refuses options and values that the server would misread, before they are written."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _WINDOWS_PATH = re.compile(r"[A-Za-z]:[\\/]|\\\\[^\\/]+[\\/]")
 
 @dataclass(frozen=True)
 class Checked:
-    """``values`` by the options' own names, in the order given; ``unknown``: what the server will not know, and why."""
+    """Checked options. ``values``: by canonical name, in the order given; ``unknown``: name -> why it is unknown."""
 
     values: dict[str, Value]
     unknown: dict[str, str]
@@ -89,7 +89,7 @@ def _explain_unknown(options: OptionSet, name: str, option: Option | None) -> st
 
 
 def check_value(option: Option, given: object, traits: server_traits.Traits) -> Value:
-    """The value to write for ``option``; ValueError says what is wrong and what to write."""
+    """Return the value to write for ``option``; ValueError says what is wrong and what to write."""
     if option.environment_only:
         raise ValueError("can only be set by an environment variable; the server does not start with it in a file")
     if given is None:
@@ -98,7 +98,7 @@ def check_value(option: Option, given: object, traits: server_traits.Traits) -> 
 
 
 def _check_any(given: object) -> Value:
-    """A value for an option of which nothing is known but that the server takes scalars and lists of scalars."""
+    """Check the value of an unknown option: the server takes scalars and lists of scalars."""
     if isinstance(given, (bool, int, float)):
         return given
     if isinstance(given, (list, tuple)):
@@ -129,8 +129,8 @@ def _check_int(option: Option, given: object, _traits: server_traits.Traits) -> 
             raise ValueError(f"{given} is not a port; expected {lowest} to 65535")
     if option.name == "ClusterSize" and (given < 1 or given % 2 == 0):
         raise ValueError(
-            f"{given} is not a cluster size; use 1, 3, 5, …: an even number of nodes can"
-            " lose no more nodes than one node less"
+            f"{given} is not a cluster size; use 1, 3, 5, …: an even number of nodes tolerates no more failures than"
+            " the odd number below it"
         )
     return given
 
@@ -187,7 +187,7 @@ def _check_items(items: t.Sequence[object]) -> tuple[str, ...]:
 
 
 def dns_name_problem(text: str) -> str:
-    """Why nothing can have this name; the server resolves the whole text, a list too."""
+    """Say why the string is not a DNS name; "" if it is. The server resolves the whole string, even a list."""
     if not text.strip() or re.fullmatch(DNS_NAME, text):
         return ""  # that it is empty is a matter of other options
     several = "; set one name, with a record for each machine" if re.search("[,; ]", text) else ""
@@ -209,8 +209,8 @@ def _check_text(given: object, *, secret: bool = False) -> str:
         raise ValueError(f"{shown} is not a string; put it in quotes")
     if any(unicodedata.category(char) in ("Cc", "Cs", "Zl", "Zp") or char in "\ufeff\ufffe\uffff" for char in given):
         raise ValueError(
-            f"{shown} has a control character or a line break; a path of Windows in double quotes becomes that:"
-            " write it in single quotes or in none"
+            f"{shown} has a control character or a line break; a Windows path in double quotes gets one from its"
+            " backslashes: write it in single quotes or without quotes"
         )
     return given
 

@@ -44,7 +44,7 @@ MAX_BRACKETS = 200
 
 @dataclass(frozen=True)
 class Item:
-    """``raw``: a text, or a tuple of texts for a list. ``line`` to ``last_line`` count from 1."""
+    """One option in a file. ``raw``: a string, or a tuple of them for a list. Lines count from 1."""
 
     key: str
     raw: str | tuple[str, ...]
@@ -55,7 +55,9 @@ class Item:
 
 @dataclass(frozen=True)
 class Document:
-    """``items`` in the order of the file, two spellings of one option included; ``ignored``: what the server skips.
+    """A parsed configuration file.
+
+    ``items`` are in the order of the file, two spellings of one option included; ``ignored``: what the server skips.
 
     ``sections``: names of keys with settings below them, and their lines.
     """
@@ -173,7 +175,7 @@ def _refuse_unread(root: t.Any, where: str, *, keyed: bool) -> None:
             name = key.value.lower() if keyed else key.value
             if name in first_lines:
                 raise ConfigError(
-                    f"{key.value} stands here a second time; the server refuses a duplicate key",
+                    f"{key.value} is set a second time; the server refuses a duplicate key",
                     where=f"{where}, line {line}",
                     hint=f"The first one is in line {first_lines[name]}: remove one of them",
                 )
@@ -195,22 +197,22 @@ def _read_raw(key: t.Any, value: t.Any, where: str, *, keyed: bool) -> str | tup
 
 
 def joined(raw: str | tuple[str, ...]) -> str:
-    """A list as the server sees it when it reads the value: joined by commas."""
+    """Join a list with commas, as the server does before it converts the value."""
     return raw if isinstance(raw, str) else ",".join(raw)
 
 
 def is_blank(text: str) -> bool:
-    """Whether ``text`` is empty, or only comments and document marks."""
+    """Tell whether ``text`` is empty, or only comments and document marks."""
     return all(line.strip() in ("", "---", "...") or line.lstrip().startswith("#") for line in text.splitlines())
 
 
 def read_written(text: str, *, where: str, keyed: bool) -> Document:
-    """As ``read``, but a file may hold nothing yet."""
+    """Read a file like ``read``, but accept one that holds nothing yet."""
     return Document(where, (), ()) if is_blank(text) else read(text, where=where, keyed=keyed)
 
 
 def _load_strings(text: str) -> dict[t.Any, t.Any] | None:
-    """What a file holds, each value as it is written; None if it is no YAML."""
+    """Load a file with each value as the string that is written there; None if it is not a YAML mapping."""
     try:
         data = yaml.load(text, yaml.BaseLoader)  # noqa: S506 (it makes nothing but texts)
     except (yaml.YAMLError, ValueError, RecursionError):
@@ -219,18 +221,18 @@ def _load_strings(text: str) -> dict[t.Any, t.Any] | None:
 
 
 def secrets(text: str) -> set[str]:
-    """The secrets in a file, to be masked in every text; none of one that is no YAML."""
+    """Return the secrets in a file, to be masked in all output; none if the file is not YAML."""
     return texts(options=_load_strings(text) or {})
 
 
 def has_secret(text: str) -> bool:
-    """Whether a file holds any, other than in its comments."""
+    """Tell whether a file holds a secret outside its comments."""
     data = _load_strings(text)
     return tells_of_secret(text) if data is None else bool(parted(data)[1])
 
 
 def mask(text: str) -> str:
-    """A file without its secrets: where it has any, each option in the form of ``to_text``, below the comments."""
+    """Mask a file's secrets. If it has any, its options are rewritten as by ``to_text``, below the comments."""
     data = _load_strings(text)
     if data is None:
         return _NOT_SHOWN if tells_of_secret(text) else text
@@ -246,13 +248,13 @@ def mask(text: str) -> str:
 
 
 def to_text(checked: t.Mapping[str, Value], *, header: str = "") -> str:
-    """The text of a file with values that ``checks.check`` returned; ``header`` is a comment above them."""
+    """Format a file from the values that ``checks.check`` returned; ``header`` is a comment above them."""
     comments = [f"# {line}".rstrip() for line in header.splitlines()]
     return "\n".join([*comments, "---", *(entry(name, value) for name, value in checked.items())]) + "\n"
 
 
 def entry(name: str, value: t.Any) -> str:
-    """One option as it stands in a file."""
+    """Format one option as a line of a file."""
     text = str(value).lower() if isinstance(value, bool) else str(value)
     if isinstance(value, dict) or (isinstance(value, list) and any(isinstance(element, dict) for element in value)):
         text = json.dumps(value)  # a section in one line, which is YAML too

@@ -17,7 +17,7 @@ DEFAULT = "<DEFAULT>"
 
 
 class Refused(ConfigError):
-    """The server reads an ``option`` and ends. ``unknown``: the names that are no options, if that is the reason."""
+    """The server exits because of ``option``. ``unknown``: the names that are not options, if that is the reason."""
 
     def __init__(self, problem: str, *, where: str, hint: str, option: str, unknown: tuple[str, ...] = ()) -> None:
         super().__init__(problem, where=where, hint=hint)
@@ -53,7 +53,7 @@ class Effective(t.Mapping[str, Setting]):
         return len(self._settings)
 
     def value(self, name: str) -> t.Any:
-        """None for an option that this version does not have."""
+        """Return the option's value; None for an option that this version does not have."""
         return self._settings[name].value if name in self else None
 
     @property
@@ -73,7 +73,7 @@ class Given(t.NamedTuple):
 
 
 class Layers:
-    """What the layers of a server say; each counts more than those before it.
+    """The options that a server gets from its layers; each layer overrides those before it.
 
     ``unknown``: names that no option has, and where they stand; ``ignored`` as in ``Effective``.
     """
@@ -109,7 +109,7 @@ class Layers:
         *hidden, winner = given
         hidden.reverse()
         self.ignored += [
-            f"{loser.where}: ignored, as {winner.where} gives {option.name}, too"
+            f"{loser.where}: ignored, as {winner.where} sets {option.name}, too"
             for loser in hidden
             if loser.source == winner.source
         ]

@@ -25,19 +25,19 @@ LOOPBACK = "127.0.0.1"
 
 @functools.cache
 def named_ports(version: str, with_tcp: bool) -> tuple[tuple[str, addresses.Port], ...]:
-    """The options of the ports under the names that this version knows."""
+    """Return the options of the ports under the names that this version knows."""
     known = {option.name: None for option in option_set("database", version)}
     return tuple(addresses.ports({**known, "EnableExternalTcp": with_tcp}).items())
 
 
 def quiet(version: str) -> Options:
-    """What a node with a copy of another cluster's data needs: these data have connectors, and times of scavenges."""
+    """Return the options that disable connectors and automatic scavenges, which come with another cluster's data."""
     known = option_set("database", version).sections
     return {name: {"Enabled": False} for name in ("AutoScavenge", "Connectors") if name in known}
 
 
 def alone(version: str, free_ports: t.Iterator[int], access: Options) -> Options:
-    """The options of a node without a cluster, which only this machine can reach.
+    """Return the options of a node without a cluster, which only this machine can reach.
 
     ``access``: from 20.6 on, its certificates, or that it has none.
     """

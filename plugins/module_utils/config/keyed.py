@@ -40,7 +40,7 @@ def read(
 
 
 def config_file(options: OptionSet, arguments: t.Sequence[str], environment: t.Mapping[str, str]) -> str | None:
-    """The file that the command line chooses, or the environment."""
+    """Return the configuration file that the command line or the environment chooses."""
     layers = Layers(options)
     read(layers, None, "", environment, arguments)
     chosen = [given.text for given in layers.given if given.option.name == "Config"]
@@ -48,7 +48,7 @@ def config_file(options: OptionSet, arguments: t.Sequence[str], environment: t.M
 
 
 def other_options(options: OptionSet, home: str) -> t.Iterator[Problem]:
-    """Options that nodes with their program in ``home`` read from other files than their own, such as another Db.
+    """Report options, such as another Db, that nodes installed in ``home`` read from other files than their own.
 
     These hold for all nodes of a machine, and up to 25.1 they are stronger than the file of a node.
     """
@@ -106,10 +106,10 @@ def _find_option(options: OptionSet, name: str) -> Option | None:
 
 
 def _add_section(layers: Layers, name: str, where: str) -> None:
-    """A key with keys below it. Of a wrong one the server says nothing."""
+    """Record a section that the server does not know; the server itself ignores it silently."""
     problem = layers.options.section_problem(name)
     if problem:
-        layers.ignored.append(f"{where}: the server passes over it and what is below it: {problem}")
+        layers.ignored.append(f"{where}: the server ignores it and what is below it: {problem}")
 
 
 def _read_file(layers: Layers, text: str, where: str) -> None:
@@ -146,7 +146,7 @@ def _read_environment(layers: Layers, environment: t.Mapping[str, str]) -> None:
         name = variable[len(prefix) :].lstrip("_")
         option = _find_option(layers.options, name)
         if not has_sections and not variable.startswith(prefix):
-            layers.ignored.append(f"{where}: not read; the server wants the prefix {prefix} in capital letters")
+            layers.ignored.append(f"{where}: not read; the server requires the prefix {prefix} in capital letters")
         elif has_sections and "__" in name:
             _add_section(layers, name.partition("__")[0].replace("_", ""), where)
         elif option:
@@ -179,7 +179,7 @@ def _read_command_line(layers: Layers, arguments: t.Sequence[str]) -> None:
 
 
 def _split_arguments(arguments: t.Sequence[str]) -> t.Iterator[tuple[str, str | None]]:
-    """Name and value of each option; None for a word that the server passes over."""
+    """Yield the name and the value of each option; the value is None for a word that the server ignores."""
     if "" in arguments:
         raise ConfigError("an empty argument; the server crashes", where="command line", hint="Remove it")
     words = list(arguments)

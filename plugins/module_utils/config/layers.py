@@ -40,9 +40,9 @@ def effective(
     environment: t.Mapping[str, str] | None = None,
     arguments: t.Sequence[str] = (),
 ) -> Effective:
-    """What a node started with these layers works with. ``file`` is the text of its configuration file.
+    """Compute the options of a node that is started with these layers. ``file``: its configuration file's content.
 
-    ConfigError where the server refuses or crashes, with place and a way out; ``Refused`` where it does so for an
+    ConfigError where the server refuses or crashes, with place and remedy; ``Refused`` where it does so for an
     option.
     """
     layers = Layers(options)
@@ -58,7 +58,7 @@ def effective(
         if layers.unknown and not ("AllowUnknownOptions" in result and result.value("AllowUnknownOptions")):
             raise _build_unknown_error(options, layers.unknown)
         result.ignored += tuple(
-            f"{where}: no option that {options.version} knows; AllowUnknownOptions lets the server pass over it"
+            f"{where}: not an option that {options.version} knows; AllowUnknownOptions lets the server ignore it"
             for _name, where in layers.unknown
         )
         start.check(result)
@@ -77,7 +77,7 @@ def _build_unknown_error(options: OptionSet, unknown: t.Sequence[tuple[str, str]
 def config_file(
     options: OptionSet, arguments: t.Sequence[str], environment: t.Mapping[str, str] | None = None
 ) -> str | None:
-    """The file that ``--config`` on the command line chooses; from 21.6 on a variable of the environment can too."""
+    """Return the file that ``--config`` chooses; from 21.6 on an environment variable can choose it too."""
     if options.keyed:
         return keyed.config_file(options, arguments, environment or {})
     for name, value in _split_arguments(options, arguments):
@@ -136,7 +136,7 @@ def _read_environment(layers: Layers, environment: t.Mapping[str, str]) -> None:
 
 
 def reference(version: str, text: str) -> str:
-    """The other variable whose value a server takes in place of ``text``; empty if it takes the text."""
+    """Return the variable that ``text`` refers to as ``${env:NAME}``; empty if the server takes ``text`` literally."""
     match = _REFERENCE.fullmatch(text) if server_traits.traits(version).references else None
     return match[1] if match else ""
 
@@ -171,7 +171,7 @@ def _read_command_line(layers: Layers, arguments: t.Sequence[str]) -> None:
 
 
 def _split_arguments(options: OptionSet, arguments: t.Sequence[str]) -> t.Iterator[tuple[str, str | None]]:
-    """Name and value of each option; None for a word that the server passes over.
+    """Yield the name and the value of each option; the value is None for a word that the server ignores.
 
     Source: CommandLine.cs; 3.4.0 was measured to do the same.
     """

@@ -2,7 +2,7 @@
 # Private to this collection: may change in any release.
 """Every option of database nodes and of managers: name, type, default, spellings.
 
-Those of database nodes are in ``nodes``.
+Those of database nodes are in ``node_options_generated``.
 """
 
 from __future__ import annotations
@@ -90,16 +90,16 @@ class OptionSet:
         return iter(self._options.values())
 
     def find(self, name: str) -> Option | None:
-        """The option that ``name`` stands for in a file or on a command line, where case and dashes do not count."""
+        """Find the option that ``name`` stands for in a file or on a command line; case and dashes do not count."""
         return self._options.get(flat(name))
 
     def doubt(self, option: Option) -> str:
-        """Why this version may be without the option, though another one has it; empty if it has it."""
+        """Return a warning if this version may lack the option; empty if it is known to have it."""
         if _has(option, self.version) is not None:
             return ""
         return (
-            f"{option.name} may be unknown to the server, which then does not start: {option.after} has it not,"
-            f" {option.since} has it, of {self.version} it is not known"
+            f"version {self.version} may not support {option.name}, and would then fail to start: the option is missing"
+            f" in {option.after} and present in {option.since}"
         )
 
     @property
@@ -115,30 +115,30 @@ class OptionSet:
         ]
 
     def section_problem(self, name: str) -> str:
-        """Why settings below this key do nothing; empty where they do."""
+        """Say why settings below this key have no effect; empty if they have one."""
         if name.lower() in map(str.lower, self.sections):
             return ""
         if name.lower() == "plugins" and self.sections:
-            return f"no section that {self.version} looks into; write what is below it without it"
+            return f"not a section that {self.version} reads; move its settings to the top level"
         close = difflib.get_close_matches(name, self.sections, 1)
-        return f"no section that {self.version} knows{f'; did you mean {close[0]}?' if close else ''}"
+        return f"not a section that {self.version} knows{f'; did you mean {close[0]}?' if close else ''}"
 
     def extended(self, names: t.Iterable[str]) -> OptionSet:
-        """The same with more options, of which nothing is known, so taken as text."""
+        """Return a copy with more options, which are taken as strings because nothing is known of them."""
         more = (Option(name, "string", None, secret=is_secret_option(name)) for name in names)
         return OptionSet(self.kind, self.version, [*self, *more])
 
 
 @functools.cache
 def option_set(kind: str, version: str) -> OptionSet:
-    """The options of ``kind`` (``database`` or ``manager``) in ``version``, any 3.x to 5.x or 20.6 to 26.1.
+    """Return the options of ``kind`` (``database`` or ``manager``) in any supported ``version``.
 
-    With them are those of which it is not known whether they came with this or with a later release: see ``doubt``.
+    Options that may have come only with a later release are included: see ``doubt``.
     """
     if kind == "manager" and not server_traits.traits(version).managers:
         raise ConfigError(
             f"{version} has no manager: there are none from 20.x on",
-            hint="Give kind: database, or a version from 3.x to 5.x",
+            hint="Set kind: database, or a version from 3.x to 5.x",
         )
     there = (option for option in table(kind) if _has(option, version) is not False)
     return OptionSet(kind, version, (_adapt_to_version(option, version) for option in there))
@@ -146,7 +146,7 @@ def option_set(kind: str, version: str) -> OptionSet:
 
 @functools.cache
 def table(kind: str) -> tuple[Option, ...]:
-    """The options that any version of this kind of node has or had."""
+    """Return the options that any version of this kind of node has or had."""
     if kind not in KINDS:
         raise ConfigError(f"the kind of node is {kind!r}, expected {' or '.join(KINDS)}")
     if kind == "manager":
@@ -178,7 +178,7 @@ def _adapt_to_version(option: Option, version: str) -> Option:
 
 
 def flat(name: str) -> str:
-    """An option's name as the readers compare it."""
+    """Normalize an option's name as the server does to compare it: lower case, without dashes."""
     return name.replace("-", "").lower()
 
 
@@ -212,7 +212,7 @@ _MANAGER = (
     Option("LeaseClients", "string[]", (), builtin=True),
     # After how many days it removes the logs of its nodes; 0: never.
     Option("LogDays", "int", 0, builtin=True),
-    # After how many seconds without an answer it ends a node that has answered before, and starts it again; 0: never.
+    # After how many seconds without an answer it kills a node that has answered before, and starts it again; 0: never.
     Option("WatchdogSilenceLimit", "int", 0, builtin=True),
 )
 

@@ -12,7 +12,7 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import Option, OptionSet, flat, table
 
-# What 20.6 renamed; the second ones have the opposite value too. What 23.10 renamed is in ``nodes``.
+# What 20.6 renamed; the second ones have the opposite value too. What 23.10 renamed is in the generated table.
 _RENAMED = {
     "ExtHttpPort": "HttpPort",
     "ExtHttpPortAdvertiseAs": "HttpPortAdvertiseAs",
@@ -21,7 +21,7 @@ _RENAMED = {
 }
 _OPPOSITE = {"AdminOnExt": "DisableAdminUi", "GossipOnExt": "DisableGossipOnHttp", "StatsOnExt": "DisableStatsOnHttp"}
 
-# TCP for clients, the switch first. From 24.x on it is a plugin, which ends the server where there is no licence.
+# TCP for clients, the switch first. From 24.x on it is a plugin, with which the server exits if it has no licence.
 CLIENT_TCP = (
     *("EnableExternalTcp", "DisableExternalTcpTls", "AdvertiseTcpPortToClientAs"),
     *("ExtTcpPort", "ExtTcpPortAdvertiseAs", "ExtTcpHeartbeatInterval", "ExtTcpHeartbeatTimeout"),
@@ -31,7 +31,7 @@ CLIENT_TCP = (
 _INSTEAD = {
     "IntHttpPort": "there is one HTTP port",
     "IntHttpPortAdvertiseAs": "there is one HTTP port",
-    "UseInternalSsl": "write Insecure, the other way round",
+    "UseInternalSsl": "write Insecure, with the opposite value",
     "CertificatePrivateKeyFile": "CertificateFile contains the key too (PKCS #12)",
     "CertificatePrivateKeyPassword": "up to 5.x, write CertificatePassword",
     **dict.fromkeys(CLIENT_TCP, "from 24.x on TCP for clients needs a licence, and is set in the section TcpPlugin"),
@@ -39,7 +39,7 @@ _INSTEAD = {
 
 
 def present(options: OptionSet, name: str) -> tuple[Option | None, bool]:
-    """This version's option for a name of any version, and whether it takes the opposite value."""
+    """Find this version's option for a name of any version, and tell whether it takes the opposite value."""
     for old, new in _OPPOSITE.items():
         option = options.find({flat(old): new, flat(new): old}.get(flat(name), ""))
         if option:
@@ -51,7 +51,7 @@ def present(options: OptionSet, name: str) -> tuple[Option | None, bool]:
 
 @functools.cache
 def _group_names() -> dict[str, tuple[str, ...]]:
-    """Each name, as of ``flat`` -> all names of the same option, the newest first."""
+    """Map each name, normalized by ``flat``, to all names of the same option, the newest first."""
     found = {}
     for old in table("database"):
         if old.renamed:
@@ -61,7 +61,7 @@ def _group_names() -> dict[str, tuple[str, ...]]:
 
 
 def meant(options: OptionSet, name: str, spell: t.Callable[[Option], str] = lambda option: option.name) -> str:
-    """A hint for a name that this version has no option for, in any spelling; "" if there is none."""
+    """Return a hint for a name, in any spelling, that is not an option of this version; "" if there is none."""
     name = re.sub("[-_ ]", "", name)
     option, is_opposite = present(options, name)
     if option:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""What may be a secret, and how a task's arguments are shown without it."""
+"""Recognizes values that may be secrets, and masks them in arguments and results."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ _PREFIXED = re.compile("(?:EVENTSTORE_|KURRENTDB_)(.+)", re.IGNORECASE)
 
 
 def is_secret_option(name: str) -> bool:
-    """Whether an option of the server, or what is probably meant to be one, holds a secret."""
+    """Tell whether an option of the server, or a probable misspelling of one, holds a secret."""
     known = _KNOWN.get(_normalize(name))
     if known is None and not _TELLING.search(name):
         close = difflib.get_close_matches(_normalize(name), _KNOWN, 1, cutoff=0.9)
@@ -46,7 +46,7 @@ def is_secret_option(name: str) -> bool:
 
 
 def is_secret_variable(name: str) -> bool:
-    """Whether an environment variable may hold one: all may but the server's own that do not, and a few known ones."""
+    """Tell whether an environment variable may hold a secret. All may, except those known to be harmless."""
     if _HARMLESS.fullmatch(name):
         return False
     prefixed = _PREFIXED.fullmatch(name)
@@ -54,7 +54,7 @@ def is_secret_variable(name: str) -> bool:
 
 
 def tells_of_secret(name: str) -> bool:
-    """Whether the name says so itself; its value is then masked wherever it turns up.
+    """Tell whether the name itself suggests a secret; its value is then masked wherever it appears.
 
     Not AuthorizationType and the like: its value, internal, is in many a text that is no secret.
     """
@@ -62,13 +62,16 @@ def tells_of_secret(name: str) -> bool:
 
 
 def _normalize(name: str) -> str:
-    """An option's name in a file, on a command line or as a variable, in one form."""
+    """Bring an option's name from a file, a command line or a variable into one form."""
     prefixed = _PREFIXED.fullmatch(name)
     return re.sub("[-_]", "", prefixed[1] if prefixed else name).lower()
 
 
 def parted(options: t.Mapping[t.Any, t.Any], instead: str | None = MASK) -> tuple[dict[str, t.Any], dict[str, t.Any]]:
-    """(options with ``instead`` in place of each secret, the secrets by their places, such as Licensing:LicenseKey).
+    """Separate the secrets from the options.
+
+    Returns the options with ``instead`` in place of each secret, and the secrets by their places, such as
+    Licensing:LicenseKey.
 
     With None, secrets are left out, and so are sections that hold nothing else.
     """
@@ -89,7 +92,7 @@ def parted(options: t.Mapping[t.Any, t.Any], instead: str | None = MASK) -> tupl
 
 
 def _is_secret(place: t.Sequence[str], value: t.Any) -> bool:
-    """An option by its name. What is below a section is a plugin's: secret if any name on the way to it tells so."""
+    """Tell whether a value is secret: an option by its name, a plugin's setting by any name on the path to it."""
     if value in (None, ""):
         return False
     if has_credentials(str(value)):
@@ -107,7 +110,7 @@ def texts(
     environment: t.Mapping[str, t.Any] | None = None,
     command: t.Sequence[str] = (),
 ) -> set[str]:
-    """The secrets with which a server is started, to be masked in every text; those with a misspelt name, too."""
+    """Collect the secrets with which a server is started, also under misspelt names, to mask them in all output."""
     values = [*parted(options or {})[1].values()]
     for name, value in (environment or {}).items():
         prefixed = _PREFIXED.fullmatch(name)
@@ -118,7 +121,7 @@ def texts(
 
 
 def given(arguments: t.Mapping[str, t.Any]) -> set[str]:
-    """Those among the arguments of a task that servers are started with, in its files and nodes, too."""
+    """Collect the secrets for servers from the arguments of a task, including its ``files`` and ``nodes``."""
     parts = [arguments, *(arguments.get("files") or ()), *(arguments.get("nodes") or ())]
     return set().union(
         *(
@@ -130,7 +133,7 @@ def given(arguments: t.Mapping[str, t.Any]) -> set[str]:
 
 
 def secrets_in(command: t.Sequence[str]) -> set[str]:
-    """The values of a command line's options whose names say that they are secret."""
+    """Collect the values of a command line's options whose names say that they are secret."""
     found = set()
     is_secret = False
     for word in command:
@@ -145,7 +148,7 @@ def secrets_in(command: t.Sequence[str]) -> set[str]:
 
 
 def concealed(command: t.Sequence[str]) -> list[str]:
-    """A command line without them: everybody may read what a log, a message or a file of this collection says."""
+    """Mask the secrets in a command line: everybody may read the logs, messages and files of this collection."""
     hidden = secrets_in(command)
     return [_mask_word(word, hidden) for word in command]
 
@@ -158,7 +161,7 @@ def _mask_word(word: str, secrets: t.Container[str]) -> str:
 
 
 def without_credentials(url: str) -> str:
-    """The address without user, password and query, which can hold a key."""
+    """Remove user, password and query from a URL; the query can hold a key."""
     try:
         parts = urlsplit(url)
         host = parts.netloc.rpartition("@")[2]
@@ -168,12 +171,12 @@ def without_credentials(url: str) -> str:
 
 
 def has_credentials(url: str) -> bool:
-    """Whether an address holds a user or a password."""
+    """Tell whether a URL holds a user or a password."""
     return "://" in url and "@" in re.split("[/?#]", url.partition("://")[2])[0]
 
 
 def redacted(value: t.Any, secrets: t.Collection[str]) -> t.Any:
-    """A result, or any part of one, with each secret replaced wherever it is in a text or a number."""
+    """Mask each secret in all strings and numbers of a result, or of any part of one."""
     if isinstance(value, dict):
         return {name: redacted(inner, secrets) for name, inner in value.items()}
     if isinstance(value, (list, tuple)):
@@ -187,7 +190,7 @@ def redacted(value: t.Any, secrets: t.Collection[str]) -> t.Any:
 
 
 def shown(arguments: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
-    """Arguments of a task as a log may have them: variables without values, addresses without passwords."""
+    """Mask a task's arguments for a log: secret options, the values of variables, and passwords in URLs."""
     found = dict(arguments)
     if isinstance(found.get("options"), dict):
         found["options"] = parted(found["options"])[0]

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Whether a server starts with its options.
+"""Checks whether a server starts with its options.
 
 Measured on 3.4.0, 4.0.3, 23.10.6, 24.10.4 and 26.1.0; more is in Program.cs and VNodeBuilder.cs up to 5.x.
 ``--what-if`` from 21.6 on finds an unknown option, a value of a wrong type, an option at a wrong place and a password
@@ -23,7 +23,7 @@ _CERTIFICATES = ("CertificateStoreLocation", "CertificateStoreName", "Certificat
 
 
 def check(effective: Effective) -> None:
-    """``Refused`` for the first thing that stops a start."""
+    """Raise ``Refused`` for the first option that keeps the server from starting."""
     of_nodes = _check_until_5 if effective.options.traits.managers else _check_from_20
     findings = _check_ports if effective.options.kind == "manager" else of_nodes
     for name, problem, hint in findings(effective, effective.value):
@@ -67,7 +67,7 @@ def _check_seeds(effective: Effective, value: Value) -> t.Iterator[Finding]:
 
 
 def _check_from_20(effective: Effective, value: Value) -> t.Iterator[Finding]:
-    """In the order of the server's own checks, of which --what-if makes only the first ones."""
+    """Check in the order of the server's own checks, of which --what-if makes only the first ones."""
     for name, setting in effective.items():
         is_elsewhere = setting.source not in ("<DEFAULT>", "Environment Variables", "Event Store Environment Variables")
         if setting.option.environment_only and is_elsewhere:
@@ -101,7 +101,7 @@ def _check_cluster_options(effective: Effective, value: Value) -> t.Iterator[Fin
 
 def _check_local_options(effective: Effective, value: Value) -> t.Iterator[Finding]:
     if value("Db").startswith("~"):
-        yield "Db", "begins with ~, which the server refuses", "Write the whole path"
+        yield "Db", "begins with ~, which the server refuses", "Write the absolute path"
     if value("Index") and _normalize_path(value("Index")) == _normalize_path(value("Db")):
         yield "Index", "is the same directory as Db", "Leave Index out: it is a directory in Db then"
     if value("InitializationThreads") < 1:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""What a server takes without a word, and no operator can have meant."""
+"""Finds values that a server accepts silently, and that no operator can have meant."""
 
 from __future__ import annotations
 
@@ -12,24 +12,24 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import
 
 
 def doubts(effective: layers.Effective) -> list[str]:
-    """One sentence each, with the option and where its value comes from."""
+    """Return one sentence for each suspicious value, with its option and its source."""
     return [f"{name} ({effective[name].source}): {why}" if name else why for name, why in _find_doubts(effective)]
 
 
 def _find_doubts(effective: layers.Effective) -> t.Iterator[tuple[str, str]]:
-    """Name of an option, or none, and what is doubtful."""
+    """Yield the name of an option ("" for none in particular), and what is suspicious about it."""
     value, version = effective.value, effective.options.version
     given = {name: setting.option for name, setting in effective.items() if setting.source != layers.DEFAULT}
     yield from ((name, doubt) for name, option in given.items() if (doubt := effective.options.doubt(option)))
     if server_traits.is_known(version) is None:
-        yield "", f"nothing is known of the options of {version}, so those of {server_traits.RELEASES[-1]} are taken"
+        yield "", f"nothing is known of the options of {version}, so those of {server_traits.RELEASES[-1]} are assumed"
     problem = checks.dns_name_problem(value("ClusterDns")) if value("DiscoverViaDns") else ""
     if problem:
         yield "ClusterDns", problem
     if not effective.options.traits.managers:
         for name, option in given.items():
             if option.deprecated and server_traits.has(version, option.deprecated):
-                until = f"; later versions than {option.until} do not start with it" if option.until else ""
+                until = f"; versions after {option.until} do not start with it" if option.until else ""
                 yield name, f"{f'the old name of {option.renamed}' if option.renamed else 'deprecated'}{until}"
     elif "ClusterSize" in effective:
         yield from _find_http_doubts(effective, value("ClusterSize") == 1)
@@ -55,7 +55,7 @@ def _find_http_doubts(effective: layers.Effective, is_alone: bool) -> t.Iterator
 
 
 def prefix_doubt(options: addresses.Options, side: str) -> str:
-    """Why the others, or the collection, do not get through to the HTTP server of a side; "" if they do."""
+    """Say why other servers or the collection cannot reach the HTTP server of a side; "" if they can."""
     given, others = addresses.prefixes(options, side), addresses.advertised(options, f"{side}HttpPort")
     port = options[f"{side}HttpPort"]
     if not given:
@@ -75,7 +75,7 @@ def prefix_doubt(options: addresses.Options, side: str) -> str:
 
 
 def client_doubt(options: addresses.Options) -> str:
-    """Why HTTP clients do not get through at the advertised address; "" if they do. Over TCP they do."""
+    """Say why HTTP clients fail at the advertised address; "" if they do not. TCP clients are not affected."""
     others = addresses.advertised(options, "ExtHttpPort")
     if is_any(others.host) or addresses.answers_to(options, "Ext", others.host):
         return ""
@@ -86,7 +86,10 @@ def client_doubt(options: addresses.Options) -> str:
 
 
 def any_prefixes(options: addresses.Options) -> str:
-    """Options with which both sides answer to every name; an IP next to * on one port is an address in use on Linux."""
+    """Suggest options with which both sides answer to every name.
+
+    They add no IP address: next to * on the same port, that is an address in use on Linux.
+    """
     settings = (f"{side}HttpPrefixes: ['http://*:{options[f'{side}HttpPort']}/']" for side in addresses.SIDES)
     return f"{', '.join(settings)} and AddInterfacePrefixes: false"
 

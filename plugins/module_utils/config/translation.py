@@ -4,7 +4,7 @@
 
 An inventory serves the version that runs and the one to upgrade to. Measured: a file of 22.10 with a TCP port does not
 start 24.10, one with any name of 22.10 does not start 26.1, and one with the names of 23.10 does not start 22.10.
-What cannot be said in the new version keeps its name here, and ``values.check`` refuses it.
+What cannot be said in the new version keeps its name here, and ``checks.check`` refuses it.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ _LEFT_OUT = {
 
 
 class Change(t.NamedTuple):
-    """The option ``given`` is written as ``name``, or left out where that is empty; ``why``."""
+    """The option ``given`` is written as ``name``, or left out where that is empty; ``why`` is the reason."""
 
     given: str
     name: str
@@ -40,7 +40,7 @@ class Change(t.NamedTuple):
 
 
 def translated(options: OptionSet, given: t.Mapping[str, t.Any]) -> tuple[dict[str, t.Any], list[Change]]:
-    """``given`` by the names of this version, and what was changed for it.
+    """Translate ``given`` to the option names of this version, and list the changes.
 
     What this version does not have is left out without a word where it has its default.
     """
@@ -54,7 +54,7 @@ def translated(options: OptionSet, given: t.Mapping[str, t.Any]) -> tuple[dict[s
         written = option.name if option else ""
         why = "" if _is_default(name, value) else _explain_omission(options, name, given)
         if written and flat(written) != flat(name) and flat(written) in canonical:
-            changes.append(Change(name, "", f"{written} is given too"))
+            changes.append(Change(name, "", f"{written} is set too"))
         elif written and flat(written) != flat(name):
             result[written] = _negate(value) if is_opposite else value
             opposite = ", with the opposite value" if is_opposite else ""
@@ -67,7 +67,7 @@ def translated(options: OptionSet, given: t.Mapping[str, t.Any]) -> tuple[dict[s
 
 
 def _explain_omission(options: OptionSet, name: str, given: t.Mapping[str, t.Any]) -> str:
-    """Why nothing is lost without the option, which this version does not have; empty if something is."""
+    """Explain why an option that this version lacks can be left out; empty if that would lose something."""
     key = flat(name)
     if options.find(name):
         return ""
@@ -82,7 +82,7 @@ def _negate(value: object) -> object:
 
 
 def _is_default(name: str, value: object) -> bool:
-    """Whether it is the default of this option in any version that has or had it."""
+    """Tell whether the value is the default of this option in any version that has or had it."""
     options = (option for option in table("database") if flat(option.name) == flat(name))
     defaults = (default for option in options for default in (option.default, *option.later.values()))
     return any(str(default).lower() == str(value).lower() for default in defaults)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""What the server reads from a text."""
+"""Converts the string of an option to its value, as the server does."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ _EXPECTED = {
 
 
 def parse(option: Option, raw: str, traits: server_traits.Traits) -> Value:
-    """The value the server makes of ``raw``; a list comes here as the server sees it, joined by commas.
+    """Convert ``raw`` as the server does; a list comes here as the server sees it, joined by commas.
 
     FormatError where the server refuses the text. Lists are tuples, ``endpoint[]`` a tuple of Endpoint. ``traits``: of
     the server that reads it.
@@ -111,13 +111,13 @@ def _parse_keyed_bool(_option: Option, raw: str) -> bool:
 
 
 def _parse_keyed_int(option: Option, raw: str) -> int:
-    """.NET's converter of numbers: decimal, or hexadecimal behind 0x, # or &h."""
+    """Parse a number like .NET's converter: decimal, or hexadecimal after 0x, # or &h."""
     match = re.fullmatch(r"(?:0[xX]|#|&[hH])([0-9A-Fa-f]{1,16})", raw.strip())
     return _parse_int(option, str(int(match[1], 16))) if match else _parse_int(option, raw)
 
 
 def _parse_keyed_endpoint(text: str) -> Endpoint:
-    """A name or an address, and no IPv6 in any form."""
+    """Parse HOST:PORT with a name or an IPv4 address; IPv6 is refused in any form."""
     host, colon, port = text.rpartition(":")
     if not colon or not re.fullmatch(r"[^:/\[\]; \t]+", host) or not re.fullmatch(r"[0-9]{1,5}", port):
         raise ValueError
@@ -139,7 +139,7 @@ _KEYED: dict[str, t.Callable[[Option, str], Value]] = {
 
 
 def plain(value: Value) -> bool | int | float | str | list[str] | dict[str, t.Any] | None:
-    """``value`` in the types of JSON."""
+    """Convert ``value`` to the types of JSON."""
     return [str(item) for item in value] if isinstance(value, tuple) else value
 
 

@@ -29,7 +29,7 @@ class Entry:
 
     @property
     def config(self) -> str | None:
-        """The configuration file it names, in any spelling of ``--config``."""
+        """The configuration file that the command line names, in any spelling of ``--config``."""
         return layers.config_file(options.option_set("database", DATABASE_VERSION), self.arguments)
 
 

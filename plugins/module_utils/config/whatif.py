@@ -31,7 +31,7 @@ _EMPTY = "<empty>"
 
 
 def parse(text: str) -> dict[str, tuple[str, str]]:
-    """Title -> raw value and source, as in the dump; ConfigError where there is no dump.
+    """Map each title of the dump to its raw value and its source; ConfigError where there is no dump.
 
     A value can have line breaks, and spaces at its edges.
     """
@@ -61,7 +61,7 @@ def parse(text: str) -> dict[str, tuple[str, str]]:
 
 
 def read(text: str) -> Effective | None:
-    """The options of the last dump in a log, in the version that has just these; ConfigError where there is none.
+    """Read the last dump in a log, as the version whose options match it best; ConfigError where there is none.
 
     None up to 20.10, where nothing separates the parts of a list.
     """
@@ -85,13 +85,13 @@ def _read_setting(options: OptionSet, option: Option, raw: str, source: str) -> 
 
 
 def _find_value_column(text: str) -> int:
-    """Where most values begin: those of which nothing is in the way, as most are defaults."""
+    """Find the column in which most values begin; most are defaults, which have no leading spaces of their own."""
     starts = collections.Counter(match.end() for match in map(_VALUE.match, text.splitlines()) if match)
     return starts.most_common(1)[0][0] if starts else 0
 
 
 def _read_after_title(line: str, start: re.Match[str], column: int) -> str:
-    """What stands behind a title, without what aligns it."""
+    """Return the rest of the line after a title, without the spaces that align it."""
     if start[1] == "\t":
         column = max(start.end(), len(start[1]) + _WIDTH) + 1
     is_aligned = line[start.end() : column].isspace()
@@ -99,14 +99,14 @@ def _read_after_title(line: str, start: re.Match[str], column: int) -> str:
 
 
 def _split_source(line: str) -> tuple[str, str]:
-    """The end of a value, and its source behind it; "" where there is none."""
+    """Split a line into the end of a value and the source in parentheses after it; "" where it has no source."""
     at = line.rfind("(")
     match = _SOURCE.fullmatch(line, at) if at >= 0 else None
     return (line[:at].removesuffix(" "), match[1]) if match else (line, "")
 
 
 def render(effective: Effective) -> str:
-    """The dump in the layout of 3.4 to 5.0. Unlike the server's, it hides secrets."""
+    """Format the dump in the layout of 3.4 to 5.0. Unlike the server's, it masks secrets."""
     modified = [setting for setting in effective.values() if setting.source != DEFAULT]
     defaults = [setting for setting in effective.values() if setting.source == DEFAULT]
     lines = ["MODIFIED OPTIONS:", ""]

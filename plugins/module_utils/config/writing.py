@@ -21,12 +21,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import C
 
 
 def render(options: OptionSet, wanted: t.Mapping[str, object], *, header: str = "") -> str:
-    """The text of a file with ``wanted`` in the given order. ConfigError lists every value the server would misread."""
+    """Format a file with ``wanted`` in the given order. ConfigError lists every value the server would misread."""
     return to_text(checks.check(options, wanted).values, header=header)
 
 
 def edit(text: str, checked: t.Mapping[str, values.Value], *, options: OptionSet, where: str) -> str:
-    """``text`` with ``checked`` in place of, or after, what it sets; all other lines stay as they are.
+    """Set the options ``checked`` in ``text``, in place or after the last option; all other lines stay as they are.
 
     A line whose value already reads as wanted is left alone; a byte order mark goes. ConfigError where lines cannot be
     changed one by one.

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Whether a cluster still takes the password that the first leader of every new cluster gives its users."""
+"""Checks whether a cluster still accepts the default password that its first leader gave to the users."""
 
 from __future__ import annotations
 
@@ -16,11 +16,14 @@ if t.TYPE_CHECKING:
 
 USERS = ("admin", "ops")
 PASSWORD = "changeit"  # noqa: S105  (known to everyone)
-CURRENT = "/users/$current"  # the cheapest proof of a password; 404 where nodes run with Insecure and have no users
+CURRENT = "/users/$current"  # the cheapest check of a password; 404 where nodes run with Insecure and have no users
 
 
 def works(target: Target, tls: ssl.SSLContext | None, user: str, timeout_s: float) -> bool:
-    """Whether the node lets this user in with it. One request; nodes lock no one out (measured on 3.4.0 and 4.1.4)."""
+    """Tell whether the user can log in with the default password.
+
+    It sends one request; nodes lock no one out (measured on 3.4.0 and 4.1.4).
+    """
     request = Request(target.address, CURRENT, target.server_name, as_user=True)
     with Sweeper(Access(tls, user, PASSWORD)) as sweeper:
         return sweeper.sweep([request], timeout_s=timeout_s)[0].status == 200
@@ -30,7 +33,7 @@ def problems(target: Target, tls: ssl.SSLContext | None, timeout_s: float) -> t.
     if works(target, tls, USERS[0], timeout_s):
         yield Problem(
             "default-password",
-            f"user admin still has the password {PASSWORD}, so that everyone who reaches the nodes can read and delete "
+            f"user admin still has the password {PASSWORD}, so everyone who reaches the nodes can read and delete "
             "all data",
             "Run playbook eventstore.cluster.users. It sets eventstore_admin_password, and the password of ops from "
             "eventstore_users",

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""How managers and nodes find each other: the addresses of a DNS name, and records against machines.
+"""DNS discovery: resolves the cluster's DNS name, and compares its records with the machines.
 
 Servers take all A and AAAA records of ClusterDns, each with the port ClusterGossipPort; SRV records are not used.
 """
@@ -20,7 +20,7 @@ if t.TYPE_CHECKING:
 
 
 def resolve(name: str, *, nameservers: t.Sequence[str] = (), timeout_s: float = 2.0) -> list[str]:
-    """Give all addresses of ``name``, sorted; GossipError if there is none within ``timeout_s``.
+    """Return all addresses of ``name``, sorted; raise GossipError if there is none within ``timeout_s``.
 
     Asks the system's resolver, or with ``nameservers`` (``IP`` or ``IP:PORT``) these and no one else.
     """
@@ -33,7 +33,7 @@ def resolve(name: str, *, nameservers: t.Sequence[str] = (), timeout_s: float = 
 
 
 def compare_records(found: t.Iterable[str], expected: t.Iterable[str]) -> tuple[list[str], list[str]]:
-    """Give (missing, extra): addresses expected and not found, and found but not expected."""
+    """Return (missing, extra): the addresses expected but not found, and those found but not expected."""
     have, want = ({str(ipaddress.ip_address(text)) for text in texts} for texts in (found, expected))
     return sorted(want - have, key=by_number), sorted(have - want, key=by_number)
 
@@ -57,7 +57,7 @@ def _ask_system(name: str, timeout_s: float) -> list[str]:
 
 
 def _ask(name: str, nameservers: t.Sequence[str], timeout_s: float) -> list[str]:
-    """Both kinds of records at once. A server that fails for one has said nothing against the other (RFC 4074)."""
+    """Query A and AAAA records at once. A server that fails for one kind may still have the other (RFC 4074)."""
     try:
         import dns.resolver
     except ImportError:
@@ -85,7 +85,7 @@ def _ask(name: str, nameservers: t.Sequence[str], timeout_s: float) -> list[str]
 
 
 def _query_records(resolver: dns.resolver.Resolver, name: str, kind: str, timeout_s: float) -> tuple[list[str], str]:
-    """The addresses, or why there are none; neither where the name has no such record."""
+    """Return the addresses, or the reason why the query failed; both are empty if the name has no such record."""
     import dns.exception
     import dns.message
 
@@ -96,7 +96,7 @@ def _query_records(resolver: dns.resolver.Resolver, name: str, kind: str, timeou
         if any(isinstance(failure, dns.message.Truncated) for attempt in tries for failure in attempt):
             return (
                 [],
-                f"more {kind} records than fit into a packet, and over TCP, where all would fit, it does not answer",
+                f"more {kind} records than fit into a packet, and the name server does not answer over TCP",
             )
         return [], str(error)
     return [record.address for record in answer], ""

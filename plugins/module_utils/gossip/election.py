@@ -20,7 +20,7 @@ LONGEST_S = 15.0
 
 
 def is_open(cluster: ClusterView) -> bool:
-    """Whether enough nodes answer to elect a leader, and do not all follow one yet."""
+    """Tell whether an election is under way: enough nodes answer to elect a leader, and not all follow one yet."""
     voters = [node for node in cluster.nodes if node.own and node.own.is_voting]
     # A size that is only counted includes nodes that have left, and those that are yet to come.
     if cluster.single or len(voters) < (cluster.quorum_size if cluster.size_is_given else 2):
@@ -31,7 +31,7 @@ def is_open(cluster: ClusterView) -> bool:
 
 
 def awaited(look: t.Callable[[], ClusterView]) -> ClusterView:
-    """The cluster as soon as no election is open, or else as it is after ``LONGEST_S``."""
+    """Wait until no election is under way, for at most ``LONGEST_S``, and return the last view of the cluster."""
     return wait_until(look, lambda cluster: not is_open(cluster), timeout_s=LONGEST_S).last
 
 

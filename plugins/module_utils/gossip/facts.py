@@ -54,19 +54,19 @@ _CONDITIONS: dict[str, t.Callable[[GossipFacts], bool]] = {
     "answered": lambda facts: not any(problem["code"] in _SILENT for problem in facts["problems"]),
     "quorum": lambda facts: facts["has_quorum"],
     "healthy": lambda facts: facts["healthy"],
-    # Calm needs two sweeps: the first one cannot tell what has just happened.
+    # Stability needs two sweeps: the first one cannot tell what has just happened.
     "steady": lambda facts: facts["healthy"] and facts["watched"]["calm_s"] > 0,
 }
 _FAILURES = {
     "answered": "not every endpoint answers",
     "quorum": "the cluster has no quorum",
     "healthy": "the cluster is not healthy",
-    "steady": "the cluster is not healthy and calm",
+    "steady": "the cluster is not healthy and stable",
 }
 
 
 class ConditionNotMet(GossipError):
-    """What ``until`` asks for did not come true; ``facts`` are the last ones."""
+    """The condition of ``until`` was not met in time; ``facts`` are those of the last sweep."""
 
     def __init__(self, problem: str, facts: GossipFacts) -> None:
         super().__init__(problem)
@@ -74,7 +74,7 @@ class ConditionNotMet(GossipError):
 
 
 def not_met(error: ConditionNotMet, fail: bool) -> dict[str, t.Any]:
-    """The result where the condition did not come true. A failed task has the facts too: plays look there why."""
+    """Build the task's result for a condition that was not met. A failed task has the facts too, to show plays why."""
     facts = {"ansible_facts": {"es_gossip": error.facts}}
     if not fail:
         return {"changed": False, "not_met": str(error), **facts}
@@ -102,11 +102,13 @@ def gather(params: t.Mapping[str, t.Any], tell: Tell = lambda _cluster: None) ->
 
 
 def read_access(params: t.Mapping[str, t.Any]) -> sweep.Access | None:
-    """How to ask over TLS, None for plain HTTP; GossipError names what is missing."""
+    """Read the options for TLS and the user; return None for plain HTTP. GossipError names what is missing."""
     user, password = params["user"] or "", params["password"] or ""
     if not params["tls"]:
         if user or password:
-            raise GossipError("a password goes over TLS only", where="user", hint="Give tls, or leave user out")
+            raise GossipError(
+                "a password is sent over TLS only", where="user", hint="Set tls, or remove user and password"
+            )
         return None
     if bool(user) != bool(password):
         raise GossipError("expected both or none of user and password", where="user" if password else "password")
@@ -165,7 +167,7 @@ def _refuse_numbers(params: t.Mapping[str, t.Any]) -> None:
 
 
 class _Observer:
-    """Gives the facts of one more sweep, and of what was seen since the first."""
+    """Makes one sweep with each call, and returns its facts with the events since the first sweep."""
 
     def __init__(self, targets: t.Sequence[view.Target], params: t.Mapping[str, t.Any], sweeper: sweep.Sweeper) -> None:
         self._sweeper = sweeper
@@ -185,13 +187,13 @@ class _Observer:
         return {**report(cluster, self._doubts, now), "watched": self._watch.facts()}
 
     def copies(self) -> bool:
-        """Whether a node that copies the log has come further since this was asked last."""
+        """Tell whether a node that copies the log has made progress since the last call."""
         own = [node.own for node in self.cluster.nodes if node.own and node.own.state in _COPYING]
         before, self._copied = self._copied, {member.key: member.writer_checkpoint for member in own}
         return any(position > before.get(key, -1) for key, position in self._copied.items())
 
     def is_over(self, facts: GossipFacts) -> bool:
-        """It was watched for long enough, and no problem is left that may be over in a moment."""
+        """Tell whether the cluster was watched for long enough, and no problem is left that may be over in a moment."""
         seconds = facts["watched"]["seconds"]
         elects = seconds < self.election_s and election.is_open(self.cluster)
         return seconds >= self._params["watch"] and not elects and not self._doubts.open

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""What the rules find in a sweep: problems, and doubts, which become problems if they persist.
+"""The findings of the rules in one sweep: problems, and doubts, which become problems if they persist.
 
 One sweep can deceive: a leader that wakes up answers /info and not yet /gossip, and two are leader for 1.6 s after an
 election (measured on 5.0.11). So advice that harms where it is wrong is a ``Doubt`` until it has stood for a while.
@@ -20,7 +20,7 @@ if t.TYPE_CHECKING:
 
 
 class Doubt(t.NamedTuple):
-    """A problem that is reported only if it persists; ``nodes`` have it; ``provisional`` comes first."""
+    """A problem of ``nodes`` that is reported only if it persists; until then ``provisional`` is reported."""
 
     nodes: tuple[Endpoint, ...]
     problem: Problem
@@ -47,7 +47,7 @@ class Doubts:
         self._since: dict[tuple[object, ...], float] = {}
 
     def settle(self, findings: t.Sequence[Finding], now: float) -> list[Problem]:
-        """The problems to report after this sweep; ``now`` is on the monotonic clock."""
+        """Return the problems to report after this sweep; ``now`` is on the monotonic clock."""
         names = [finding.name for finding in findings if isinstance(finding, Doubt)]
         self._since = {name: self._since.get(name, now) for name in names}
         confirmed = {name for name, since in self._since.items() if now - since >= CONFIRM_AFTER_S}
@@ -62,7 +62,7 @@ def _choose_problem(finding: Finding, confirmed: t.Container[tuple[object, ...]]
 
 
 def titles(views: t.Iterable[View]) -> str:
-    """The servers that have answered so, for a sentence."""
+    """Join the names of the servers that gave these answers, for use in a sentence."""
     return joined(view.target.title for view in views)
 
 

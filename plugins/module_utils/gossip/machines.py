@@ -3,7 +3,7 @@
 """The machines of a cluster that only gossip describes: from some endpoints to all servers, grouped by address.
 
 Gossip knows no machines. Servers with the same internal IP address are taken to be one machine, which is what the
-plan of this collection makes; behind an address translation it is the advertised address that is compared.
+plan of this collection makes; behind NAT it is the advertised address that is compared.
 """
 
 from __future__ import annotations
@@ -29,9 +29,9 @@ _UNREACHED = (
     "reaches the machines by ssh only, list them in an inventory file, with which the playbooks need no other port"
 )
 _REMEDIES = {
-    tls.UNTRUSTED: "Set ca to the CA that has signed those of the nodes: their TrustedRootCertificatesPath",
-    sweep.IS_TLS: "Set tls with ca, the certificate of the CA that has signed those of the nodes",
-    sweep.STATUS: "If the nodes tell their gossip only to users, set user and password",
+    tls.UNTRUSTED: "Set ca to the CA that signed the nodes' certificates: their TrustedRootCertificatesPath",
+    sweep.IS_TLS: "Set tls with ca, the CA that signed the nodes' certificates",
+    sweep.STATUS: "If the nodes show their gossip only to users, set user and password",
 }
 
 Entry = dict[str, str]
@@ -55,7 +55,7 @@ class Machine:
         return list(dict.fromkeys([*filter(None, roles), *silent[:1]]))
 
     def variables(self) -> dict[str, t.Any]:
-        """What gossip says of the machine, as host variables; none of them is a setting of the roles."""
+        """Return the machine's state in gossip as host variables; none of them is a setting of the roles."""
         first = self.nodes[0] if self.nodes else None
         return {
             "es_internal_ip": self.host,
@@ -69,7 +69,7 @@ class Machine:
 
 
 def role(state: str) -> str:
-    """The name of a state's group; both vocabularies have the same names."""
+    """Return the inventory group for a state; Master and Leader share one, and so do Slave and Follower."""
     if state in members.MASTERS:
         return "master"
     return "slave" if state in members.SLAVES else state.lower()
@@ -84,7 +84,7 @@ def gather(
 ) -> GossipFacts:
     """Ask the endpoints (``IP:PORT`` or ``NAME:PORT``) which servers there are, and then all servers.
 
-    Gives the fact ``es_gossip``; GossipError if no endpoint answers with gossip. ``access``: ``tls``, ``user`` and
+    Returns the fact ``es_gossip``; GossipError if no endpoint answers with gossip. ``access``: ``tls``, ``user`` and
     ``password``, as es_gossip_facts takes them.
     """
     params = {**facts.DEFAULTS, **(access or {})}
@@ -96,7 +96,7 @@ def gather(
 def entries(
     endpoints: t.Sequence[str], kind: str = "", *, nameservers: t.Sequence[str] = (), timeout_s: float
 ) -> list[Entry]:
-    """One entry of the option ``endpoints`` for each address of these names; over TLS a certificate has the name."""
+    """Resolve the names to one entry of ``endpoints`` for each address; a certificate must carry the name."""
     found: dict[Endpoint, Entry] = {}
     for text in endpoints:
         try:
@@ -111,7 +111,7 @@ def entries(
 
 
 def find(known: t.Sequence[Entry], timeout_s: float, sweeper: sweep.Sweeper | None = None) -> list[Entry]:
-    """All servers that the known ones list, as entries of ``endpoints``; GossipError if none answers with gossip."""
+    """Return all servers that the known ones list, as entries of ``endpoints``; GossipError if none sends gossip."""
     cluster = view.ClusterView(query.ask(query.read_endpoints(known), timeout_s, sweeper))
     if not cluster.trusted:
         failures = "; ".join(f"{asked.target.label}: {asked.text or asked.error}" for asked in cluster.views)
@@ -125,7 +125,7 @@ def find(known: t.Sequence[Entry], timeout_s: float, sweeper: sweep.Sweeper | No
 
 
 def machines(gossip: GossipFacts) -> list[Machine]:
-    """The machines of the fact ``es_gossip``, sorted by address, names last."""
+    """Group the servers of the fact ``es_gossip`` into machines, sorted by address, names last."""
     found: dict[str, Machine] = {}
     for node in gossip["members"]:
         found.setdefault(_find_host(node), Machine(_find_host(node))).nodes.append(node)
@@ -135,13 +135,13 @@ def machines(gossip: GossipFacts) -> list[Machine]:
 
 
 def _find_host(server: ServerFacts) -> str:
-    """The internal address; a server that listens everywhere has only that at which it was asked."""
+    """Return the server's internal host, or the host at which it was asked if it listens on all addresses."""
     internal, asked = (Endpoint.parse(server[name], names=True).host for name in ("internal", "address"))
     return asked if is_any(internal) else internal
 
 
 def _build_entry(cluster: view.ClusterView, node: view.ServerView) -> Entry:
-    """A server as an entry of ``endpoints``: it is asked where gossip says that it listens."""
+    """Build a server's entry of ``endpoints``: it is asked where gossip says that it listens."""
     address = str(node.target.address if node.target else node.seen[0][1].external_http)
     kind = view.MANAGER if node in cluster.managers else view.DATABASE
     return {

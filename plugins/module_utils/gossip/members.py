@@ -75,7 +75,7 @@ class Member:
         external_http: Endpoint,
         is_alive: bool = True,
     ) -> Member:
-        """A manager's entry, and a seed's: TCP endpoints repeat the HTTP ones, there are no positions."""
+        """Build the entry of a manager or a seed: TCP endpoints repeat the HTTP ones, and there are no positions."""
         return cls(
             instance_id=instance_id,
             time_stamp=time_stamp,
@@ -91,18 +91,18 @@ class Member:
 
     @property
     def key(self) -> Endpoint:
-        """What servers tell members apart by; an instance id is new at every start."""
+        """The address by which servers tell members apart; an instance id is new at every start."""
         return self.internal_http
 
     @property
     def hosts(self) -> frozenset[str]:
-        """All addresses and names that it shows."""
+        """All IP addresses and host names in this entry."""
         endpoints = (self.internal_http, self.external_http, self.internal_tcp, self.external_tcp)
         return frozenset(endpoint.host for endpoint in endpoints if endpoint.host)
 
     @property
     def is_manager(self) -> bool:
-        """A manager, or a seed that has not answered yet.
+        """Tell whether the member is a manager, or a seed that has not answered yet.
 
         From 5.0.11 on the state does not tell: who wins an election calls all others Unknown until it has heard of them
         again. What tells is that their TCP endpoints repeat the HTTP ones, which no database node can listen on (all
@@ -112,7 +112,7 @@ class Member:
 
     @property
     def is_unresolved_seed(self) -> bool:
-        """An address to gossip with, and no server: a zero id, in any state, dead or alive.
+        """Tell whether the entry is only a seed's address, not a server: a zero id, in any state, dead or alive.
 
         In 3.x to 5.x it is a live manager until it answers. From 20.x on it stays for good next to the node at that
         address if the node advertises a name, and an election makes it Unknown (23.10.6 and 24.10.4).
@@ -125,12 +125,12 @@ class Member:
 
     @property
     def is_in_sync(self) -> bool:
-        """A leader, or a follower that acknowledges writes: what counts towards the quorum."""
+        """Tell whether the member counts towards the quorum: it is a leader, or a follower that acknowledges writes."""
         return self.state in MASTERS or self.state in SLAVES
 
     @property
     def is_voting(self) -> bool:
-        """A database node that takes part in elections, in any state."""
+        """Tell whether the member is a database node that takes part in elections, in any state."""
         return not (self.is_manager or self.is_read_only_replica or self.state in READ_ONLY)
 
 
@@ -179,14 +179,14 @@ def parse_object(body: bytes, *, where: str) -> dict[str, t.Any]:
     try:
         data = parse_json(body)
     except FormatError as error:
-        raise GossipError(f"expected JSON, got {len(body)} bytes that are none: {error}", where=where) from None
+        raise GossipError(f"expected JSON, got {len(body)} bytes that are not JSON: {error}", where=where) from None
     if not isinstance(data, dict):
         raise GossipError(f"expected a JSON object, got {_abbreviate(data)}", where=where)
     return data
 
 
 def seconds(time_stamp: str) -> float:
-    """Give the seconds since 1970 of a time in wire form; FormatError if it is none."""
+    """Convert a gossip time stamp to seconds since 1970; raise FormatError if it is malformed."""
     match = _PARTS.match(time_stamp)
     if not match:
         raise FormatError(f"expected a time of the form 2026-11-22T22:46:08.7874Z, got {time_stamp[:60]!r}")
@@ -202,7 +202,7 @@ _PARTS = re.compile(r"(\d{4})-(\d\d)-(\d\d)T(\d\d):(\d\d):(\d\d)(?:\.(\d{1,7}))?
 
 
 class _Kind(t.NamedTuple):
-    """What a field has to hold."""
+    """The type and the range that a field of the gossip must have."""
 
     type: type
     expected: str
@@ -221,10 +221,10 @@ def _is_time(text: str) -> bool:
     return True
 
 
-# Texts reach logs and tables, so they are one line that can be printed.
+# Strings reach logs and tables, so they are one line that can be printed.
 _TEXT = _Kind(
     str,
-    f"a text in one line, at most {MAX_TEXT} characters",
+    f"a string of one line, at most {MAX_TEXT} characters",
     lambda text: len(text) <= MAX_TEXT and text.isprintable(),
 )
 _TIME = _Kind(str, "a time of the form 2026-11-22T22:46:08.7874Z", _is_time)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Members as servers of 3.x to 5.x send them to each other, and what an operator wants to read of their changes.
+"""Members in the form in which servers of 3.x to 5.x exchange them, and log lines about their changes.
 
 For the built-in manager and for the lab's node.
 """
@@ -25,7 +25,7 @@ Members = t.Mapping[Endpoint, Member]
 
 
 def require_relayable(info: ClusterInfo) -> None:
-    """All that is merged is sent to servers, which refuse a whole message for one field they cannot read."""
+    """Raise GossipError unless the gossip can be passed on: servers refuse a whole message for one unreadable field."""
     if len(info.members) > MAX_MEMBERS:
         raise GossipError(f"expected at most {MAX_MEMBERS} members, got {len(info.members)}")
     for fault in filter(None, map(fault_of, info.members)):
@@ -33,7 +33,7 @@ def require_relayable(info: ClusterInfo) -> None:
 
 
 def fault_of(member: Member) -> str:
-    """Why servers cannot read this entry; empty if they can."""
+    """Return the reason why servers cannot read this entry; empty if they can."""
     endpoints = (member.internal_http, member.external_http, member.internal_tcp, member.external_tcp)
     for ip in (endpoint.host for endpoint in endpoints):
         if not is_ip(ip) or "%" in ip:  # what follows it may be any text, and means something on one machine only
@@ -47,7 +47,7 @@ def fault_of(member: Member) -> str:
 
 
 def changes(before: Members, after: Members, why: str) -> list[str]:
-    """What an operator wants to read of a change; times and positions change all the time and are left out."""
+    """Describe the changes of the members for the log; times and positions always change and are left out."""
     lines = []
     for key in sorted(before.keys() | after.keys()):
         old, new = before.get(key), after.get(key)
@@ -71,7 +71,7 @@ def changes(before: Members, after: Members, why: str) -> list[str]:
 
 
 def master(members: t.Iterable[Member]) -> Member | None:
-    """The live leader of the latest epoch: a frozen one can look alive next to its successor."""
+    """Return the live leader of the latest epoch: a frozen one can look alive next to its successor."""
     masters = (member for member in members if member.is_master and member.is_alive)
     return max(masters, key=lambda member: member.epoch_number, default=None)
 
@@ -88,7 +88,7 @@ def _describe(member: Member) -> str:
 
 
 def render(info: ClusterInfo) -> dict[str, t.Any]:
-    """Give the 3.x-5.x wire form, in the servers' order of fields."""
+    """Return the 3.x-5.x wire form, in the servers' order of fields."""
     return {
         "members": [render_member(member) for member in info.members],
         "serverIp": info.server.host,
@@ -97,12 +97,12 @@ def render(info: ClusterInfo) -> dict[str, t.Any]:
 
 
 def utc_now() -> str:
-    """Give the time as servers write it, without trailing zeros in the fraction."""
+    """Return the time as servers write it, without trailing zeros in the fraction."""
     return datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M:%S.%f").rstrip("0").rstrip(".") + "Z"
 
 
 def render_member(member: Member, internal: str = "internalHttp", external: str = "externalHttp") -> dict[str, t.Any]:
-    """A member's fields; ``internal`` and ``external`` are what an era calls its HTTP endpoints."""
+    """Return a member's fields; ``internal`` and ``external`` are the version's names for the HTTP endpoints."""
     return {
         "instanceId": member.instance_id,
         "timeStamp": member.time_stamp,

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""How far the nodes have come that are not in sync yet: bytes behind, the rate, and how long it may take."""
+"""Progress of the nodes that are not in sync yet: bytes behind, the rate, and the estimated time left."""
 
 from __future__ import annotations
 
@@ -14,13 +14,13 @@ _UNITS = ("KiB", "MiB", "GiB", "TiB")
 
 
 class Progress:
-    """Compares each look with the first one, so that the estimate is steady."""
+    """Compares each sweep with the first one, so that the estimate is stable."""
 
     def __init__(self) -> None:
         self._first: dict[Endpoint, tuple[float, int]] = {}
 
     def lines(self, cluster: ClusterView, now: float) -> list[str]:
-        """One line for each node of the endpoints that is not in sync."""
+        """Return one line for each node of the endpoints that is not in sync."""
         return [self._describe(cluster, node, now) for node in cluster.asked if node not in cluster.in_sync]
 
     def _describe(self, cluster: ClusterView, node: ServerView, now: float) -> str:
@@ -39,7 +39,7 @@ class Progress:
 
 
 def size(number: float) -> str:
-    """A number of bytes, as people read it: ``0 B``, ``16.0 MiB``."""
+    """Format a number of bytes for people: ``0 B``, ``16.0 MiB``."""
     if number < 1024:
         return f"{number:.0f} B"
     for unit in _UNITS:

@@ -14,7 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.http import swe
 
 
 def _build_server_options(ca: str, *, required: bool) -> dict[str, dict[str, t.Any]]:
-    """How to ask all servers of a cluster. ``ca``: the type of the CAs, which machines get as text."""
+    """Build the argument spec for a cluster's servers. ``ca``: that option's type; machines get PEM, not a path."""
     return {
         "endpoints": {"type": "list", "elements": "raw", "required": required},
         "cluster_size": {"type": "int"},
@@ -41,13 +41,13 @@ RULES: dict[str, t.Any] = {
 
 
 def in_parts(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
-    """The parameters of a module, with what ``cluster`` has in place of the options for its parts."""
+    """Return a module's parameters, with ``endpoints``, ``cluster_size`` and ``tls`` taken from ``cluster``."""
     given = params.get("cluster") or {}
     return {**params, **{name: value for name, value in given.items() if name in PARTS}}
 
 
 def ask(targets: t.Sequence[view.Target], timeout_s: float, sweeper: sweep.Sweeper | None = None) -> list[view.View]:
-    """One sweep: the gossip of all, and /info of all that are not known to be managers."""
+    """Make one sweep: get /gossip from all targets, and /info from all that are not known to be managers."""
     informed = [target for target in targets if target.kind != view.MANAGER]
     requests = [sweep.Request(target.address, "/gossip", target.server_name) for target in targets]
     requests += [sweep.Request(target.address, "/info", target.server_name) for target in informed]
@@ -118,7 +118,7 @@ def _read_server_name(text: t.Any, where: str) -> str:
 
 
 def sweeper(trust: t.Mapping[str, t.Any] | None) -> sweep.Sweeper:
-    """For the option ``tls`` of es_service, which has the CAs' certificates themselves."""
+    """Build a sweeper from the option ``tls`` of es_service, which holds the CA certificates in PEM form."""
     try:
         return sweep.Sweeper(sweep.Access(tls.trusting_text(trust["ca"])) if trust else None)
     except (ssl.SSLError, ValueError):

@@ -26,7 +26,7 @@ class _DeadManager(t.NamedTuple):
 
 
 def forgotten_nodes(cluster: ClusterView) -> Findings:
-    """Who asks all planned nodes sees the silent ones; gossip alone has forgotten them after 30 minutes."""
+    """Report nodes that are neither asked nor listed: gossip forgets a dead node after 30 minutes."""
     known = cluster.count_voters()
     if known < cluster.cluster_size:
         yield Problem(
@@ -38,7 +38,7 @@ def forgotten_nodes(cluster: ClusterView) -> Findings:
 
 
 def dead_managers(cluster: ClusterView) -> Findings:
-    """Dead managers that were not asked; those that were asked and are silent have separate problems."""
+    """Report dead managers that were not asked; those that were asked and are silent have separate problems."""
     for text, node in _find_dead_managers(cluster).values():
         yield Problem(
             "dead-manager",
@@ -49,7 +49,7 @@ def dead_managers(cluster: ClusterView) -> Findings:
 
 
 def _find_dead_managers(cluster: ClusterView) -> dict[Endpoint, _DeadManager]:
-    """Dead managers whose machine's database node runs -> (text of the problem, that node)."""
+    """Map each dead manager to a message and the database node that still runs on its machine."""
     served = {node.key.host for node in cluster.managers if node.is_alive}
     alone = {node.key.host: node for node in cluster.nodes if node.is_alive and node.key.host not in served}
     dead = {}
@@ -67,7 +67,7 @@ def _find_dead_managers(cluster: ClusterView) -> dict[Endpoint, _DeadManager]:
 
 
 def _is_manager_seed(cluster: ClusterView, seed: Endpoint) -> bool:
-    """Whether a seed is a manager: it has the managers' port, or is its nodes' only seed and no other machine's."""
+    """Tell whether a seed is a manager: it has the managers' port, or only its own machine lists it, as only seed."""
     if any(node.key.port == seed.port for node in cluster.managers):
         return True
     views = _find_views_listing(cluster, [seed])
@@ -76,7 +76,7 @@ def _is_manager_seed(cluster: ClusterView, seed: Endpoint) -> bool:
 
 
 def unresolved_seeds(cluster: ClusterView) -> Findings:
-    """Seeds where a server of this cluster should be; of one that is silent or dead other problems tell."""
+    """Report unreached seeds at which a server of this cluster should be. Other rules report silent or dead ones."""
     seeds = _find_unexplained_seeds(cluster)
     if not seeds:
         return
@@ -106,20 +106,20 @@ def _find_unexplained_seeds(cluster: ClusterView) -> list[Endpoint]:
 
 
 def unreached_seeds(cluster: ClusterView) -> Findings:
-    """Seeds that do no harm, as no server of this cluster can be there."""
+    """Report unreached seeds that do no harm, as no server of this cluster can be there."""
     seeds = list(filter(cluster.is_spare, cluster.seeds))
     if seeds:
         reporters, places = _describe_reporters(cluster, seeds)
         yield Problem(
             "unreached-seed",
             f"{reporters} did not reach {joined(map(str, seeds))}, given as seeds, and no node has these addresses",
-            f"Nothing, if nodes will be started there. If not, on {places} correct GossipSeed, or the records of "
+            f"Ignore this if nodes will be started there. If not, on {places} correct GossipSeed, or the records of "
             "ClusterDns",
         )
 
 
 def _describe_reporters(cluster: ClusterView, seeds: t.Sequence[Endpoint]) -> tuple[str, str]:
-    """The servers that list one of these as a seed not reached, and their machines."""
+    """Name the servers that list one of these seeds as not reached, and their machines."""
     views = _find_views_listing(cluster, seeds)
     return titles(views), joined(dict.fromkeys(view.target.place for view in views))
 
@@ -164,9 +164,9 @@ def cut_off(cluster: ClusterView) -> Findings:
                 "dead-to-peers",
                 f"{node.label} says that it is {node.state}, but is dead in the gossip of {blind}: they cannot reach "
                 f"it at {node.key}{mention(node.view.answer.certificate) if node.view else ''}",
-                f"It lacks votes in the next election. Check that its certificate carries {node.key.host}, has not "
-                "ended, and is signed by a CA in the others' TrustedRootCertificatesPath; then the network and "
-                "firewalls to there",
+                f"It may lack votes in the next election. Check that its certificate carries {node.key.host}, has not "
+                "expired, and is signed by a CA in the others' TrustedRootCertificatesPath. Then check the network "
+                "and the firewalls between the nodes",
             )
         else:
             yield Problem(
@@ -178,7 +178,7 @@ def cut_off(cluster: ClusterView) -> Findings:
 
 
 def _is_dead_to_peers(cluster: ClusterView, node: ServerView) -> bool:
-    """It follows or leads in its own word, and all others gossip it as dead, and it sees some of them alive."""
+    """Tell whether a node leads or follows and sees others alive, while all of them list it as dead."""
     if not (cluster.is_modern and node.view and node.own and node.own.is_alive and node.own.is_in_sync):
         return False
     own = node.own.instance_id
@@ -187,19 +187,19 @@ def _is_dead_to_peers(cluster: ClusterView, node: ServerView) -> bool:
 
 
 def surplus_node(cluster: ClusterView) -> Findings:
-    """The leader ends it as soon as it has joined, with exit code 0, and it comes back if it is supervised."""
+    """Report nodes beyond ClusterSize. The leader makes each exit with 0 when it joins; a supervisor restarts it."""
     for node in _find_surplus(cluster):
         yield Problem(
             "surplus-node",
             f"{node.label} is a member ({life(node)}), but the leader has the {cluster.cluster_size} nodes of its "
-            "ClusterSize already: it tells the node to end, with exit code 0, each time that it joins",
-            f"Stop the node on {node.place} for good, or make it a ReadOnlyReplica, or give all nodes a ClusterSize "
-            "that counts it, the leader last",
+            "ClusterSize already: it makes the node exit with code 0 each time that it joins",
+            f"Stop the node on {node.place} for good, or make it a ReadOnlyReplica, or set a ClusterSize that "
+            "counts it on all nodes, the leader last",
         )
 
 
 def _find_surplus(cluster: ClusterView) -> list[ServerView]:
-    """Voters that want to join, or wanted to a moment ago, where no node is missing."""
+    """Find the voters that are joining, or were a moment ago, although no node is missing."""
     if not cluster.is_modern or not cluster.has_quorum or len(cluster.in_sync) < cluster.cluster_size:
         return []
     wants = members.JOINING | members.STOPPING

@@ -36,8 +36,8 @@ def _report_untrusted_majority(cluster: ClusterView) -> Problem | None:
     return Problem(
         QUORUM_UNKNOWN,
         f"whether the cluster has quorum is not known: the certificates of {joined(untrusted)} are not trusted",
-        "If they have ended, run playbook eventstore.cluster.renew_certificates. Until then restart no node, and "
-        "do not cut it off from the others: it would not come back",
+        "If they have expired, run playbook eventstore.cluster.renew_certificates. Until then restart no node, and "
+        "disconnect none from the others: it could not rejoin",
     )
 
 
@@ -68,8 +68,10 @@ def _report_lost_quorum(cluster: ClusterView) -> Problem:
 
 
 def cluster_size(cluster: ClusterView) -> Findings:
-    """Four nodes with ClusterSize 3 are as healthy as three, until a cut: then both halves elect a leader, and
-    acknowledge (measured, 5 of 5 cuts of 3.4.0 and 4.1.4). A clone, too, has a vote.
+    """Report more voters than ClusterSize; a clone has a vote, too.
+
+    Four nodes with ClusterSize 3 are as healthy as three until the network is partitioned. Then both halves elect a
+    leader and acknowledge writes (measured, 5 of 5 partitions of 3.4.0 and 4.1.4).
     """
     size, in_sync = cluster.cluster_size, len(cluster.in_sync)
     voters = [node for node in cluster.nodes if node.is_alive and node.member and node.member.is_voting]
@@ -83,8 +85,8 @@ def cluster_size(cluster: ClusterView) -> Findings:
     elif two_masters_possible((node.target and node.target.cluster_size) or size for node in voters):
         yield Problem(
             "cluster-size",
-            f"{len(voters)} nodes have a vote, but cluster_size is {size}: if the network is cut, both parts could "
-            "elect a leader, and the writes to one of them would be lost",
+            f"{len(voters)} nodes have a vote, but cluster_size is {size}: in a network partition both sides could "
+            "elect a leader (split brain), and the writes to one of them would be lost",
             "Stop the surplus nodes, clones first, or set ClusterSize on all nodes to their number",
         )
 
@@ -112,12 +114,13 @@ def _advise_on_split_brain(cluster: ClusterView) -> str:
         return f"stop {joined(alone)}, which no node follows, and correct ClusterSize and seeds before the next start"
     if alone:
         return "stop all but one of them, and correct ClusterSize and seeds before the next start"
-    # In 7 of 7 cuts of 3.4.0 and 4.1.4 one side's events were gone from every node within 7 s of its end.
+    # In 7 of 7 partitions of 3.4.0 and 4.1.4 one side's events were gone from every node within 7 s of the repair.
     details = "; ".join(joined([master, *names]) for master, names in groups.items())
     return (
-        f"these are separate clusters: {details}. Each acknowledges writes, and when they join, one of them loses all "
-        "writes since the cut. Stop the writers, and copy the data directory of one node of each cluster, before you "
-        "repair the network or start a node; then set the same ClusterSize on all nodes"
+        f"these are separate clusters: {details}. This is a split brain: each acknowledges writes, and when they "
+        "join, one of them loses all writes since the partition. Stop the writers, and copy the data directory of one "
+        "node of each cluster, before you repair the network or start a node; then set the same ClusterSize on all "
+        "nodes"
     )
 
 
@@ -212,7 +215,7 @@ def lagging(cluster: ClusterView) -> Findings:
 
 
 def replicas(cluster: ClusterView) -> Findings:
-    """Read-only replicas have no part in the quorum; they lag apart from the voters."""
+    """Report read-only replicas that lag or have no leader. They have no part in the quorum, so they have own codes."""
     for node in cluster.asked:
         if not node.own or not (node.own.is_read_only_replica or node.own.state in members.READ_ONLY):
             continue
@@ -221,13 +224,13 @@ def replicas(cluster: ClusterView) -> Findings:
             yield Problem(
                 "replica-leaderless",
                 f"the read-only replica {node.label} is {node.state}, and has no leader",
-                f"After an election this may last some seconds. If it stays, look into its log on {node.place}",
+                f"After an election this may last some seconds. If it persists, check its log on {node.place}",
             )
         elif lag > ALLOWED_LAG_BYTES:
             yield Problem(
                 "replica-lagging",
                 f"the read-only replica {node.label} is {lag} bytes behind the leader",
-                f"Look at disk and network of {node.place}; the quorum does not depend on it",
+                f"Check disk and network of {node.place}; the quorum does not depend on it",
             )
 
 

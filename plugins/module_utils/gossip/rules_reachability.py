@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Problems of a server with whoever asks it: it does not answer for itself, or with what others cannot use."""
+"""Problems in reaching a server: it does not answer for itself, or advertises what others cannot use."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ def own_cluster(cluster: ClusterView) -> Findings:
                 "cluster-size-one",
                 f"{node.label} reports {node.state} in /info, but never answers /gossip: it runs as a separate "
                 f"cluster{_describe_listing(cluster, node)}",
-                # With its own data it returned as the later leader, and the other nodes ended (molecule/faults).
+                # With its own data it returned as the later leader, and the other nodes exited (molecule/faults).
                 f"On {node.place} stop the node and set ClusterSize: {cluster.cluster_size} in its configuration. If "
                 "the other nodes form the cluster, move its data directory away before the start: writes to this node "
                 "alone are not in the cluster, and could replace those of the cluster",
@@ -56,7 +56,7 @@ def own_cluster(cluster: ClusterView) -> Findings:
 
 
 def _hides_gossip(node: ServerView) -> bool:
-    """It answers /info, and /gossip hangs."""
+    """Tell whether the node answers /info while /gossip hangs."""
     return bool(node.view and node.view.state and not node.own and lets_gossip_hang(node.view))
 
 
@@ -93,7 +93,7 @@ def silent_master(cluster: ClusterView) -> Findings:
                 Problem(
                     "master-silent",
                     f"{text}. Writes are not acknowledged, and there may be no election while the others see it alive",
-                    f"The process hangs or is frozen, or its network is cut. On {node.place} check the process. If "
+                    f"The process hangs or is frozen, or its network is down. On {node.place} check the process. If "
                     "it does not recover, kill it, so that the others elect a new leader"
                     + (". Option WatchdogSilenceLimit lets the built-in manager do so" if cluster.managers else ""),
                 ),
@@ -102,7 +102,7 @@ def silent_master(cluster: ClusterView) -> Findings:
 
 
 def _is_stuck(view: View) -> bool:
-    """The kernel accepts connections, and the process does not answer."""
+    """Tell whether the kernel accepts connections while the process does not answer."""
     return view.error == sweep.TIMEOUT and not view.answer.is_unreached
 
 
@@ -127,10 +127,11 @@ def no_answer(cluster: ClusterView) -> Findings:
         if node.is_seen_alive or node.state not in members.MASTERS | members.SEEKING:
             yield silent
         elif node.state in members.SEEKING:
-            # Who follows a cluster has found its seeds; and others see only who gossips.
+            # A follower has found its seeds, and the others list only a node that gossips.
             problem = Problem(
                 "gossip-not-ready",
-                f"{node.label} answers /info (it is {node.state}), but not /gossip: {view.text}{_describe_listing(cluster, node)}",
+                f"{node.label} answers /info (it is {node.state}), but not /gossip: {view.text}"
+                f"{_describe_listing(cluster, node)}",
                 f"The node has not resolved its seeds yet. On {node.place}, if DiscoverViaDns is on, check that "
                 "ClusterDns resolves, and search the node's log for 'Error while retrieving cluster members'",
             )
@@ -138,7 +139,7 @@ def no_answer(cluster: ClusterView) -> Findings:
 
 
 def wildcard(cluster: ClusterView) -> Findings:
-    """A node with IntIp 0.0.0.0 and AddInterfacePrefixes false gives that to the others (Program.cs)."""
+    """Report nodes that advertise 0.0.0.0, as with IntIp 0.0.0.0 and AddInterfacePrefixes false (Program.cs)."""
     for view in cluster.views:
         if view.gossip and is_any(view.gossip.server.host):
             yield Problem(
@@ -156,15 +157,15 @@ def impostor(cluster: ClusterView) -> Findings:
             continue
         yield Problem(
             "not-itself",
-            f"the server at {view.target.label} advertises {server}, {_explain_wrong_address(cluster, view, server)}; its answer is "
-            "ignored",
+            f"the server at {view.target.label} advertises {server}, {_explain_wrong_address(cluster, view, server)}; "
+            "its answer is ignored",
             "Check address and internal of this endpoint, and that there is no proxy, port forwarding or second "
             "machine with the same address. With *AdvertiseAs options, internal is the advertised address",
         )
 
 
 def _explain_wrong_address(cluster: ClusterView, view: View, server: Endpoint) -> str:
-    """Why the address that a server gives as its own is wrong, as the end of a sentence."""
+    """Explain why the address that a server advertises is wrong, as the end of a sentence."""
     if not view.own:
         return "but lists no such member"
     others = [other for other in cluster.views if other is not view]
@@ -178,7 +179,7 @@ def _explain_wrong_address(cluster: ClusterView, view: View, server: Endpoint) -
 
 
 def certificates_end(cluster: ClusterView) -> Findings:
-    """The servers say so in their log alone, once a day."""
+    """Report certificates that expire soon. The servers warn of that only in their log, once a day."""
     for view in cluster.views:
         certificate = read(view.answer.certificate)
         left_s = certificate.ends - view.answer.time if certificate else ENDS_SOON_S
@@ -189,14 +190,14 @@ def certificates_end(cluster: ClusterView) -> Findings:
             yield Problem(
                 "certificate-ends",
                 f"{view.target.label} has only {days}: the {certificate}",
-                "Give the node a new certificate and reload it now: once it expires, clients refuse it, and a restart "
-                "fails",
+                "Install a new certificate on the node and reload it now: once this one expires, clients refuse it, "
+                "and a restart fails",
             )
         else:
             yield Problem(
                 "certificate-ends-soon",
                 f"{view.target.label} has {days}: the {certificate}",
-                "Give the node a new certificate and reload it",
+                "Install a new certificate on the node and reload it",
             )
 
 
@@ -208,49 +209,50 @@ _STRANGER = _build_no_answer("Something other than a {kind}, or a proxy, answers
 _FAULTS = {
     sweep.UNRESOLVED: Problem(
         "name-unresolved",
-        "{label} cannot be asked: {why}",
-        "Correct the name, its DNS records, or /etc/hosts on the machine that asks; or give the address",
+        "{label} cannot be queried: {why}",
+        "Correct the name, its DNS records, or /etc/hosts on the querying machine; or use the IP address",
     ),
     sweep.IS_TLS: Problem(
         "tls-expected",
         "{label} does not answer: {why}",
-        "Give tls with the CA (ca) that signed the nodes' certificates",
+        "Set tls.ca to the CA that signed the nodes' certificates",
     ),
     tls.PLAIN_HTTP: Problem(
         "plain-http",
-        "{label} cannot be asked: {why}",
-        "The node runs with Insecure: true, or the port is not the node's: leave tls out for a cluster without TLS; "
-        "nodes with and without TLS form no cluster",
+        "{label} cannot be queried: {why}",
+        "The node runs with Insecure: true, or the port is not the node's. Remove tls for a cluster without TLS. "
+        "Nodes with and without TLS cannot form one cluster",
     ),
     tls.UNTRUSTED: Problem(
         "certificate-untrusted",
         "{label} is not trusted, its certificate is signed by a CA that is not in ca: {why}",
-        "Give as ca the CA that signed this certificate; if it is the one that all nodes trust, give {place} a "
-        "certificate that it has signed, and reload",
+        "Set tls.ca to the CA that signed this certificate. If tls.ca already is the CA that all nodes trust, install "
+        "a certificate from that CA on {place}, and reload",
     ),
     tls.WRONG_NAME: Problem(
         "certificate-name",
         "{label} is not trusted, its certificate is for another name: {why}",
-        "Ask it at an address or name that the certificate carries, or give that one as server_name. If the nodes dial "
-        "it so, give {place} a certificate that carries it: without, they see the node as dead",
+        "Query it at an address or name that the certificate carries, or set server_name to one. If the other nodes "
+        "use this address too, install a certificate that carries it on {place}: until then they see the node as dead",
     ),
     tls.EXPIRED: Problem(
         "certificate-expired",
-        "{label} is not trusted, its certificate has ended: {why}",
-        "If the certificate has ended, give {place} a new one and reload: connections between nodes live on, but a "
-        "restart fails. If it has not, the CA's has, or the clock of the machine that asks is wrong",
+        "{label} is not trusted, its certificate has expired: {why}",
+        "If the certificate has expired, install a new one on {place} and reload. Do not restart first: open "
+        "connections between nodes keep working, but a restart fails. Otherwise check the expiry of the CA "
+        "certificate and the clock of the querying machine",
     ),
     tls.NOT_YET_VALID: Problem(
         "certificate-not-yet-valid",
-        "{label} is not trusted, its certificate has not begun: {why}",
-        "Check the clocks of {place} and of the machine that asks; if they are right, give the node a certificate that "
-        "is valid now",
+        "{label} is not trusted, its certificate is not valid yet: {why}",
+        "Check the clocks of {place} and of the querying machine; if they are right, install a certificate that is "
+        "valid now",
     ),
     tls.HANDSHAKE: Problem(
         "tls-handshake",
-        "{label} cannot be asked: {why}",
-        "A key of 1024 bits or a SHA-1 signature is accepted at the start, but every connection then fails: give "
-        "{place} another certificate, and reload by SIGHUP or restart. If that is not it, check what listens at "
+        "{label} cannot be queried: {why}",
+        "A key of 1024 bits or a SHA-1 signature is accepted at the start, but every connection then fails: "
+        "install another certificate on {place}, and reload by SIGHUP or restart. Otherwise check what listens at "
         "{address}",
     ),
     sweep.REFUSED: _build_no_answer(
@@ -258,7 +260,7 @@ _FAULTS = {
         "it does not start, check its log"
     ),
     sweep.UNREACHABLE: _build_no_answer(
-        "There is no route to {ip} from the machine that asks: check address and network, and that {place} is up"
+        "There is no route to {ip} from the querying machine: check address and network, and that {place} is up"
     ),
     sweep.CLOSED: _build_no_answer(
         "Check the {kind}'s log on {place}: it is stopping, or a proxy or firewall closes connections"
@@ -272,8 +274,8 @@ _STUCK = _build_no_answer(
 _USER_REFUSED = Problem(
     "user-refused",
     "{label} refuses gossip to this user: {why}",
-    "This node shows its gossip only to logged-in users: give user and password, of one of the group $ops or $admins. "
-    "If they are given, they are wrong",
+    "This node shows its gossip only to logged-in users: set user and password to a member of $ops or $admins. "
+    "If they are set, they are wrong",
 )
 _GOSSIP_OFF = Problem(
     "gossip-off",
@@ -281,14 +283,14 @@ _GOSSIP_OFF = Problem(
     "On {place} set DisableGossipOnHttp: false: without /gossip its state in the cluster is unknown",
 )
 SILENT_CODES = frozenset(fault.code for fault in [*_FAULTS.values(), _USER_REFUSED, _GOSSIP_OFF])
-# 23.10 ends once, 24.10 and 26.1 twice, the first end of 26.1 now and then with 1.
-_TRUNCATES = ". After an election a node may have to truncate its log: it ends once or twice before a start that joins"
+# 23.10 exits once, 24.10 and 26.1 twice, the first time 26.1 now and then with 1.
+_TRUNCATES = ". After an election a node may have to truncate its log: it exits once or twice before it rejoins"
 # These programs serve HTTP for database nodes up to 5.0: Windows' own, and Mono's. They answer 404 where none is.
 _HTTP_SERVERS = ("Microsoft-HTTPAPI", "Mono-HTTPAPI")
 
 
 def _explain_status(cluster: ClusterView, view: View) -> Problem:
-    """By the HTTP status. Only a server that answers /info is known to be a node: strangers give any status."""
+    """Choose the problem for an HTTP status. Only a server that answers /info is known to be a node."""
     answer = view.answer
     runs_http = answer.status != 404 and answer.server.startswith(_HTTP_SERVERS)
     if answer.status == 401:
@@ -308,7 +310,7 @@ def _explain_status(cluster: ClusterView, view: View) -> Problem:
 
 
 def _explain_silence(cluster: ClusterView, node: ServerView, view: View) -> Problem:
-    """Why a server does not answer for itself, and the remedy."""
+    """Build the problem that says why a server does not answer for itself, with the remedy."""
     if view.error == sweep.STATUS:
         found = _explain_status(cluster, view)
     else:
@@ -332,7 +334,7 @@ def _explain_silence(cluster: ClusterView, node: ServerView, view: View) -> Prob
 
 
 def _describe_listing(cluster: ClusterView, node: ServerView) -> str:
-    """How the other nodes list this one, to be added to a sentence."""
+    """Describe how the other nodes list this one, to be appended to a sentence."""
     if not node.seen:
         return ". No other node lists it" if any(view.target != node.target for view in cluster.trusted) else ""
     words = grouped((life(member), view.target.title) for view, member in node.seen)

@@ -23,7 +23,7 @@ class MasterFacts(t.TypedDict):
 
 
 class ServerFacts(MasterFacts):
-    """A manager or a database node, and whether it lives: in its own word, or in that of others."""
+    """A manager or a database node, and whether it is alive by its own answer or in the gossip of others."""
 
     is_alive: bool
     asked: bool
@@ -31,7 +31,7 @@ class ServerFacts(MasterFacts):
 
 
 class MemberFacts(ServerFacts):
-    """A database node; None if no node reports it. ``free_bytes`` of its data's disk come from es_health."""
+    """A database node; a value is None if no node reports it. es_health fills in ``free_bytes`` of the data disk."""
 
     state: str
     in_sync: bool
@@ -48,7 +48,7 @@ class MemberFacts(ServerFacts):
 
 
 class ViewFacts(t.TypedDict):
-    """What one endpoint answered."""
+    """The answer of one endpoint."""
 
     name: str
     host: str
@@ -66,13 +66,13 @@ class ViewFacts(t.TypedDict):
 
 
 class HealthFacts(t.TypedDict, total=False):
-    """What es_health adds: whether it did not see all, because it had no user."""
+    """The key that es_health adds: ``needs_user`` is true if it skipped checks because it had no user."""
 
     needs_user: bool
 
 
 class ClusterFacts(HealthFacts):
-    """One sweep."""
+    """The state of the cluster in one sweep."""
 
     cluster_size: int
     quorum_size: int

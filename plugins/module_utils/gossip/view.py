@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""What many answers together say of a cluster: who is leader, who is in sync, is there quorum.
+"""The state of a cluster according to the answers of all its servers: leader, nodes in sync, and quorum.
 
 No single answer is believed. A dead leader stays listed next to the new one, a frozen leader looks alive in the gossip
-of the others, a seed that was never reached looks like a live manager, and a node that was given ClusterSize 1 is a
-its own leader that shows in no one's gossip (all measured on 3.4.0). So each node has to speak for itself, and the
+of the others, a seed that was never reached looks like a live manager, and a node that was given ClusterSize 1 is
+its own leader and shows in no one's gossip (all measured on 3.4.0). So each node has to speak for itself, and the
 others have to agree.
 """
 
@@ -28,7 +28,7 @@ DATABASE, MANAGER = "database", "manager"
 NOT_GOSSIP = "not_gossip"  # next to the client's kinds of failure
 # The answers of one sweep are some milliseconds apart, in which a busy leader writes some megabytes.
 ALLOWED_LAG_BYTES = 16 * 1024 * 1024
-# A node that ended so long ago is not about to come back: of surplus nodes that a supervisor starts again, the slowest
+# A node that exited so long ago is not about to come back: of surplus nodes that a supervisor starts again, the slowest
 # was seen every 13 s (24.10.4).
 JUST_ENDED_S = 120.0
 
@@ -59,17 +59,17 @@ class Target:
 
     @property
     def title(self) -> str:
-        """Its name, else its address."""
+        """The target's name, or else its address."""
         return self.name or str(self.address)
 
     @property
     def place(self) -> str:
-        """Its machine."""
+        """The machine on which the target runs."""
         return self.host or self.address.host
 
     @property
     def label(self) -> str:
-        """Name, host and address, each once."""
+        """The target's name, host and address, without repeating any."""
         if not self.name:
             return f"{self.host} ({self.address})" if self.host else str(self.address)
         host = f" on {self.host}" if self.host and self.host not in self.name else ""
@@ -78,7 +78,7 @@ class Target:
 
 @dataclass(frozen=True, eq=False)
 class View:
-    """What one target answered: its gossip, or why there is none, and what ``GET /info`` says of it."""
+    """The answer of one target: its gossip, or the reason why there is none, and its state in ``GET /info``."""
 
     target: Target
     answer: Result
@@ -91,7 +91,7 @@ class View:
 
     @property
     def own(self) -> Member | None:
-        """How the target describes itself."""
+        """The target's own entry in its gossip."""
         return self.gossip.own if self.gossip else None
 
     @property
@@ -160,12 +160,12 @@ class ServerView:
 
     @property
     def place(self) -> str:
-        """Its machine."""
+        """The machine on which the server runs."""
         return (self.target.host if self.target else "") or self.key.host
 
     @property
     def member(self) -> Member | None:
-        """Its own description, else the latest of the others."""
+        """The server's own gossip entry, or else the latest entry that another server has for it."""
         if self.own or not self.seen:
             return self.own
         return max((member for _view, member in self.seen), key=lambda member: members.seconds(member.time_stamp))
@@ -180,14 +180,14 @@ class ServerView:
 
     @property
     def addresses(self) -> frozenset[Endpoint]:
-        """All its addresses that are known."""
+        """All known HTTP addresses of the server."""
         member = self.member
         asked = {self.target.address} if self.target else set()
         return frozenset({self.key, *asked, *((member.internal_http, member.external_http) if member else ())})
 
     @property
     def is_alive(self) -> bool:
-        """It answers, or another server lists it as alive."""
+        """Tell whether the server answers, or another server lists it as alive."""
         return self.answers or self.is_seen_alive
 
     @property
@@ -214,7 +214,7 @@ class _Identified(t.NamedTuple):
 
 
 class ClusterView:
-    """Master, quorum, agreement and lag of a cluster, from the views of all its servers."""
+    """Leader, quorum, agreement and lag of a cluster, from the views of all its servers."""
 
     def __init__(self, views: t.Sequence[View], cluster_size: int | None = None) -> None:
         self.views = tuple(views)
@@ -238,7 +238,7 @@ class ClusterView:
 
     @property
     def single(self) -> bool:
-        """A cluster of one never gossips: the ports for it are not even open. It is asked by /info alone."""
+        """Tell whether the cluster has one node. That never gossips, nor opens ports for it, so only /info counts."""
         return self.cluster_size == 1
 
     @property
@@ -252,7 +252,7 @@ class ClusterView:
         return sum(1 for node in self.nodes if not node.member or node.member.is_voting)
 
     def lag_bytes(self, node: ServerView) -> int | None:
-        """Bytes of the log that the leader has written and the node has not; None if unknown."""
+        """Return how many bytes of the log the leader has written and the node has not; None if unknown."""
         master = self.master.own if self.master else None
         if master is None or node.member is None or node.member.writer_checkpoint < 0:
             return None
@@ -266,31 +266,31 @@ class ClusterView:
         return node.name if node else str(key)
 
     def is_recent(self, member: Member) -> bool:
-        """Whether a member is alive, or was a moment ago."""
+        """Tell whether a member is alive, or was a moment ago."""
         now = max(members.seconds(entry.time_stamp) for view in self.trusted for entry in view.listed)
         return member.is_alive or now - members.seconds(member.time_stamp) < JUST_ENDED_S
 
     @property
     def never_formed(self) -> bool:
-        """Several nodes answer, and each lists no other database node."""
+        """Tell whether several nodes answer, and none of them lists another database node."""
         own = [node.view for node in self.nodes if node.own and node.view]
         return len(own) > 1 and all(sum(not member.is_manager for member in view.listed) == 1 for view in own)
 
     def is_spare(self, seed: Endpoint) -> bool:
-        """Whether no server of this cluster can be at a seed: no machine has its address, and no node is missing.
+        """Tell whether no server of this cluster can be at a seed: no machine has its address, no node is missing.
 
-        Those that restart while a cluster grows know the machines whose nodes start later.
+        Nodes that restart while a cluster grows know the machines whose nodes start later.
         """
         return self.is_modern or (len(self.in_sync) >= self.cluster_size and seed.host not in self._list_known_hosts())
 
     def _find_seeds(self) -> list[Endpoint]:
-        """Seeds that are listed as such. From 20.x on those at a known machine stay listed, and are no news."""
+        """Find the unresolved seeds. From 20.x on, those at a known machine stay listed for good, and are left out."""
         seeds = {member.key for view in self.trusted for member in view.listed if member.is_unresolved_seed}
         known = self._list_known_hosts() if self.is_modern else frozenset()
         return sorted(seed for seed in seeds if seed.host not in known)
 
     def _list_known_hosts(self) -> frozenset[str]:
-        """Addresses and names of all machines, those asked and those of members."""
+        """List the addresses and names of all machines, from the targets and from the members."""
         hosts = {endpoint.host for node in self.servers for endpoint in node.addresses}
         hosts |= {view.target.internal.host for view in self.views if view.target.internal}
         hosts |= {host for member in self._list_members() for host in member.hosts}
@@ -334,7 +334,7 @@ class ClusterView:
         return _Identified(ServerView(key, target, None if view in self.impostors else view, own), is_manager)
 
     def _find_listed(self, target: Target) -> Member | None:
-        """How others list a target that does not answer with gossip."""
+        """Find the entry that other servers have for a target that does not answer with gossip."""
         addresses = [target.address, *([target.internal] if self.is_modern and target.internal else [])]
         for address in addresses:
             for member in self._list_members():
@@ -346,7 +346,7 @@ class ClusterView:
         return None
 
     def _find_master(self) -> ServerView | None:
-        """The only node that claims it in its own /gossip, if its own /info agrees."""
+        """Find the only node that claims to be leader in its own /gossip, if its own /info agrees."""
         claimants = [
             node
             for node in self.claimants
@@ -356,11 +356,14 @@ class ClusterView:
         return claimants[0] if len(claimants) == 1 else None
 
     def _may_be_single(self, node: ServerView) -> bool:
-        """A node that was asked alone may have gossip switched off; one with ClusterSize 1 lets /gossip hang."""
+        """Tell whether a node may be a cluster of one.
+
+        A node that was asked alone may have gossip switched off; one with ClusterSize 1 lets /gossip hang.
+        """
         return self.size_is_given or bool(node.view and lets_gossip_hang(node.view))
 
     def _is_in_sync(self, node: ServerView) -> bool:
-        """It claims it in its own gossip, lists this leader and no other, and the leader lists it in sync."""
+        """Tell whether a node calls itself in sync, lists only this leader, and is in sync in the leader's gossip."""
         if self.master is None or node is self.master:
             return node is self.master
         if not (
@@ -393,24 +396,24 @@ class ClusterView:
 
 
 def lets_gossip_hang(view: View) -> bool:
-    """What ClusterSize 1 and seeds not yet resolved look like: 408 after 10 s, or our own deadline before it."""
+    """Tell whether /gossip hangs, as with ClusterSize 1 or unresolved seeds: 408 after 10 s, or our own deadline."""
     return view.answer.status == 408 or (view.error == sweep.TIMEOUT and bool(view.state))
 
 
 def live_states(view: View) -> frozenset[tuple[Endpoint, str]]:
-    """The live database nodes in a view, with their states; the dead are dropped by each node in its own time."""
+    """Return the live database nodes in a view, with their states; each node drops the dead in its own time."""
     return frozenset((member.key, member.state) for member in view.listed if member.is_alive and not member.is_manager)
 
 
 def _info_fits(node: ServerView) -> bool:
-    """/info is only some ms ahead of gossip; while they differ the node is between two states."""
+    """Tell whether /info and gossip show the same state. /info is some ms ahead while the node changes its state."""
     return not (node.own and node.view and node.view.state) or node.own.state == node.view.state
 
 
 def _find_impostors(views: t.Sequence[View]) -> t.Iterator[View]:
-    """Views of a server that is not the target's: they are no one's word, and are not counted.
+    """Yield the views in which another server than the target answered; they are not counted.
 
-    Behind address translation a node may well give an address that was not asked; but not another target's.
+    Behind NAT a node may well give an address that was not asked; but not another target's.
     """
     owners: dict[Endpoint, Target] = {}
     for view in views:

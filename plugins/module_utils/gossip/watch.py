@@ -3,7 +3,7 @@
 """A span of time: what happened to a cluster from its first sweep to its last.
 
 That a cluster is healthy now does not say that it was: after a rejoin two nodes were leader for 1.6 s, one of them
-ended itself, and an acknowledged write was gone, while it was healthy before and after (measured on 5.0.11).
+exited, and an acknowledged write was gone, while it was healthy before and after (measured on 5.0.11).
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ Instance = tuple["Endpoint", str]
 
 
 class Marks(t.TypedDict, total=False):
-    """How far the wanted restart has come, in seconds since ``began``.
+    """Milestones of the planned restart, in seconds since ``began``.
 
     ``no_write_s``: the longest time in which no event was acknowledged, where some were written to find out.
     """
@@ -34,7 +34,7 @@ class Marks(t.TypedDict, total=False):
 
 
 class Watched(Marks):
-    """What happened between the first sweep and the last."""
+    """The events between the first sweep and the last."""
 
     began: str
     seconds: float
@@ -51,14 +51,14 @@ class Watched(Marks):
 
 
 class Rejoined(Watched):
-    """Of a restart: seconds from the stop until its nodes were caught up, None if not seen, and what they copied."""
+    """A restart: seconds from the stop until its nodes had caught up (None if not seen), and the bytes they copied."""
 
     back_s: float | None
     copied_bytes: int
 
 
 class Watch:
-    """Takes sweeps, the first one as what was there. ``restarts``: addresses of nodes whose one restart is wanted."""
+    """Records the changes since the first sweep. ``restarts``: addresses of nodes for which one restart is planned."""
 
     def __init__(self, restarts: t.Iterable[Endpoint] = ()) -> None:
         self._wanted = frozenset(restarts)
@@ -80,7 +80,10 @@ class Watch:
 
     @property
     def calm_s(self) -> float:
-        """For so long, up to the last sweep: quorum, one leader and epoch, and no node began, ended or fell silent."""
+        """Seconds for which the cluster has been stable, up to the last sweep.
+
+        Stable means quorum, the same leader and epoch, and no node that started, exited or stopped answering.
+        """
         return self._last - self._calm_since
 
     def add(self, cluster: ClusterView, now: float) -> None:
@@ -103,7 +106,7 @@ class Watch:
         self._sweeps += 1
 
     def facts(self) -> Watched:
-        """What was seen, in plain types."""
+        """Return the recorded events in plain types."""
         return {
             "began": self._began,
             "seconds": round(self._last - self._first, 3),
@@ -121,12 +124,12 @@ class Watch:
         }
 
     def stop(self, now: float) -> None:
-        """The stop of the wanted restart is sent."""
+        """Record that the stop of the planned restart is sent."""
         self.stopped_at = now
         self._marks["stopped"] = now - self._first
 
     def _add_marks(self, cluster: ClusterView, now: float) -> None:
-        """How far the wanted restart has come since the stop. No sweep is made while the service starts."""
+        """Record the milestones of the planned restart since the stop. No sweep is made while the service starts."""
         wanted = [node for node in cluster.nodes if not self._wanted.isdisjoint(node.addresses)]
         if "stopped" not in self._marks or not wanted or not all(node.answers for node in wanted):
             return
@@ -135,7 +138,7 @@ class Watch:
             self._marks.setdefault("in_sync", now - self._first)
 
     def _add_master(self, cluster: ClusterView) -> None:
-        """Of two that say they are leader, the one of the later epoch; an epoch is what an election begins."""
+        """Record the leader, and count elections by epochs. Of two leaders, the one with the later epoch counts."""
         claims = [(node.own.epoch_number, node.name) for node in cluster.claimants if node.own]
         if not claims:
             return
@@ -150,7 +153,7 @@ class Watch:
             self._elections += max(risen, int(is_other))
 
     def _add_starts(self, node: ServerView) -> None:
-        """An instance id is new at every start; one may hear of it before the node itself answers."""
+        """Record restarts: an instance id is new at every start, and others may list it before the node answers."""
         instances = {member.instance_id for member in _list_entries(node)}
         known = self._started.setdefault(node.key, set(instances))
         if instances - known and not self._is_wanted(node):
@@ -158,7 +161,7 @@ class Watch:
         known |= instances
 
     def _add_exits(self, node: ServerView) -> None:
-        """Who ends by itself says so before, and stays listed so; who is killed does not."""
+        """Record exits. A node that exits by itself announces that, and stays listed so; a killed one does not."""
         for member in _list_entries(node):
             instance = node.key, member.instance_id
             if member.state not in members.STOPPING or instance in self._stopping:
@@ -168,7 +171,7 @@ class Watch:
                 self._ended.append(node.name)
 
     def _is_wanted(self, node: ServerView) -> bool:
-        """Its one restart is wanted, and has not been seen yet."""
+        """Tell whether a restart of the node is planned and has not been seen yet."""
         return len(self._started.get(node.key, ())) < 2 and not self._wanted.isdisjoint(node.addresses)
 
 
@@ -195,7 +198,7 @@ def _list_entries(node: ServerView) -> list[members.Member]:
 
 
 def _compute_signature(cluster: ClusterView) -> tuple[object, ...] | None:
-    """What stays as it is while the cluster is calm; None while it is not."""
+    """Return the values that stay the same while the cluster is stable; None while it is not."""
     is_stopping = any(
         entry.is_alive and entry.state in members.STOPPING for node in cluster.nodes for entry in _list_entries(node)
     )
@@ -207,7 +210,7 @@ def _compute_signature(cluster: ClusterView) -> tuple[object, ...] | None:
 
 
 def lines(watched: Watched) -> list[str]:
-    """What happened, each in a sentence without its full stop; none if nothing did."""
+    """Describe each event in a sentence without its full stop."""
     events = []
     if watched["elections"]:
         epochs, masters = watched["epochs"], ", then ".join(watched["masters"])

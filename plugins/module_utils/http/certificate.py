@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""What a certificate says of itself, read from its DER form: to tell why it is not trusted, and when it ends.
+"""Reads the fields of a certificate from its DER form, to tell why it is not trusted and when it expires.
 
 Python gives the fields of a trusted certificate only, and managed hosts have no library that reads the others. Nothing
 is verified here: that is OpenSSL's work. The layout is that of RFC 5280, section 4.1.
@@ -51,7 +51,7 @@ class CertificateFacts(t.TypedDict):
 
 
 class Certificate(t.NamedTuple):
-    """``names``: DNS names and addresses that it stands for; ``begins``, ``ends``: seconds since 1970.
+    """A certificate. ``names``: its DNS names and addresses; ``begins``, ``ends``: validity, in seconds since 1970.
 
     ``thumbprint``: as the servers log it, the SHA-1 of the whole in capitals. ``usages``: those of a node that it is
     for; without extended key usages, it is for any.
@@ -107,20 +107,20 @@ def parse(der: bytes) -> Certificate:
 
 
 def read(der: bytes) -> Certificate | None:
-    """The one that a server has shown; None where it has shown none that can be read."""
+    """Read the certificate that a server has presented; None if there is none, or it is malformed."""
     with contextlib.suppress(FormatError):
         return parse(der)
     return None
 
 
 def mention(der: bytes) -> str:
-    """What a server has shown, to be added to a sentence; empty without a certificate."""
+    """Describe the certificate that a server has presented, to be appended to a sentence; empty without one."""
     found = read(der)
     return f"; it shows the {found}" if found else ""
 
 
 def in_pem(text: str) -> dict[str, Certificate]:
-    """The certificates of a text by their own texts, in their order; all other text is ignored."""
+    """Map each PEM block of a string to its certificate, in their order; everything else is ignored."""
     try:
         return {found[0]: parse(base64.b64decode(found[1])) for found in _BLOCK.finditer(text)}
     except binascii.Error as error:
@@ -128,7 +128,7 @@ def in_pem(text: str) -> dict[str, Certificate]:
 
 
 def _read_first(data: bytes, tag: int) -> bytes:
-    """The content of the first element, which has to be of this kind."""
+    """Return the content of the first element, which must have this tag."""
     found = _split_elements(data)
     if not found or found[0].tag != tag:
         raise FormatError(f"not DER: expected an element of kind {tag:#x}")
@@ -136,7 +136,7 @@ def _read_first(data: bytes, tag: int) -> bytes:
 
 
 def _split_elements(data: bytes) -> list[_Element]:
-    """The elements side by side in ``data``, not what is inside them; FormatError if they do not fill it."""
+    """Split ``data`` into its top-level DER elements; raise FormatError if they do not fill it."""
     found, position = [], 0
     while position < len(data):
         if position + 2 > len(data):
@@ -163,7 +163,7 @@ def _parse_time(time: _Element) -> int:
     if time.tag == _UTC_TIME:
         text = ("20" if text[:2] < "50" else "19") + text
     elif time.tag != _LONG_TIME:
-        raise FormatError("a certificate's time that is none")
+        raise FormatError("a certificate's time is not of a time type")
     try:
         return int(datetime.strptime(f"{text}+0000", "%Y%m%d%H%M%SZ%z").timestamp())
     except ValueError:
@@ -171,7 +171,7 @@ def _parse_time(time: _Element) -> int:
 
 
 def _read_subject(content: bytes) -> str:
-    """``CN=eventstoredb-node, O=…``; attributes of no interest are left out."""
+    """Format the subject as ``CN=eventstoredb-node, O=…``; attributes of no interest are left out."""
     if not content:
         return ""
     texts = []
@@ -185,7 +185,7 @@ def _read_subject(content: bytes) -> str:
 
 
 def _read_extensions(rest: t.Iterable[_Element]) -> t.Iterator[tuple[bytes, bytes]]:
-    """The kind of each extension, and its value."""
+    """Yield the OID and the value of each extension."""
     for part in rest:
         if part.tag != _EXTENSIONS:
             continue
@@ -207,7 +207,7 @@ def _read_usages(extensions: t.Mapping[bytes, bytes]) -> t.Iterator[str]:
 
 
 def _read_names(extensions: t.Mapping[bytes, bytes]) -> t.Iterator[str]:
-    """The alternative names, as far as they are DNS names and addresses."""
+    """Yield the subject alternative names that are DNS names or IP addresses."""
     for name in _split_elements(_read_first(extensions[_ALTERNATIVE_NAMES], _SEQUENCE))[:MAX_NAMES]:
         if name.tag == _DNS_NAME:
             yield printable(name.content.decode("ascii", "replace"), MAX_TEXT)

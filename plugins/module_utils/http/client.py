@@ -26,7 +26,7 @@ _THREADS = ThreadPoolExecutor(64, thread_name_prefix="http")
 
 
 class TooLong(http.client.HTTPException):
-    """More bytes come than are accepted."""
+    """The body of the answer is longer than MAX_BODY_BYTES."""
 
 
 class Answer(t.NamedTuple):
@@ -64,10 +64,10 @@ class Detour(t.Protocol):
     """Takes all requests of this process, and sends them from here or from another machine."""
 
     def send(self, message: Message) -> Answer:
-        """As ``send_from_here``."""
+        """Send one request, with the result of ``send_from_here``."""
 
     def sweep(self, sweeper: t.Any, requests: t.Any, timeout_s: float) -> list[t.Any]:
-        """As ``Sweeper.sweep_from_here``."""
+        """Make one sweep, with the results of ``Sweeper.sweep_from_here``."""
 
 
 # Set while a task runs on the controller, which may reach the machines by ssh alone.
@@ -75,7 +75,7 @@ detour: t.Callable[[], Detour] | None = None
 
 
 class Deadline:
-    """The end of a request; ``stage`` is how far it has come, ``certificate`` what the server has shown."""
+    """The time limit of a request; ``stage`` is how far it has come, ``certificate`` what the server presented."""
 
     def __init__(self, timeout_s: float) -> None:
         self.stage = "not asked"
@@ -84,7 +84,7 @@ class Deadline:
         self._end = time.monotonic() + timeout_s
 
     def left(self) -> float:
-        """Seconds, never 0; socket.timeout at the end."""
+        """Return the seconds that are left, never 0; raise socket.timeout if the time is over."""
         left = self._end - time.monotonic()
         if left <= 0:
             raise socket.timeout
@@ -95,7 +95,7 @@ class Deadline:
 
 
 class _Incoming(io.RawIOBase):
-    """What http.client takes for a socket: it reads up to the deadline, however slowly the bytes come."""
+    """A stand-in for a socket, for http.client: it reads only until the deadline, however slowly the bytes come."""
 
     def __init__(self, connection: socket.socket, deadline: Deadline) -> None:
         super().__init__()
@@ -113,7 +113,7 @@ class _Incoming(io.RawIOBase):
 
 
 class Connection:
-    """To one server, over TLS if there is a context; ``certificate`` is the server's in DER form."""
+    """A connection to one server, over TLS if there is a context; ``certificate`` is the server's, in DER form."""
 
     def __init__(
         self,
@@ -165,7 +165,7 @@ class Connection:
 
 
 def read(source: _Incoming, method: str = "GET") -> Answer:
-    """A whole answer; one of NO_ANSWER otherwise."""
+    """Read a whole answer, or raise one of NO_ANSWER."""
     response = http.client.HTTPResponse(t.cast("socket.socket", source), method=method)
     response.begin()
     body = response.read(MAX_BODY_BYTES + 1)
@@ -199,7 +199,7 @@ def send(
 
 
 def send_from_here(message: Message) -> Answer:
-    """As ``send``, without a detour."""
+    """Send one request like ``send``, always from this machine."""
     endpoint, timeout_s = message.endpoint, message.timeout_s
     fields = {"Host": str(endpoint), "Content-Length": str(len(message.body)), "Connection": "close", **message.headers}
     deadline = Deadline(timeout_s)
@@ -213,7 +213,7 @@ def send_from_here(message: Message) -> Answer:
 
 
 async def request(method: str, endpoint: Endpoint, path: str, **options: t.Any) -> Answer:
-    """As ``send``, for programs on asyncio."""
+    """Send one request like ``send``, for programs on asyncio."""
     import asyncio
 
     work = functools.partial(send, method, endpoint, path, **options)

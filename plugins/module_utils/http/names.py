@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Addresses by name from the system's resolver, in time: threads wait, as getaddrinfo knows no timeout."""
+"""Resolves names with the system's resolver within a time limit. It uses threads, as getaddrinfo has no timeout."""
 
 from __future__ import annotations
 
@@ -17,13 +17,13 @@ MAX_THREADS = 64
 
 
 class Unresolved(t.NamedTuple):
-    """Why a name gave no address of one server."""
+    """The reason why a name did not resolve to exactly one address."""
 
     text: str
 
 
 def lookup(name: str, timeout_s: float) -> list[str]:
-    """All addresses of a name; OSError says why there is none, TimeoutError that there was no answer.
+    """Return all addresses of a name; OSError says why there is none, TimeoutError that there was no answer.
 
     A resolver that is waiting for AAAA records, which a broken name server never gives, is asked for A alone.
     """
@@ -54,11 +54,11 @@ def lookup(name: str, timeout_s: float) -> list[str]:
 
 
 def addresses(hosts: t.Iterable[str], timeout_s: float) -> dict[str, str | Unresolved]:
-    """An address for each of ``hosts``, which may be one already."""
+    """Resolve each of ``hosts`` to one address; an IP address stays as it is."""
     end = time.monotonic() + timeout_s
 
     def address(host: str) -> str | Unresolved:
-        """An IPv4 address where there is one, as most servers listen on nothing else."""
+        """Resolve a host, to an IPv4 address where there is one, as most servers listen on nothing else."""
         try:
             every = list(dict.fromkeys(lookup(host, max(0.0, end - time.monotonic()))))
         except TimeoutError:

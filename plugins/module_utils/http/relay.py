@@ -42,13 +42,13 @@ def knock(endpoint: Endpoint, timeout_s: float) -> int:
 
 
 def packed(record: t.Any) -> Message:
-    """A result of a sweep or an answer in the types of JSON."""
+    """Convert a result of a sweep, or an answer, to the types of JSON."""
     fields = record._asdict().items()
     return {name: {"base64": encode(value)} if isinstance(value, bytes) else [value] for name, value in fields}
 
 
 def unpacked(fields: Message) -> Message:
-    """The fields of what was packed."""
+    """Restore the fields of a record from what ``packed`` returned."""
     return {
         name: base64.b64decode(value["base64"]) if isinstance(value, dict) else value[0]
         for name, value in fields.items()
@@ -61,7 +61,7 @@ def encode(data: bytes) -> str:
 
 @functools.lru_cache(maxsize=8)
 def _build_context(authorities: str | None) -> ssl.SSLContext | None:
-    """The reverse of ``tls.authorities_of``."""
+    """Rebuild the TLS context from what ``tls.authorities_of`` returned."""
     if authorities is None:
         return None
     return tls.trusting_text(authorities) if authorities else tls.looking()
@@ -98,7 +98,7 @@ def _send(asked: Message) -> Message:
 
 
 def _list_addresses(asked: Message) -> Message:
-    """The IPv4 addresses of this machine, and those that its resolver has for some names."""
+    """List the IPv4 addresses of this machine, and those that its resolver has for some names."""
     found = names.addresses(asked["names"], asked["timeout_s"])
     resolved = {name: address for name, address in found.items() if isinstance(address, str)}
     with open("/proc/net/fib_trie", encoding="ascii") as table:
@@ -106,7 +106,7 @@ def _list_addresses(asked: Message) -> Message:
 
 
 def local_addresses(fib_trie: str) -> list[str]:
-    """The addresses that the kernel delivers to this machine, without those of loopback and of a link alone."""
+    """Read this machine's own addresses from /proc/net/fib_trie, without loopback and link-local ones."""
     found, address = [], ""
     for words in map(str.split, fib_trie.splitlines()):
         if words[:1] == ["|--"]:

@@ -4,7 +4,7 @@
 
 The standard library's server needs a thread a request, and managed hosts are to have no third-party server.
 A request that is too long, too slow or malformed gets a short answer and a closed connection. What a client can make
-the server keep is bounded: one answer, one head, a share of the budget of bodies; a full server ends the oldest
+the server keep is bounded: one answer, one head, a share of the budget of bodies; a full server closes the oldest
 connection of the address that has most, so clients that only sit there keep out no one but themselves.
 """
 
@@ -177,7 +177,7 @@ class HttpServer:
             await asyncio.shield(self._accepting)
 
     async def stop(self) -> None:
-        """Stop listening and end what is still connected."""
+        """Stop listening and close the remaining connections."""
         tasks = {*self._connections, *self._ending, *([self._accepting] if self._accepting else [])}
         while tasks:
             for task in tasks:
@@ -213,7 +213,7 @@ class HttpServer:
         task.add_done_callback(self._forget)
 
     def _evict_one(self) -> None:
-        """The oldest connection of the address that has most makes room."""
+        """Close the oldest connection of the address that has the most, to make room for a new one."""
         counts = collections.Counter(connection.peer.host for connection in self._connections.values())
         busiest = max(counts, key=counts.__getitem__)
         task = next(task for task, connection in self._connections.items() if connection.peer.host == busiest)
@@ -315,7 +315,7 @@ class HttpServer:
 
 
 def parse_head(raw: bytes) -> tuple[str, str, dict[str, str]]:
-    """Method in upper case, target, and headers with names in lower case, of the bytes before END; else FormatError."""
+    """Parse the bytes before END into upper-case method, target, and headers by lower-case name; else FormatError."""
     first, *lines = raw.decode("latin-1").split("\r\n")
     words = first.split(" ")
     if len(words) != 3 or not words[0].isalpha() or not words[2].startswith("HTTP/1."):

@@ -38,7 +38,7 @@ MAX_THREADS = 128
 
 
 class Request(t.NamedTuple):
-    """GET ``path`` of ``endpoint``; over TLS its certificate has to carry ``server_name``, or else its host.
+    """A GET of ``path`` from ``endpoint``; over TLS the certificate must carry ``server_name``, or else the host.
 
     ``as_user``: the user goes with it at once, and not only after a 401: to try a password, or where all need a user.
     """
@@ -54,7 +54,7 @@ class Request(t.NamedTuple):
 
 
 class Access:
-    """How servers are queried: over TLS with which certificates to trust, and as which user if a URL requires one.
+    """The credentials of queries: the CAs to trust over TLS, and the user to send if a URL requires one.
 
     The password is in no repr, and over TLS goes only to servers that are trusted; ``headers`` carry it. Without
     ``context`` it goes over plain HTTP, as the users of 3.x to 5.x have to send it.
@@ -90,7 +90,7 @@ class Result(t.NamedTuple):
 
 
 def is_unreached(error: str, text: str) -> bool:
-    """Whether nothing came back, not even a refusal: such a failure tells nothing of the server."""
+    """Tell whether nothing came back, not even a refusal: such a failure says nothing about the server."""
     return error in (UNREACHABLE, UNRESOLVED) or (error == TIMEOUT and "connected" not in text)
 
 
@@ -122,7 +122,7 @@ class Sweeper:
         return self.sweep_from_here(requests, timeout_s)
 
     def sweep_from_here(self, requests: t.Sequence[Request], timeout_s: float) -> list[Result]:
-        """As ``sweep``, without a detour."""
+        """Send all requests like ``sweep``, always from this machine."""
         deadlines = [Deadline(timeout_s) for _request in requests]
         hosts = {request.endpoint.host for request in requests}
         missing = [host for host in hosts if not isinstance(self._addresses.get(host), str)]
@@ -144,7 +144,7 @@ class Sweeper:
         return result._replace(seconds=time.monotonic() - started, time=time.time())
 
     def _ask(self, request: Request, server: Endpoint, deadline: Deadline) -> Result:
-        """What a whole answer says; one of NO_ANSWER without it."""
+        """Send one request and return the result of its whole answer, or raise one of NO_ANSWER."""
         # By address and not by name: http.sys and Mono's listener answer 400 to a Host without a URL reservation.
         end = "keep-alive" if self.tls else "close"
         headers = {"Host": str(server), "Accept": "application/json", "Connection": end}
@@ -170,7 +170,7 @@ class Sweeper:
         return _read(answer, connection.certificate)
 
     def _diagnose(self, error: Exception, request: Request, server: Endpoint, deadline: Deadline) -> Result:
-        """The kind of failure; a second connection shows an untrusted certificate, or another protocol."""
+        """Classify a failure; a second connection shows an untrusted certificate, or another protocol."""
         kind, text = _classify(error, deadline)
         with contextlib.suppress(*NO_ANSWER):  # then the first failure tells more
             if kind in tls.MISTRUSTED or (kind == CLOSED and not self.tls):

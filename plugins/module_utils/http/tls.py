@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Which servers are trusted over TLS, and why one is not.
+"""TLS contexts that verify servers, and the reasons why a verification fails.
 
-Who has the certificate of a node has every right on every node (measured on 24.10.4), so it is sent from the machine of
-that node alone.
+A node's certificate grants all permissions on every node (measured on 24.10.4), so it is sent only from the machine of
+that node.
 """
 
 from __future__ import annotations
@@ -40,7 +40,7 @@ class _Trust(ssl.SSLContext):
 
 
 def trusting(path: str) -> ssl.SSLContext:
-    """A context that trusts the CAs in the file or folder ``path`` alone, never the system's.
+    """Build a context that trusts only the CAs in the file or folder ``path``, never the system's.
 
     GossipError where there is none. Folders are read as the servers read theirs: no names made by ``c_rehash``.
     """
@@ -48,7 +48,7 @@ def trusting(path: str) -> ssl.SSLContext:
 
 
 def trusting_text(authorities: str) -> ssl.SSLContext:
-    """The same for certificates in PEM form."""
+    """Build a context that trusts only these CA certificates in PEM form."""
     context = _Trust(ssl.PROTOCOL_TLS_CLIENT)  # checks chain and name
     context.authorities = authorities
     context.minimum_version = ssl.TLSVersion.TLSv1_2
@@ -58,29 +58,29 @@ def trusting_text(authorities: str) -> ssl.SSLContext:
 
 
 def authorities(path: str) -> str:
-    """The certificates in a file or folder in PEM form, for another machine; a key next to them is left out."""
+    """Read the certificates of a file or folder in PEM form, for another machine; a key next to them is left out."""
     return "".join(map(_read_certificates, _list_files(path)))
 
 
 def authorities_of(context: ssl.SSLContext | None) -> str | None:
-    """What a context of this module trusts, in PEM form; empty for ``looking``, None for plain HTTP."""
+    """Return the CAs that a context of this module trusts, in PEM form; empty for ``looking``, None for plain HTTP."""
     if context is None:
         return None
     return "" if context.verify_mode == ssl.CERT_NONE else t.cast("_Trust", context).authorities
 
 
 def server_names(endpoint: t.Mapping[str, t.Any]) -> str:
-    """The names of an entry of ``endpoints`` of which its certificate has to carry one, separated by commas."""
+    """Join with commas the names of an entry of ``endpoints``, of which its certificate must carry one."""
     return ",".join(str(endpoint[key]) for key in ("server_name", "cluster_dns") if endpoint.get(key))
 
 
 def thumbprint(der: bytes) -> str:
-    """Of a certificate, as the servers log it: the SHA-1 of the whole in capitals."""
+    """Return a certificate's thumbprint as the servers log it: the SHA-1 of its DER form, in upper case."""
     return hashlib.sha1(der, usedforsecurity=False).hexdigest().upper()
 
 
 def looking() -> ssl.SSLContext:
-    """A context that checks nothing: to see a certificate that is not trusted. Nothing is asked over it."""
+    """Build a context that verifies nothing, to see a certificate that is not trusted. No request is sent over it."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname = False
     context.verify_mode = ssl.CERT_NONE
@@ -118,12 +118,12 @@ def _build_ca_error(path: str, reason: str) -> GossipError:
     return GossipError(
         f"expected a certificate of a CA in PEM or DER form, or a folder of them, but {reason}",
         where=f"tls, ca, {path}",
-        hint="Give the CA that signed the nodes' certificates, the same as in TrustedRootCertificatesPath",
+        hint="Set ca to the CA that signed the nodes' certificates, the same as in TrustedRootCertificatesPath",
     )
 
 
 def kind_of(error: ssl.SSLError) -> tuple[str, str]:
-    """The kind of failure, and what is known of it; for a certificate OpenSSL's word."""
+    """Return the kind of a TLS failure and its reason; for a certificate that is OpenSSL's own message."""
     if isinstance(error, ssl.SSLCertVerificationError):
         return _CODES.get(error.verify_code, UNTRUSTED), error.verify_message
     reason = (error.reason or str(error)).lower().replace("_", " ")

@@ -199,7 +199,7 @@ def test_two_spellings_on_the_command_line_first_wins():
     assert found.value("ClusterSize") == 3
     assert found["ClusterSize"].hides == ((COMMAND_LINE, "5"),)
     assert found.ignored == (
-        "command line, --ClusterSize: ignored, as command line, --cluster-size gives ClusterSize, too",
+        "command line, --ClusterSize: ignored, as command line, --cluster-size sets ClusterSize, too",
     )
 
 
@@ -306,8 +306,8 @@ def test_two_spellings_in_the_file_first_wins():
     found = effective(DATABASE, file="ClusterSize: 3\nclustersize: 5\ncluster-size: 7\n", file_name="/a.yaml")
     assert found.value("ClusterSize") == 3
     assert found.ignored == (
-        "/a.yaml, line 2, clustersize: ignored, as /a.yaml, line 1, ClusterSize gives ClusterSize, too",
-        "/a.yaml, line 3, cluster-size: ignored, as /a.yaml, line 1, ClusterSize gives ClusterSize, too",
+        "/a.yaml, line 2, clustersize: ignored, as /a.yaml, line 1, ClusterSize sets ClusterSize, too",
+        "/a.yaml, line 3, cluster-size: ignored, as /a.yaml, line 1, ClusterSize sets ClusterSize, too",
     )
 
 

@@ -84,8 +84,8 @@ def test_an_option_is_there_from_its_patch_release_on(version, names):
 def test_a_doubt_names_both_versions():
     options = option_set("database", "5.0.3")
     assert options.doubt(options.find("WriteStatsToDb")) == (
-        "WriteStatsToDb may be unknown to the server, which then does not start: "
-        "4.1.4 has it not, 5.0.11 has it, of 5.0.3 it is not known"
+        "version 5.0.3 may not support WriteStatsToDb, and would then fail to start: "
+        "the option is missing in 4.1.4 and present in 5.0.11"
     )
 
 

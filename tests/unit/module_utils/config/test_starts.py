@@ -108,11 +108,11 @@ def effective(version, file="", **others):
         ("24.10.4", "node-priority: 7\n", "line 4, node-priority: the server accepts this spelling and does nothing"),
         ("24.10.4", "node-priority: 7\n", "write NodePriority"),
         ("26.1.0", '"Cluster:NodePriority": 7\n', "does nothing with it; write NodePriority"),
-        ("24.10.4", "Licencing:\n  LicenseKey: x\n", "no section that 24.10.4 knows"),
+        ("24.10.4", "Licencing:\n  LicenseKey: x\n", "not a section that 24.10.4 knows"),
         ("24.10.4", "Licencing:\n  LicenseKey: x\n", "did you mean Licensing?"),
-        ("24.10.4", "Archive:\n  Enabled: true\n", "no section that 24.10.4 knows"),
-        ("24.10.4", "Cluster:\n  NodePriority: 7\n", "no section that 24.10.4 knows"),
-        ("23.10.6", "Licensing:\n  LicenseKey: x\n", "no section that 23.10.6 knows"),
+        ("24.10.4", "Archive:\n  Enabled: true\n", "not a section that 24.10.4 knows"),
+        ("24.10.4", "Cluster:\n  NodePriority: 7\n", "not a section that 24.10.4 knows"),
+        ("23.10.6", "Licensing:\n  LicenseKey: x\n", "not a section that 23.10.6 knows"),
         ("24.10.4", "Config: /x.yaml\n", "not followed"),
     ],
 )
@@ -135,10 +135,10 @@ def test_of_what_works_nothing_is_said(version, file):
 
 def test_names_of_the_environment():
     found = effective("23.10.6", environment={"eventstore_node_priority": "7"})
-    assert "the server wants the prefix EVENTSTORE_ in capital letters" in found.ignored[0]
+    assert "the server requires the prefix EVENTSTORE_ in capital letters" in found.ignored[0]
     assert effective("24.10.4", environment={"eventstore_node_priority": "7"}).value("NodePriority") == 7
     named = effective("24.10.4", environment={"EVENTSTORE_LICENCING__LICENSE_KEY": "x"}).ignored
-    assert "EVENTSTORE_LICENCING__LICENSE_KEY: the server passes over it" in named[0]
+    assert "EVENTSTORE_LICENCING__LICENSE_KEY: the server ignores it" in named[0]
     assert effective("24.10.4", environment={"EVENTSTORE_LICENSING__LICENSE_KEY": "x"}).ignored == ()
 
 
@@ -226,7 +226,7 @@ def test_a_wrong_value_is_told_with_the_options_own_type():
 
 def test_unknown_options_can_be_permitted():
     found = effective("26.1.0", "Clustr: 1\nAllowUnknownOptions: true\n")
-    assert "line 4, Clustr: no option that 26.1.0 knows; AllowUnknownOptions lets the server" in found.ignored[0]
+    assert "line 4, Clustr: not an option that 26.1.0 knows; AllowUnknownOptions lets the server" in found.ignored[0]
 
 
 @pytest.mark.parametrize("version", ["21.6.0", "21.10.0", "22.6.0"])

@@ -83,7 +83,7 @@ def test_translated_it_starts_and_means_the_same(given, version):
         ("24.10.4", {"ExtTcpPort": 1115}, {}, "ExtTcpPort is left out: 24.10.4 has no TCP for clients"),
         ("24.10.4", {"EnableExternalTcp": False, "NodeTcpPort": 5}, {}, "NodeTcpPort is left out"),
         ("23.10.6", {"CommitCount": 3}, {}, "CommitCount is left out: a majority of ClusterSize"),
-        ("26.1.0", {"HttpPort": 1, "NodePort": 2}, {"NodePort": 2}, "HttpPort is left out: NodePort is given too"),
+        ("26.1.0", {"HttpPort": 1, "NodePort": 2}, {"NodePort": 2}, "HttpPort is left out: NodePort is set too"),
         ("24.10.4", {"StructuredLog": False}, {}, "StructuredLog is left out"),
     ],
 )

@@ -68,7 +68,7 @@ def test_accepted(name, given, value):
         ("ClusterSize", [3], "[3] is not an integer"),
         ("ClusterSize", 0, "0 is not a cluster size; use 1, 3, 5"),
         ("ClusterSize", -3, "-3 is not a cluster size"),
-        ("ClusterSize", 4, "an even number of nodes can lose no more nodes"),
+        ("ClusterSize", 4, "an even number of nodes tolerates no more failures"),
         ("NodePriority", 2**31, "2147483648 is too large"),
         ("IntHttpPort", 0, "0 is not a port; expected 1 to 65535"),
         ("IntHttpPort", 65536, "65536 is not a port"),
@@ -107,7 +107,7 @@ def test_accepted(name, given, value):
         ("Db", r"\es-data", "is not an absolute path"),
         ("Log", "~/log", "begins with ~, which the server does not expand"),
         ("Db", r'"d:\es-data"', "contains quotes; remove them"),
-        ("Db", "d:\x1bs-data", "a path of Windows in double quotes becomes that"),
+        ("Db", "d:\x1bs-data", "a Windows path in double quotes gets one"),
         ("Db", "d:\new\table", "has a control character or a line break"),
         ("Db", 5, "5 is not a string"),
         ("ClusterDns", None, "has no value; remove the option, or write '' for an empty string"),
@@ -198,7 +198,7 @@ def test_plain_values_fit_into_json():
 def test_with_permission_unknown_names_are_written():
     options = option_set("database", "26.1.0")
     wanted = {"Clustr": 1, "MyPlugin": {"Enabled": True}}
-    with pytest.raises(ConfigError, match="MyPlugin: has settings below it, but is no section"):
+    with pytest.raises(ConfigError, match="MyPlugin: has settings below it, but is not a section"):
         checks.check(options, wanted)
     found = checks.check(options, {**wanted, "AllowUnknownOptions": True})
     assert (found.values, found.unknown) == ({**wanted, "AllowUnknownOptions": True}, {})

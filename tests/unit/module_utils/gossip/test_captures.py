@@ -119,11 +119,11 @@ def test_a_surplus_node_is_said_to_be_told_to_end() -> None:
     facts = judge(*views("24.10.4-grow-3-to-5", 3, 60, internal=False))
     (problem,) = (each for each in facts["problems"] if each["code"] == "surplus-node")
     assert problem["text"].startswith("10.81.0.14:2113 is a member (Clone, dead), but the leader has the 3 nodes")
-    assert "exit code 0" in problem["text"]
+    assert "exit with code 0" in problem["text"]
 
 
 def test_a_node_that_truncates_is_said_to_come_back() -> None:
     facts = judge(*views("24.10.4-2-names-ip-seeds", 3, 82.2, internal=False))
     (problem,) = facts["problems"]
     assert "NodeIp and NodePort match" in problem["hint"]
-    assert problem["hint"].endswith("it ends once or twice before a start that joins")
+    assert problem["hint"].endswith("it exits once or twice before it rejoins")

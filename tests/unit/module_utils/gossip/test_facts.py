@@ -212,7 +212,7 @@ def test_steady_fails_with_what_happened(sweeps):
     sweeps(FALLEN)
     with pytest.raises(ConditionNotMet) as caught:
         facts.gather(params(until="steady", wait_timeout=0.05))
-    assert "the cluster is not healthy and calm, " in str(caught.value)
+    assert "the cluster is not healthy and stable, " in str(caught.value)
 
 
 TWO_MASTERS = [GOOD[0], node(2, cluster_of("Slave", "Master", "Slave")), GOOD[2]]
@@ -260,7 +260,7 @@ def test_doubts_that_change_all_the_time_do_not_keep_a_task_for_ever(sweeps, mon
 @pytest.mark.parametrize(
     ("given", "expected"),
     [
-        ({"user": "ops", "password": "s3cret"}, "user: a password goes over TLS only"),
+        ({"user": "ops", "password": "s3cret"}, "user: a password is sent over TLS only"),
         ({"tls": {"ca": "/x"}, "user": "ops"}, "password: expected both or none"),
         ({"tls": {"ca": "/x"}, "password": "s3cret"}, "user: expected both or none"),
         ({"tls": {"ca": "/x"}, "user": "a:b", "password": "s3cret"}, "user: expected a user without a colon"),

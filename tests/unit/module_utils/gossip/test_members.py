@@ -165,9 +165,9 @@ BAD = [
     (body_of(members={}), "expected members to be a list, got {}"),
     (body_of(members=[7]), "member 1: expected an object, got 7"),
     (body_of(members=[{}] * 4097), "expected at most 4096 members, got 4097"),
-    (body_of(serverIp=5), "expected serverIp to be a text in one line, at most 256 characters, got 5"),
+    (body_of(serverIp=5), "expected serverIp to be a string of one line, at most 256 characters, got 5"),
     (body_of(serverPort="2112"), 'expected serverPort to be an integer from 0 to 65535, got "2112"'),
-    (body_of(state=7), "member 1: expected state to be a text in one line, at most 256 characters, got 7"),
+    (body_of(state=7), "member 1: expected state to be a string of one line, at most 256 characters, got 7"),
     (body_of(state=...), "member 1: expected the field state, but it is missing"),
     (body_of(isAlive="true"), 'member 1: expected isAlive to be true or false, got "true"'),
     (body_of(isAlive=1), "expected isAlive to be true or false, got 1"),
@@ -183,10 +183,10 @@ BAD = [
     ),
     (body_of(timeStamp="2026-13-22T22:46:08Z"), "expected timeStamp to be a time"),
     (body_of(internalHttpIp=...), "expected the field httpEndPointIp, but it is missing"),
-    (body_of(epochId=None), "expected epochId to be a text in one line, at most 256 characters, got null"),
-    (body_of(state="x" * 500), "member 1: expected state to be a text in one line, at most 256 characters"),
-    (body_of(state="Slave\r\nnode2 is dead"), r'a text in one line, at most 256 characters, got "Slave\r\nnode2'),
-    (body_of(externalHttpIp="fe80::1%\x1b[31m"), "expected externalHttpIp to be a text in one line"),
+    (body_of(epochId=None), "expected epochId to be a string of one line, at most 256 characters, got null"),
+    (body_of(state="x" * 500), "member 1: expected state to be a string of one line, at most 256 characters"),
+    (body_of(state="Slave\r\nnode2 is dead"), r'a string of one line, at most 256 characters, got "Slave\r\nnode2'),
+    (body_of(externalHttpIp="fe80::1%\x1b[31m"), "expected externalHttpIp to be a string of one line"),
 ]
 
 

@@ -52,7 +52,7 @@ def failed(kind: str, text: str) -> Result:
         (
             failed(sweep.UNREACHABLE, "No route to host"),
             "No route to host",
-            "There is no route to 10.0.0.3 from the machine that asks",
+            "There is no route to 10.0.0.3 from the querying machine",
         ),
         (failed(sweep.CLOSED, "the connection was reset"), "reset", "Check the database node's log on host3"),
         (
@@ -225,7 +225,7 @@ def test_two_clusters_that_were_one_are_to_be_copied_before_they_meet():
     two = cluster_of("Master dead", "Slave dead", "Master", "Slave", "Slave")
     facts = judge(*(node(number, one if number < 3 else two) for number in range(1, 6)), size=5)
     hint = problem(facts, "several-masters")["hint"]
-    assert "these are separate clusters: n1, n2; n3, n4, n5. Each acknowledges writes" in hint
+    assert "these are separate clusters: n1, n2; n3, n4, n5. This is a split brain: each acknowledges writes" in hint
     assert "copy the data directory of one node of each cluster, before you repair the network" in hint
     assert "stop all but" not in hint
 
@@ -476,7 +476,7 @@ def test_more_nodes_than_cluster_size_stay_clones_and_have_a_vote():
     facts = judge(*(node(number, words) for number in (1, 2, 3, 4)), size=3)
     assert (facts["has_quorum"], facts["healthy"], codes(facts)) == (True, False, {"cluster-size"})
     assert problem(facts, "cluster-size")["text"].startswith(
-        "4 nodes have a vote, but cluster_size is 3: if the network is cut"
+        "4 nodes have a vote, but cluster_size is 3: in a network partition"
     )
     # Five of four cannot be cut so that both parts have three.
     five = cluster_of("Master", "Slave", "Slave", "Slave", "Clone")

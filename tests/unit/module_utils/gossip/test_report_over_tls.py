@@ -41,13 +41,13 @@ def failed(kind: str, text: str = "why", certificate: bytes = GOOD.der) -> Resul
 @pytest.mark.parametrize(
     ("kind", "code", "remedy"),
     [
-        (tls.UNTRUSTED, "certificate-untrusted", "give host3 a certificate that it has signed, and reload"),
-        (tls.WRONG_NAME, "certificate-name", "or give that one as server_name"),
-        (tls.EXPIRED, "certificate-expired", "give host3 a new one and reload"),
+        (tls.UNTRUSTED, "certificate-untrusted", "install a certificate from that CA on host3, and reload"),
+        (tls.WRONG_NAME, "certificate-name", "or set server_name to one"),
+        (tls.EXPIRED, "certificate-expired", "install a new one on host3 and reload"),
         (tls.NOT_YET_VALID, "certificate-not-yet-valid", "Check the clocks of host3"),
         (tls.HANDSHAKE, "tls-handshake", "A key of 1024 bits or a SHA-1 signature"),
-        (tls.PLAIN_HTTP, "plain-http", "leave tls out for a cluster without TLS"),
-        (sweep.IS_TLS, "tls-expected", "Give tls with the CA (ca)"),
+        (tls.PLAIN_HTTP, "plain-http", "Remove tls for a cluster without TLS"),
+        (sweep.IS_TLS, "tls-expected", "Set tls.ca to the CA"),
         (sweep.UNRESOLVED, "name-unresolved", "Correct the name"),
     ],
 )
@@ -86,7 +86,7 @@ def test_nodes_with_expired_certificates_can_have_a_quorum():
 def test_a_user_that_is_missing_or_wrong_is_told():
     facts = judge(node(1, HEALTHY), node(2, HEALTHY), node(3, status(401), info("follower")))
     assert "HTTP status 401" in problem(facts, "user-refused")["text"]
-    assert "give user and password" in problem(facts, "user-refused")["hint"]
+    assert "set user and password" in problem(facts, "user-refused")["hint"]
 
 
 def test_gossip_that_is_switched_off_is_told():
