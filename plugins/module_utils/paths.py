@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Paths of machines this code does not run on: Windows and Linux paths as text."""
+"""Windows and Linux paths of other machines, handled as strings."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ def join(directory: str, name: str) -> str:
 
 
 def path_problem(path: str, *, windows: bool) -> str:
-    """What is wrong with an absolute path, "" if nothing is."""
+    """Say what keeps a path from being a usable absolute path; "" if nothing does."""
     if not path:
         return "is empty"
     if any(ord(char) < 32 or ord(char) == 127 for char in path):
@@ -30,10 +30,10 @@ def path_problem(path: str, *, windows: bool) -> str:
         return f"is {path!r}, with a space at an end"
     if path.startswith("~"):
         return f"is {path!r}, but the server does not expand ~"
-    return _windows_problem(path) if windows else _linux_problem(path)
+    return _check_windows_path(path) if windows else _check_linux_path(path)
 
 
-def _linux_problem(path: str) -> str:
+def _check_linux_path(path: str) -> str:
     if not path.startswith("/"):
         return f"is {path!r}, not an absolute path"
     if ".." in path.split("/"):
@@ -41,7 +41,7 @@ def _linux_problem(path: str) -> str:
     return f"is {path!r}, the whole file system" if not path.strip("/") else ""
 
 
-def _windows_problem(path: str) -> str:
+def _check_windows_path(path: str) -> str:
     if not WINDOWS_ABSOLUTE.match(path):
         return f"is {path!r}, not an absolute path with a drive such as 'd:\\es-data'"
     parts = [part for part in re.split(r"[\\/]", path[3:]) if part]
@@ -51,18 +51,18 @@ def _windows_problem(path: str) -> str:
         return f"has {len(path)} characters, more than the {WINDOWS_LONGEST_PATH} of a Windows path"
     for part in parts:
         if re.search(r'[<>:"|?*]', part) or part == ".." or part.endswith((".", " ")) or WINDOWS_DEVICE.match(part):
-            return f"is {path!r}, and {part!r} is no name for a file on Windows"
+            return f"is {path!r}, and {part!r} is not a valid file name on Windows"
     return ""
 
 
 def same_path(path: str, *, windows: bool) -> str:
-    """One text for all spellings of a path, to compare with."""
+    """Normalize a path, so that all its spellings compare equal."""
     parts = [part for part in re.split(r"[\\/]" if windows else "/", path) if part not in ("", ".")]
     return "/".join(parts).lower() if windows else "/".join(parts)
 
 
 def is_within(path: str, directory: str) -> bool:
-    """Whether a path is a directory or lies in it; both as of ``same_path``."""
+    """Tell whether a path is the directory or lies in it; both must be normalized by ``same_path``."""
     return f"{path}/".startswith(f"{directory}/")
 
 

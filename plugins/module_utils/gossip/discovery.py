@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""How managers and nodes find each other: the addresses of a DNS name, and records against machines.
+"""DNS discovery: resolves the cluster's DNS name, and compares its records with the machines.
 
 Servers take all A and AAAA records of ClusterDns, each with the port ClusterGossipPort; SRV records are not used.
 """
@@ -20,7 +20,7 @@ if t.TYPE_CHECKING:
 
 
 def resolve(name: str, *, nameservers: t.Sequence[str] = (), timeout_s: float = 2.0) -> list[str]:
-    """Give all addresses of ``name``, sorted; GossipError if there is none within ``timeout_s``.
+    """Return all addresses of ``name``, sorted; raise GossipError if there is none within ``timeout_s``.
 
     Asks the system's resolver, or with ``nameservers`` (``IP`` or ``IP:PORT``) these and no one else.
     """
@@ -33,12 +33,12 @@ def resolve(name: str, *, nameservers: t.Sequence[str] = (), timeout_s: float = 
 
 
 def compare_records(found: t.Iterable[str], expected: t.Iterable[str]) -> tuple[list[str], list[str]]:
-    """Give (missing, extra): addresses expected and not found, and found but not expected."""
+    """Return (missing, extra): the addresses expected but not found, and those found but not expected."""
     have, want = ({str(ipaddress.ip_address(text)) for text in texts} for texts in (found, expected))
     return sorted(want - have, key=by_number), sorted(have - want, key=by_number)
 
 
-def _not_found(name: str, asked: str, reason: str) -> GossipError:
+def _build_not_found_error(name: str, asked: str, reason: str) -> GossipError:
     return GossipError(
         f"expected an address for each machine of the cluster, got from {asked}: {reason}",
         where=f"DNS name {name}",
@@ -53,11 +53,11 @@ def _ask_system(name: str, timeout_s: float) -> list[str]:
         reason = f"no answer within {timeout_s:g} s"
     except OSError as error:
         reason = error.strerror or str(error)
-    raise _not_found(name, "the system's resolver", reason)
+    raise _build_not_found_error(name, "the system's resolver", reason)
 
 
 def _ask(name: str, nameservers: t.Sequence[str], timeout_s: float) -> list[str]:
-    """Both kinds of records at once. A server that fails for one has said nothing against the other (RFC 4074)."""
+    """Query A and AAAA records at once. A server that fails for one kind may still have the other (RFC 4074)."""
     try:
         import dns.resolver
     except ImportError:
@@ -68,22 +68,24 @@ def _ask(name: str, nameservers: t.Sequence[str], timeout_s: float) -> list[str]
         ) from None
     resolver = dns.resolver.Resolver(configure=False)
     for server in nameservers:
-        ip, port = _nameserver(server)
+        ip, port = _parse_nameserver(server)
         resolver.nameservers = [*resolver.nameservers, ip]
         resolver.nameserver_ports[ip] = port
     # A question has to get past all name servers that are silent, and past a packet that is lost.
     resolver.timeout = timeout_s / (len(nameservers) + 1)
     with ThreadPoolExecutor(max_workers=2) as pool:
-        found = list(pool.map(lambda kind: _question(resolver, name, kind, timeout_s), ("A", "AAAA")))
+        found = list(pool.map(lambda kind: _query_records(resolver, name, kind, timeout_s), ("A", "AAAA")))
     addresses = [address for records, _why in found for address in records]
     if not addresses:
         reasons = [why for _records, why in found if why]
-        raise _not_found(name, ", ".join(nameservers), reasons[0] if reasons else "the name has no A or AAAA record")
+        raise _build_not_found_error(
+            name, ", ".join(nameservers), reasons[0] if reasons else "the name has no A or AAAA record"
+        )
     return addresses
 
 
-def _question(resolver: dns.resolver.Resolver, name: str, kind: str, timeout_s: float) -> tuple[list[str], str]:
-    """The addresses, or why there are none; neither where the name has no such record."""
+def _query_records(resolver: dns.resolver.Resolver, name: str, kind: str, timeout_s: float) -> tuple[list[str], str]:
+    """Return the addresses, or the reason why the query failed; both are empty if the name has no such record."""
     import dns.exception
     import dns.message
 
@@ -91,16 +93,16 @@ def _question(resolver: dns.resolver.Resolver, name: str, kind: str, timeout_s: 
         answer = resolver.resolve(name, kind, search=False, raise_on_no_answer=False, lifetime=timeout_s)
     except (dns.exception.DNSException, OSError, ValueError) as error:
         tries = getattr(error, "kwargs", {}).get("errors", ())
-        if any(isinstance(failure, dns.message.Truncated) for each in tries for failure in each):
+        if any(isinstance(failure, dns.message.Truncated) for attempt in tries for failure in attempt):
             return (
                 [],
-                f"more {kind} records than fit into a packet, and over TCP, where all would fit, it does not answer",
+                f"more {kind} records than fit into a packet, and the name server does not answer over TCP",
             )
         return [], str(error)
     return [record.address for record in answer], ""
 
 
-def _nameserver(text: str) -> Endpoint:
+def _parse_nameserver(text: str) -> Endpoint:
     ip = text.strip("[]")
     try:
         return Endpoint.parse(f"[{ip}]:53" if is_ip(ip) else text)

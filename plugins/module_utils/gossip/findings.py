@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""What the rules find in a sweep: problems, and doubts, which become problems if they persist.
+"""The findings of the rules in one sweep: problems, and doubts, which become problems if they persist.
 
 One sweep can deceive: a leader that wakes up answers /info and not yet /gossip, and two are leader for 1.6 s after an
 election (measured on 5.0.11). So advice that harms where it is wrong is a ``Doubt`` until it has stood for a while.
@@ -20,11 +20,11 @@ if t.TYPE_CHECKING:
 
 
 class Doubt(t.NamedTuple):
-    """A problem that is reported only if it persists; ``nodes`` have it; ``until_then`` comes first."""
+    """A problem of ``nodes`` that is reported only if it persists; until then ``provisional`` is reported."""
 
     nodes: tuple[Endpoint, ...]
     problem: Problem
-    until_then: Problem
+    provisional: Problem
 
     @property
     def name(self) -> tuple[object, ...]:
@@ -47,19 +47,22 @@ class Doubts:
         self._since: dict[tuple[object, ...], float] = {}
 
     def settle(self, findings: t.Sequence[Finding], now: float) -> list[Problem]:
-        """The problems to report after this sweep; ``now`` is on the monotonic clock."""
+        """Return the problems to report after this sweep; ``now`` is on the monotonic clock."""
         names = [finding.name for finding in findings if isinstance(finding, Doubt)]
         self._since = {name: self._since.get(name, now) for name in names}
-        sure = {name for name, since in self._since.items() if now - since >= CONFIRM_AFTER_S}
-        self.open = len(sure) < len(self._since)
-        return [
-            finding if isinstance(finding, Problem) else finding.problem if finding.name in sure else finding.until_then
-            for finding in findings
-        ]
+        confirmed = {name for name, since in self._since.items() if now - since >= CONFIRM_AFTER_S}
+        self.open = len(confirmed) < len(self._since)
+        return [_choose_problem(finding, confirmed) for finding in findings]
+
+
+def _choose_problem(finding: Finding, confirmed: t.Container[tuple[object, ...]]) -> Problem:
+    if isinstance(finding, Problem):
+        return finding
+    return finding.problem if finding.name in confirmed else finding.provisional
 
 
 def titles(views: t.Iterable[View]) -> str:
-    """The servers that have answered so, for a sentence."""
+    """Join the names of the servers that gave these answers, for use in a sentence."""
     return joined(view.target.title for view in views)
 
 

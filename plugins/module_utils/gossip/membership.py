@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Members as servers of 3.x to 5.x send them to each other, and what an operator wants to read of their changes.
+"""Members in the form in which servers of 3.x to 5.x exchange them, and log lines about their changes.
 
 For the built-in manager and for the lab's node.
 """
@@ -25,7 +25,7 @@ Members = t.Mapping[Endpoint, Member]
 
 
 def require_relayable(info: ClusterInfo) -> None:
-    """All that is merged is sent to servers, which refuse a whole message for one field they cannot read."""
+    """Raise GossipError unless the gossip can be passed on: servers refuse a whole message for one unreadable field."""
     if len(info.members) > MAX_MEMBERS:
         raise GossipError(f"expected at most {MAX_MEMBERS} members, got {len(info.members)}")
     for fault in filter(None, map(fault_of, info.members)):
@@ -33,7 +33,7 @@ def require_relayable(info: ClusterInfo) -> None:
 
 
 def fault_of(member: Member) -> str:
-    """Why servers cannot read this entry; empty if they can."""
+    """Return the reason why servers cannot read this entry; empty if they can."""
     endpoints = (member.internal_http, member.external_http, member.internal_tcp, member.external_tcp)
     for ip in (endpoint.host for endpoint in endpoints):
         if not is_ip(ip) or "%" in ip:  # what follows it may be any text, and means something on one machine only
@@ -47,42 +47,48 @@ def fault_of(member: Member) -> str:
 
 
 def changes(before: Members, after: Members, why: str) -> list[str]:
-    """What an operator wants to read of a change; times and positions change all the time and are left out."""
+    """Describe the changes of the members for the log; times and positions always change and are left out."""
     lines = []
     for key in sorted(before.keys() | after.keys()):
         old, new = before.get(key), after.get(key)
         if new is None:
             lines.append(
-                f"{_label(t.cast('Member', old))} is forgotten: dead for {DEAD_MEMBER_REMOVAL_S // 60} minutes"
+                f"{_describe(t.cast('Member', old))} is forgotten: dead for {DEAD_MEMBER_REMOVAL_S // 60} minutes"
             )
         elif old is None or (old.is_unresolved_seed and not new.is_unresolved_seed):
-            lines.append(f"{_label(new)} joined{'' if new.is_alive else ', dead'}: {why}")
+            lines.append(f"{_describe(new)} joined{'' if new.is_alive else ', dead'}: {why}")
         elif old.is_alive != new.is_alive:
-            lines.append(f"{_label(new)} is {'alive again' if new.is_alive else 'dead'}: {why}")
+            lines.append(f"{_describe(new)} is {'alive again' if new.is_alive else 'dead'}: {why}")
         elif old.instance_id != new.instance_id:
-            lines.append(f"{_label(new)} was restarted: {why}")
-    old_master, new_master = (each and each.key for each in (master(before.values()), master(after.values())))
-    if new_master is None and old_master is not None:
-        lines.append(f"there is no live leader any more; it was {old_master}")
-    elif new_master != old_master:
-        lines.append(f"the leader is now {new_master}; it was {old_master or 'none'}")
+            lines.append(f"{_describe(new)} was restarted: {why}")
+    old_leader = _find_leader_key(before)
+    new_leader = _find_leader_key(after)
+    if new_leader is None and old_leader is not None:
+        lines.append(f"there is no live leader any more; it was {old_leader}")
+    elif new_leader != old_leader:
+        lines.append(f"the leader is now {new_leader}; it was {old_leader or 'none'}")
     return lines
 
 
 def master(members: t.Iterable[Member]) -> Member | None:
-    """The live leader of the latest epoch: a frozen one can look alive next to its successor."""
+    """Return the live leader of the latest epoch: a frozen one can look alive next to its successor."""
     masters = (member for member in members if member.is_master and member.is_alive)
     return max(masters, key=lambda member: member.epoch_number, default=None)
 
 
-def _label(member: Member) -> str:
+def _find_leader_key(members: Members) -> Endpoint | None:
+    leader = master(members.values())
+    return leader.key if leader else None
+
+
+def _describe(member: Member) -> str:
     if member.is_unresolved_seed:
         return f"seed {member.key}"
     return f"manager {member.key}" if member.is_manager else f"database node {member.key}"
 
 
 def render(info: ClusterInfo) -> dict[str, t.Any]:
-    """Give the 3.x-5.x wire form, in the servers' order of fields."""
+    """Return the 3.x-5.x wire form, in the servers' order of fields."""
     return {
         "members": [render_member(member) for member in info.members],
         "serverIp": info.server.host,
@@ -91,12 +97,12 @@ def render(info: ClusterInfo) -> dict[str, t.Any]:
 
 
 def utc_now() -> str:
-    """Give the time as servers write it, without trailing zeros in the fraction."""
+    """Return the time as servers write it, without trailing zeros in the fraction."""
     return datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M:%S.%f").rstrip("0").rstrip(".") + "Z"
 
 
 def render_member(member: Member, internal: str = "internalHttp", external: str = "externalHttp") -> dict[str, t.Any]:
-    """A member's fields; ``internal`` and ``external`` are what an era calls its HTTP endpoints."""
+    """Return a member's fields; ``internal`` and ``external`` are the version's names for the HTTP endpoints."""
     return {
         "instanceId": member.instance_id,
         "timeStamp": member.time_stamp,

@@ -42,13 +42,13 @@ def knock(endpoint: Endpoint, timeout_s: float) -> int:
 
 
 def packed(record: t.Any) -> Message:
-    """A result of a sweep or an answer in the types of JSON."""
+    """Convert a result of a sweep, or an answer, to the types of JSON."""
     fields = record._asdict().items()
     return {name: {"base64": encode(value)} if isinstance(value, bytes) else [value] for name, value in fields}
 
 
 def unpacked(fields: Message) -> Message:
-    """The fields of what was packed."""
+    """Restore the fields of a record from what ``packed`` returned."""
     return {
         name: base64.b64decode(value["base64"]) if isinstance(value, dict) else value[0]
         for name, value in fields.items()
@@ -60,8 +60,8 @@ def encode(data: bytes) -> str:
 
 
 @functools.lru_cache(maxsize=8)
-def _context(authorities: str | None) -> ssl.SSLContext | None:
-    """The reverse of ``tls.authorities_of``."""
+def _build_context(authorities: str | None) -> ssl.SSLContext | None:
+    """Rebuild the TLS context from what ``tls.authorities_of`` returned."""
     if authorities is None:
         return None
     return tls.trusting_text(authorities) if authorities else tls.looking()
@@ -73,7 +73,7 @@ def _knock(asked: Message) -> list[int]:
 
 
 def _sweep(asked: Message) -> list[Message]:
-    access = sweep.Access(_context(asked["authorities"]))
+    access = sweep.Access(_build_context(asked["authorities"]))
     access.headers = asked["headers"]
     requests = [sweep.Request(Endpoint(*endpoint), *rest) for endpoint, *rest in asked["requests"]]
     with sweep.Sweeper(access) as sweeper:
@@ -89,7 +89,7 @@ def _send(asked: Message) -> Message:
             body=base64.b64decode(asked["body"]),
             headers=asked["headers"],
             timeout_s=asked["timeout_s"],
-            tls=_context(asked["authorities"]),
+            tls=_build_context(asked["authorities"]),
             server_name=asked["server_name"],
         )
     except GossipError as error:
@@ -97,8 +97,8 @@ def _send(asked: Message) -> Message:
     return {"answer": packed(answer)}
 
 
-def _addresses(asked: Message) -> Message:
-    """The IPv4 addresses of this machine, and those that its resolver has for some names."""
+def _list_addresses(asked: Message) -> Message:
+    """List the IPv4 addresses of this machine, and those that its resolver has for some names."""
     found = names.addresses(asked["names"], asked["timeout_s"])
     resolved = {name: address for name, address in found.items() if isinstance(address, str)}
     with open("/proc/net/fib_trie", encoding="ascii") as table:
@@ -106,7 +106,7 @@ def _addresses(asked: Message) -> Message:
 
 
 def local_addresses(fib_trie: str) -> list[str]:
-    """The addresses that the kernel delivers to this machine, without those of loopback and of a link alone."""
+    """Read this machine's own addresses from /proc/net/fib_trie, without loopback and link-local ones."""
     found, address = [], ""
     for words in map(str.split, fib_trie.splitlines()):
         if words[:1] == ["|--"]:
@@ -121,7 +121,7 @@ _WORK: dict[str, t.Callable[[Message], object]] = {
     "knock": _knock,
     "sweep": _sweep,
     "send": _send,
-    "addresses": _addresses,
+    "addresses": _list_addresses,
 }
 
 
