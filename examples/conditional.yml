@@ -13,7 +13,7 @@
         name: eventstore.cluster.preflight
         tasks_from: plan
 
-    - name: Wait until the cluster is healthy and calm
+    - name: Wait until the cluster is healthy and stable
       eventstore.cluster.es_gossip_facts: &ask
         cluster: "{{ preflight_plan.cluster }}"
         until: steady
