@@ -23,34 +23,37 @@ if t.TYPE_CHECKING:
 STREAM = "/streams/eventstore.cluster-canary"
 # Without a quorum the answer comes after 2.6 to 3.0 s (measured); to a follower of a frozen leader after 10 s.
 WRITE_S = 12.0
-# The others are caught up before the canary flies.
+# The others are caught up before the canary is written.
 READ_S = 15.0
 # Between two events to one node, and until one that is not answered counts as lost.
 PULSE_S, PULSE_TIMEOUT_S = 0.1, 1.0
 
 
 def fly(nodes: t.Sequence[Target], admin: Admin) -> str:
-    """Path and id of a new event; ServiceError unless the first node, the leader, acknowledges it and all have it."""
+    """Write a new event, and return its path and id.
+
+    Raise ServiceError unless the first node, the leader, acknowledges the event and all nodes have it.
+    """
     event = str(uuid.uuid4())  # a repeated one would be acknowledged without a write
     try:
         answer = _write(nodes[0], admin, event, WRITE_S)
     except GossipError as error:
-        raise _refusal(nodes[0], error.problem) from None
+        raise _explain_unwritten(nodes[0], error.problem) from None
     if answer.status == 404:
-        text = "nodes from 20.6 on take events over HTTP only with EnableAtomPubOverHttp"
+        text = "nodes from 20.6 on accept events over HTTP only with EnableAtomPubOverHttp"
         raise ServiceError.of(
             Problem("no-canary", text, "Set it in eventstore_database_options, or leave canary out", nodes[0].name)
         )
     if answer.status != 201:
-        said = printable(answer.body.decode("utf-8", "replace"), 100)
-        raise _refusal(nodes[0], f"HTTP status {answer.status} {said}".rstrip())
+        body = printable(answer.body.decode("utf-8", "replace"), 100)
+        raise _explain_unwritten(nodes[0], f"HTTP status {answer.status} {body}".rstrip())
     number = answer.headers.get("location", "").rpartition("/")[2]
 
-    def without() -> list[Target]:
-        found = admin.get(nodes, f"{STREAM}/{number}")
-        return [node for node, result in zip(nodes, found) if event.encode() not in result.body]
+    def find_nodes_without_event() -> list[Target]:
+        results = admin.get(nodes, f"{STREAM}/{number}")
+        return [node for node, result in zip(nodes, results) if event.encode() not in result.body]
 
-    waited = wait_until(without, lambda late: not late, timeout_s=READ_S)
+    waited = wait_until(find_nodes_without_event, lambda late: not late, timeout_s=READ_S)
     if not waited.ok:
         names = ", ".join(node.name or str(node.address) for node in waited.last)
         text = f"a new event was acknowledged, and {READ_S:g} s later these nodes do not have it: {names}"
@@ -59,14 +62,14 @@ def fly(nodes: t.Sequence[Target], admin: Admin) -> str:
 
 
 def _write(node: Target, admin: Admin, event: str, timeout_s: float) -> Answer:
-    """Only the leader itself may take it."""
+    """Write one event, with the headers that keep a follower from forwarding it."""
     body = [{"eventId": event, "eventType": "canary", "data": {"id": event}}]
     required = dict.fromkeys(("ES-RequireMaster", "ES-RequireLeader"), "True")
     return admin.send("POST", node, STREAM, body, headers={**EVENTS, **required}, timeout_s=timeout_s)
 
 
 class Pulse:
-    """``with Pulse(nodes, admin) as pulse``: writes to all nodes all the time, of which the leader acknowledges."""
+    """A context manager that keeps writing to all nodes, to measure how long no leader acknowledges."""
 
     def __init__(self, nodes: t.Sequence[Target], admin: Admin) -> None:
         self._admin = admin
@@ -99,11 +102,11 @@ class Pulse:
                     self._acknowledged.append(time.monotonic())
 
 
-def _refusal(node: Target, reason: str) -> ServiceError:
+def _explain_unwritten(node: Target, reason: str) -> ServiceError:
     text = f"a new event is not acknowledged, though the cluster looks healthy: {reason}"
     return ServiceError.of(Problem("canary-unwritten", text, _HINT, node.name))
 
 
-_HINT = "Stop no other node. Read the log of the leader; playbook eventstore.cluster.fetch_logs brings it"
+_HINT = "Stop no other node. Read the log of the leader; playbook eventstore.cluster.fetch_logs downloads it"
 
 __all__ = ["STREAM", "Pulse", "fly"]

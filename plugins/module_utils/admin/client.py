@@ -3,7 +3,7 @@
 """Requests that need a user of the database: sent as this user to trusted nodes only, each within a deadline.
 
 Nodes answer 401 to a wrong password on any URL, also on those that are open to all (measured on 3.4.0 to 26.1.0), and
-401, never 403, to a user without the right. So a user is sent only where one is needed, and a 401 is looked into.
+401, never 403, to a user without permission. So a user is sent only where one is needed, and a 401 is examined.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ AGAIN = "Run it again; if it persists, run playbook eventstore.cluster.status"
 
 
 class Change(t.NamedTuple):
-    """One request, and in words what it changes. ``body``: a text as it is, everything else as JSON."""
+    """One request, and a description of what it changes. A string as ``body`` is sent as it is, all else as JSON."""
 
     method: str
     path: str
@@ -53,7 +53,7 @@ class Admin:
 
     @classmethod
     def of(cls, nodes: t.Sequence[Target], tls: ssl.SSLContext | None, user: str, password: str) -> Admin:
-        """The user for requests to these nodes; none if they accept everyone, from 20.6 on with Insecure."""
+        """Return the user for requests to these nodes; an anonymous one if they run with Insecure (from 20.6 on)."""
         version = versions(nodes, tls)[0]
         needs_user = tls is not None or not server_traits.traits(version).tls
         admin = cls(tls, user, password) if needs_user else cls(None)
@@ -76,9 +76,9 @@ class Admin:
             return sweeper.sweep(requests, timeout_s=timeout_s)
 
     def ask(self, target: Target, path: str, *, patience_s: float = 0.0) -> t.Any:
-        """What a node answers to GET ``path``; None where it has no such thing, GossipError where it does not say.
+        """Return a node's parsed answer to GET ``path``, None for 404. Raise GossipError for any other failure.
 
-        ``patience_s``: for so long it may have no answer, as after an election.
+        ``patience_s``: how long to retry while the node does not answer, as after an election.
         """
         result = wait_until(
             lambda: self.get([target], path)[0],
@@ -94,13 +94,13 @@ class Admin:
         return parse_json(result.body)
 
     def knows_password(self, target: Target) -> bool:
-        """Whether the node takes this user and password; GossipError where it says neither yes nor no."""
+        """Tell whether the node accepts this user and password; GossipError if it says neither yes nor no."""
         result = self.get([target], CURRENT)[0]
         if result.status == 404:
             raise GossipError(
                 "this node has no users",
                 where=target.label,
-                hint="With AuthenticationType, another program has them. From 20.6 on, nodes that run with Insecure "
+                hint="With AuthenticationType, users are managed elsewhere. From 20.6 on, nodes with Insecure "
                 "accept everyone: set eventstore_tls to certificates, or restrict the network of the nodes",
             )
         if result.status not in (200, 401):
@@ -117,7 +117,7 @@ class Admin:
         headers: t.Mapping[str, str] | None = None,
         timeout_s: float = TIMEOUT_S,
     ) -> client.Answer:
-        """One request that may change something; GossipError without an answer, or with a 401 for the reason of it."""
+        """Send one request that may change something. Raise GossipError if there is no answer, or a 401."""
         # Without Accept, nodes from 20.6 on answer text to some and JSON to others (measured).
         sent = {"Accept": "application/json", "Content-Type": "application/json", **self._access.headers}
         answer = client.send(
@@ -135,38 +135,39 @@ class Admin:
         return answer
 
     def change(self, target: Target, change: Change, hint: str = AGAIN) -> None:
-        """GossipError where the node does not do it."""
+        """Send a change; raise GossipError if the node does not accept it."""
         headers = EVENTS if change.path.startswith("/streams/") else None
         try:
             answer = self.send(change.method, target, change.path, change.body, headers=headers, timeout_s=CHANGE_S)
         except GossipError as error:
             raise GossipError(error.problem, where=error.where, hint=error.hint or hint) from None
         if answer.status not in (200, 201):
-            said = printable(answer.body.decode("utf-8", "replace"), 300)
+            body = printable(answer.body.decode("utf-8", "replace"), 300)
             raise GossipError(
-                f"{change.method} {change.path}: HTTP status {answer.status} {said}".rstrip(),
+                f"{change.method} {change.path}: HTTP status {answer.status} {body}".rstrip(),
                 where=target.label,
                 hint=hint,
             )
 
     def refusal(self, target: Target, asked: str = "") -> GossipError:
-        """Why a node has answered 401. ``asked``: for what, where that is more than whether it knows the password."""
+        """Return the error that explains a node's 401. ``asked``: the request, unless it only tested the password."""
         current = self.get([target], CURRENT)[0] if self.user and asked else None
         if current and current.status == 200:
             groups = parse_json(current.body).get("data", {}).get("groups") or ["none"]
-            text = f"user {self.user} has no right to {asked}; its groups are {printable(', '.join(map(str, groups)))}"
+            names = printable(", ".join(map(str, groups)))
+            text = f"user {self.user} has no permission to {asked}; its groups are {names}"
             hint = "Set eventstore_admin_user to a user of the group $admins"
         elif self.user:
             text = f"the password of user {self.user} is wrong, or there is no such user, or it is disabled"
             hint = "Correct eventstore_admin_password and eventstore_admin_user. Users exist from the first election on"
         else:
             text = "this needs a user of the database"
-            hint = "Set eventstore_admin_password, and eventstore_admin_user if it is not that of admin"
+            hint = "Set eventstore_admin_password, and eventstore_admin_user if the user is not admin"
         return GossipError(text, where=target.label, hint=hint)
 
 
 def versions(nodes: t.Sequence[Target], tls: ssl.SSLContext | None) -> list[str]:
-    """Those of the nodes that answer; GossipError if none does."""
+    """Return the versions of the nodes that answer; GossipError if none does."""
     infos = Admin(tls).get(nodes, "/info")
     found = [str(parse_json(info.body)["esVersion"]) for info in infos if not info.error]
     if not found:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""What a machine has to say about its servers: logs of a time span, files without secrets, limits of the kernel.
+"""Collects the support bundle of a machine: logs of a time span, files without secrets, limits of the kernel.
 
 Secrets can be in logs, too: nodes of 3.x write all their options there at each start, passwords among them (measured).
 So the values that are secret in files and processes are left out everywhere.
@@ -45,21 +45,24 @@ _KERNEL = (
 
 
 class Span(t.NamedTuple):
-    """Two Unix times."""
+    """A time span between two Unix times."""
 
     since: float
     until: float
 
 
 def read_span(since: str, until: str, now: datetime) -> Span:
-    """Each is a time, in UTC where it has no zone, or how long ago it was, such as 90m, 24h or 2d; ConfigError else."""
-    span = Span(_moment("since", since, now), _moment("until", until, now))
+    """Parse a time span; raise ConfigError if it is invalid.
+
+    Each end is a time, in UTC if it has no zone, or how long ago it was, such as 90m, 24h or 2d.
+    """
+    span = Span(_parse_moment("since", since, now), _parse_moment("until", until, now))
     if span.since >= span.until:
-        raise ConfigError("since is not before until", where="since", hint="Give the earlier time as since")
+        raise ConfigError("since is not before until", where="since", hint="Set since to the earlier time")
     return span
 
 
-def _moment(name: str, text: str, now: datetime) -> float:
+def _parse_moment(name: str, text: str, now: datetime) -> float:
     ago = _SPAN.fullmatch(text.strip())
     if ago or not text:
         return (now - timedelta(seconds=int(ago[1]) * _UNITS[ago[2]] if ago else 0)).timestamp()
@@ -72,19 +75,19 @@ def _moment(name: str, text: str, now: datetime) -> float:
 
 
 def logs(directories: t.Iterable[str], span: Span, budget: int) -> Files:
-    """The lines of a time span, the newest files first, until ``budget`` bytes are spent; then only their ends."""
+    """Yield the log lines of a time span, the newest files first. The file that exceeds ``budget`` loses its start."""
     found = {path for directory in directories for path in Path(directory).rglob("*") if path.suffix in LOGS}
     times = {path: path.stat().st_mtime for path in found if path.is_file() and not path.is_symlink()}
     for path in sorted(times, key=lambda path: -times[path]):
         if times[path] < span.since or budget <= 0:
             continue
-        text = b"".join(_lines(path, span))
+        text = b"".join(_read_lines(path, span))
         if text:
             yield str(path), text[-budget:]
             budget -= len(text)
 
 
-def _lines(path: Path, span: Span) -> t.Iterator[bytes]:
+def _read_lines(path: Path, span: Span) -> t.Iterator[bytes]:
     with path.open("rb") as stream:
         yield from lines_in(stream, path.parent.name, span)
 
@@ -98,13 +101,17 @@ def lines_in(lines: t.Iterable[bytes], day: str, span: Span, zone: str = "") -> 
     for line in lines:
         found = _TIME.search(line, 0, 80)
         with contextlib.suppress(ValueError):  # 2026-11-99, or a time of no day
-            inside = span.since <= _time_of(found, day, zone) <= span.until if found else inside
+            inside = span.since <= _parse_line_time(found, day, zone) <= span.until if found else inside
         if inside:
             yield line
 
 
-def _time_of(found: re.Match[bytes], day: str, machine_zone: str) -> float:
-    """On the machine's clock where it has no zone: so nodes up to 5.x write it. ``day``: in UTC, for one without."""
+def _parse_line_time(found: re.Match[bytes], day: str, machine_zone: str) -> float:
+    """Return the Unix time of a log line.
+
+    A time without a zone is on the machine's clock, as nodes up to 5.x write it. ``day``: the date in UTC, for a line
+    without one.
+    """
     date, clock, zone = (text.decode() if text else "" for text in found.groups())
     text = f"{date.replace('.', '-') or day}T{clock}{zone.replace('Z', '+00:00') or machine_zone}"
     moment = datetime.fromisoformat(text).timestamp()
@@ -116,7 +123,7 @@ def _time_of(found: re.Match[bytes], day: str, machine_zone: str) -> float:
 
 
 def journal(services: t.Iterable[str], span: Span, budget: int) -> Files:
-    """What the services have said on their output, where systemd runs them: some ends have their reason only there."""
+    """Yield the journal of each systemd service: the reason for some exits is only there."""
     times = [f"--since=@{span.since:.0f}", f"--until=@{span.until:.0f}"]
     for service in services:
         text = programs.said("journalctl", "--quiet", "--output=short-iso", f"--unit={service}", *times)
@@ -125,19 +132,19 @@ def journal(services: t.Iterable[str], span: Span, budget: int) -> Files:
 
 
 def configuration(paths: t.Iterable[str]) -> Files:
-    """The files with their secrets masked."""
+    """Yield the configuration files with their secrets masked."""
     for path in paths:
         with contextlib.suppress(OSError, UnicodeDecodeError):
             yield path, document.mask(Path(path).read_text("utf-8-sig")).encode()
 
 
 def machine(directories: t.Iterable[str], configs: t.Iterable[str]) -> Files:
-    """The kernel, its limits, free space, and the servers that run."""
+    """Yield files that describe the kernel, its limits, free space, and the running servers."""
     for path in _KERNEL:
         with contextlib.suppress(OSError):
             yield path, Path(path).read_bytes()
-    yield "space.txt", "".join(map(_space, sorted(set(directories)))).encode()
-    for pid in _servers(set(configs)):
+    yield "space.txt", "".join(map(_describe_space, sorted(set(directories)))).encode()
+    for pid in _find_servers(set(configs)):
         with contextlib.suppress(OSError):
             files = len(os.listdir(f"/proc/{pid}/fd"))
             yield (
@@ -148,7 +155,7 @@ def machine(directories: t.Iterable[str], configs: t.Iterable[str]) -> Files:
                 yield f"process-{pid}/{name}", Path(f"/proc/{pid}/{name}").read_bytes()
 
 
-def _space(directory: str) -> str:
+def _describe_space(directory: str) -> str:
     try:
         found = os.statvfs(directory)
     except OSError as error:
@@ -157,19 +164,19 @@ def _space(directory: str) -> str:
     return f"{directory}: {free} MiB free of {total} MiB, {found.f_favail} of {found.f_files} inodes free\n"
 
 
-def _servers(configs: set[str]) -> list[int]:
+def _find_servers(configs: set[str]) -> list[int]:
     return [pid for pid in sorted(procfs.all_pids()) if configs & set(procfs.command_line(pid))]
 
 
 def secrets(paths: t.Collection[str]) -> set[bytes]:
     """The secret values in configuration files, and on the command line and in the environment of the servers."""
-    found = set()
+    values = set()
     for path in paths:
         with contextlib.suppress(OSError, UnicodeDecodeError):
-            found |= document.secrets(Path(path).read_text("utf-8-sig"))
-    for pid in _servers(set(paths)):
-        found |= texts(environment=procfs.environment(pid), command=procfs.command_line(pid))
-    return {text.encode() for text in found}
+            values |= document.secrets(Path(path).read_text("utf-8-sig"))
+    for pid in _find_servers(set(paths)):
+        values |= texts(environment=procfs.environment(pid), command=procfs.command_line(pid))
+    return {text.encode() for text in values}
 
 
 def masked(value: t.Any) -> t.Any:

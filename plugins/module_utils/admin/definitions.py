@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""What an inventory defines in the database: how a node has it, how it shall be, and the requests in between.
+"""Compares the definitions of an inventory with those in the database, and sends the requests that change them.
 
 All nodes show a definition and let it be changed; the leader is asked, as it knows first. Each change is looked up
 afterwards, because servers answer 200 to some values that they do not take (read in the source of 3.4.0 to 26.1).
@@ -27,7 +27,7 @@ AGREE_S = 15.0
 # Nodes answer before they have stored the settings of a projection. If it is started meanwhile, it runs, but is stored
 # as disabled, and stands still after the next election (read in ManagedProjection.cs of 4.0.3 to 26.1).
 STORED_S = 2.0
-AGAIN = "Earlier changes stay, and a projection can be stopped. Correct the entry if needed, and run it again"
+AGAIN = "Earlier changes stay, and a projection may be left stopped. Correct the entry if needed, and run it again"
 UNCHANGED = "Nothing was changed. "
 MOST_ROUNDS = 4
 
@@ -35,7 +35,7 @@ State = dict[str, t.Any]
 
 
 class Leader:
-    """The node that is asked, as one administrator sees it.
+    """The leader, queried and changed as one administrator.
 
     ``version``: of the nodes. ``new_names``: users and groups that the same run creates.
     """
@@ -59,23 +59,26 @@ class Leader:
         return self.ask("/info") or {}
 
     def has(self, feature: str) -> bool:
-        """Whether ``/info`` does not show this feature as off."""
+        """Tell whether a feature is on, which it is unless ``/info`` shows it as off."""
         features = self._info.get("features") or {"projections": self._info.get("projectionsMode") != "None"}
         return bool(features.get(feature, True))
 
     @functools.cached_property
     def projections_mode(self) -> str:
-        """``all``, ``system`` or ``none``; empty if the node does not say."""
+        """The value of RunProjections: ``all``, ``system`` or ``none``; empty if the node does not say."""
         mode = self._info.get("projectionsMode")
-        for option in () if mode else self.ask("/info/options") or ():
-            mode = option["value"] if option["name"] == "RunProjections" else mode
+        if not mode:
+            for option in self.ask("/info/options") or ():
+                if option["name"] == "RunProjections":
+                    mode = option["value"]
         return str(mode or "").lower()
 
 
 class Definition:
-    """One definition. ``given``: what its entry says of it; the rest stays as it is, or as the servers have it.
+    """One thing that an inventory defines in the database, such as a projection.
 
-    ``warnings``: what the operator has to know of it, once it is checked or changed.
+    ``given``: the settings of its entry; the others keep their current or default values. ``warnings``: notes for the
+    operator, filled when the definition is checked or changed.
     """
 
     kind: t.ClassVar[str]
@@ -93,24 +96,24 @@ class Definition:
         raise NotImplementedError
 
     def check(self, leader: Leader, found: State | None) -> None:
-        """Before the first change of a run: ConfigError if the cluster would not do what the entry says."""
+        """Raise ConfigError if the cluster would not do what the entry says. Runs before the first change."""
 
     def changes(self, found: State | None) -> list[Change]:
-        """The requests to a node that has it as ``found``; ConfigError if there is no way from there."""
+        """Return the requests that turn ``found`` into the wanted state; ConfigError if that is impossible."""
         raise NotImplementedError
 
     def finish(self, leader: Leader) -> None:
-        """Do what is left after its changes."""
+        """Do the work that remains after the changes were sent."""
 
     def failure(self, found: State | None) -> GossipError:
-        """The error for a node that has it as ``found`` after all changes."""
+        """Return the error for a definition that is still ``found`` after all changes."""
         is_so, shall = found or {}, self.wanted(found) or {}
         names = [name for name in shall if is_so.get(name) != shall[name]]
         return GossipError(
             "this was changed, and the node still has "
             + (", ".join(f"{name} {is_so.get(name)} and not {shall[name]}" for name in names) or "it"),
             where=self.label,
-            hint="Correct the entry, or leave out what this version does not take, and run it again",
+            hint="Correct the entry, or leave out what this version does not accept, and run it again",
         )
 
     def refusal(self, problem: str, hint: str) -> ConfigError:
@@ -120,7 +123,7 @@ class Definition:
         return None if self.state == ABSENT else {**(found or {}), **self.given}
 
     def differs(self, found: State, *names: str) -> bool:
-        """Whether one of these is given and otherwise. Some answers leave out what is 0 or false."""
+        """Tell whether a given setting among ``names`` differs from ``found``. Some answers omit 0 and false."""
         return any((found.get(name) or 0) != (self.given[name] or 0) for name in names if name in self.given)
 
 
@@ -139,7 +142,7 @@ class Step(t.NamedTuple):
 
 
 def bring(master: Target, admin: Admin, wanted: t.Sequence[Definition], *, check: bool) -> dict[str, t.Any]:
-    """Change what differs; the result of a module. Nothing is changed before all is checked; ``check``: nothing."""
+    """Check all definitions, then change those that differ, unless ``check``. Return the module's result."""
     leader = Leader(master, admin, admin.version)
     steps = prepare(leader, wanted)
     if not check:
@@ -148,7 +151,7 @@ def bring(master: Target, admin: Admin, wanted: t.Sequence[Definition], *, check
 
 
 def prepare(leader: Leader, wanted: t.Sequence[Definition]) -> list[Step]:
-    """The steps to what is wanted, found without a change; ConfigError if one of them cannot be taken."""
+    """Return the steps to the wanted state, and change nothing; ConfigError if a step is impossible."""
     labels = [definition.label for definition in wanted]
     steps = []
     for definition in wanted:
@@ -172,46 +175,46 @@ def carry_out(leader: Leader, steps: t.Iterable[Step]) -> None:
     for definition, _found, changes in steps:
         begun.append(definition)
         try:
-            _make(definition, changes, leader)
+            _apply_changes(definition, changes, leader)
             definition.finish(leader)
         except GossipError as error:
-            hint = ". ".join(filter(None, [error.hint, *_warnings(begun)]))
+            hint = ". ".join(filter(None, [error.hint, *_collect_warnings(begun)]))
             raise GossipError(error.problem, where=error.where, hint=hint) from None
 
 
 def result(wanted: t.Iterable[Definition], steps: t.Sequence[Step]) -> dict[str, t.Any]:
-    """The result of a module that has taken these steps, or would."""
+    """Return the result of a module that has taken these steps, or would."""
     lines, diff = [], []
     for definition, found, changes in steps:
         lines.append(f"{definition.label}: {', '.join(change.text for change in changes)}")
         headers = dict.fromkeys(("before_header", "after_header"), definition.label)
         diff.append({**headers, "before": as_text(found), "after": as_text(definition.wanted(found))})
-    return {"changed": bool(steps), "changes": lines, "diff": diff, "warnings": list(_warnings(wanted))}
+    return {"changed": bool(steps), "changes": lines, "diff": diff, "warnings": list(_collect_warnings(wanted))}
 
 
-def _warnings(wanted: t.Iterable[Definition]) -> t.Iterator[str]:
+def _collect_warnings(wanted: t.Iterable[Definition]) -> t.Iterator[str]:
     for definition in wanted:
         yield from (f"{definition.label}: {warning}" for warning in definition.warnings)
 
 
-def _make(definition: Definition, made: list[Change], leader: Leader) -> None:
-    """Make the changes, and those that show only after them; GossipError if the node has it otherwise in the end."""
+def _apply_changes(definition: Definition, made: list[Change], leader: Leader) -> None:
+    """Send the changes, and those that become necessary after them; GossipError if the node still differs."""
     found: State | None = None
 
-    def left() -> list[Change]:
+    def find_remaining() -> list[Change]:
         nonlocal found
         found = definition.look(leader)
         return definition.changes(found)
 
     def has_moved_on(changes: list[Change]) -> bool:
         # Nodes answer DELETE before a projection is gone, and a second one would fail.
-        return not changes if definition.state == ABSENT else _requests(changes) != _requests(made)
+        return not changes if definition.state == ABSENT else _list_requests(changes) != _list_requests(made)
 
     for _round in range(MOST_ROUNDS):
         for change in made:
             leader.send(change)
         try:
-            waited = wait_until(left, has_moved_on, timeout_s=AGREE_S)
+            waited = wait_until(find_remaining, has_moved_on, timeout_s=AGREE_S)
         except ConfigError as error:  # its hint says that nothing was changed
             raise GossipError(error.problem, where=error.where, hint=error.hint.removeprefix(UNCHANGED)) from None
         made = waited.last
@@ -222,12 +225,12 @@ def _make(definition: Definition, made: list[Change], leader: Leader) -> None:
     raise definition.failure(found)
 
 
-def _requests(made: list[Change]) -> list[tuple[str, str]]:
+def _list_requests(made: list[Change]) -> list[tuple[str, str]]:
     return [(change.method, change.path) for change in made]
 
 
 def as_text(state: State | None) -> str:
-    """A definition for a diff; a query comes last, line by line."""
+    """Format a definition for a diff; a query comes last, line by line."""
     settings = {name: value for name, value in (state or {}).items() if name != "query" and value is not None}
     text = "".join(f"{name}: {json.dumps(value, ensure_ascii=False)}\n" for name, value in sorted(settings.items()))
     return text + (f"query: |\n{textwrap.indent(state['query'], '  ')}\n" if state and "query" in state else "")

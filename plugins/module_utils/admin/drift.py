@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Where the options with which a node runs differ from its plan, and what it takes to bring the planned ones in."""
+"""Finds the options of a running node that differ from its plan, and says how to apply the planned ones."""
 
 from __future__ import annotations
 
@@ -34,16 +34,16 @@ _SKIPPED = frozenset({"Help", "Version", "WhatIf", "Config"})
 
 def drift(planned: Effective, running: t.Sequence[t.Mapping[str, t.Any]], where: str) -> list[Problem]:
     """A problem for each option that differs. ``running``: the answer of ``GET /info/options``."""
-    found = []
-    for each in running:
-        name, text = str(each.get("name")), str(each.get("value") or "")
+    problems = []
+    for reported in running:
+        name, text = str(reported.get("name")), str(reported.get("value") or "")
         setting = planned.get(name)
         if setting is None or name in _SKIPPED or setting.option.secret or _is_same(planned, setting, text):
             continue
         shown = f"runs with {name} {printable(text) or 'unset'}, planned is {printable(setting.raw) or 'unset'}"
         remedy = DATA if name in _DATA else SEEDS if name == "GossipSeed" else REMEDIES[setting.option.change]
-        found.append(Problem("drift", shown, remedy, where))
-    return found
+        problems.append(Problem("drift", shown, remedy, where))
+    return problems
 
 
 def _is_same(planned: Effective, setting: Setting, text: str) -> bool:

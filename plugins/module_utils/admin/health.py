@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""What gossip does not tell: full disks, projections that stand still, scavenges that never begin."""
+"""Finds the problems that gossip does not show: full disks, stalled projections, scavenges that never start."""
 
 from __future__ import annotations
 
@@ -27,9 +27,10 @@ EVERY = "*"
 
 @dataclass
 class Health:
-    """``free``: node -> free bytes of its data's disk. ``running``, ``enabled``: names of projections.
+    """The findings beyond gossip.
 
-    ``needs_user``: something was not seen, because no user was given.
+    ``free``: node -> free bytes on the disk of its data. ``running``, ``enabled``: names of projections.
+    ``needs_user``: something could not be checked, because no user was given.
     """
 
     free: dict[str, int] = field(default_factory=dict)
@@ -39,16 +40,16 @@ class Health:
     needs_user: bool = False
 
     def add_disks(self, nodes: t.Sequence[Target], answers: t.Sequence[Result]) -> None:
-        """What the nodes answer to ``GET /stats``."""
+        """Record the free space of each node from its answer to ``GET /stats``, and a problem if it is low."""
         for node, answer in zip(nodes, answers):
-            free = space.free_in(_parsed(answer))
+            free = space.free_in(_parse_answer(answer))
             if free is not None:
                 self.free[node.name] = free
                 found = space.problem(free, node.name or str(node.address))
                 self.problems += [found] if found else []
 
     def added_to(self, gossip: _Facts) -> _Facts:
-        """The fact ``es_gossip`` with what was found."""
+        """Return the fact ``es_gossip`` with these findings added."""
         members = [{**member, "free_bytes": self.free.get(member["name"])} for member in gossip["members"]]
         is_well = all(problem.code in ADVICE for problem in self.problems)
         found = {
@@ -61,23 +62,23 @@ class Health:
 
 
 def look(nodes: t.Sequence[Target], leader: Target | None, admin: Admin, plan: Plan, enable: t.Sequence[str]) -> Health:
-    """Ask the nodes that answer. ``enable``: projections to enable again if they stand still; ``*`` is each."""
+    """Query the nodes that answer. ``enable``: projections to enable again if they are faulted; ``*`` is all."""
     health = Health()
     answers = admin.get(nodes, "/stats", as_user=False)
     refused = next((node for node, answer in zip(nodes, answers) if answer.status == 401), None)
-    if refused and admin.user:  # one that has no right has none anywhere
+    if refused and admin.user:  # a user without permission on one node has none on the others
         health.problems.append(admin.refusal(refused).as_problem("options-unknown"))
         return health
     health.needs_user = refused is not None
     health.add_disks(nodes, answers)
-    health.problems += _scavenges_that_never_begin(nodes, admin, plan)
+    health.problems += _check_auto_scavenge(nodes, admin, plan)
     if leader:
-        asked = projections.Projections(leader, admin, only_system=_runs_only_system_projections(plan))
-        _look_at_projections(health, asked, enable)
+        asked = projections.Projections(leader, admin, only_system=_plans_only_system_projections(plan))
+        _check_projections(health, asked, enable)
     return health
 
 
-def _runs_only_system_projections(plan: Plan) -> bool:
+def _plans_only_system_projections(plan: Plan) -> bool:
     for machine in plan["hosts"].values():
         for node in machine["nodes"]:
             if str(node["options"].get("RunProjections")).lower() == "system":
@@ -85,34 +86,40 @@ def _runs_only_system_projections(plan: Plan) -> bool:
     return False
 
 
-def _look_at_projections(health: Health, asked: projections.Projections, enable: t.Sequence[str]) -> None:
+def _check_projections(health: Health, asked: projections.Projections, enable: t.Sequence[str]) -> None:
     found = asked.settled()
     health.needs_user |= asked.needs_user
-    names = [each.name for each in found or () if each.is_faulted and (EVERY in enable or each.name in enable)]
+    names = [
+        projection.name
+        for projection in found or ()
+        if projection.is_faulted and (EVERY in enable or projection.name in enable)
+    ]
     if names:
         try:
             found = asked.enable(names)
         except GossipError as error:
             health.problems.append(error.as_problem("projections-faulted"))
-    running = [each.name for each in found or () if each.status.startswith("Running")]
+    running = [projection.name for projection in found or () if projection.status.startswith("Running")]
     health.running, health.enabled = running, [name for name in names if name in running]
     health.problems += projections.problems(found, health.enabled)
 
 
-def _scavenges_that_never_begin(nodes: t.Sequence[Target], admin: Admin, plan: Plan) -> t.Iterator[Problem]:
-    """Without a licence a node takes the section AutoScavenge, and never scavenges (measured on 26.1.0)."""
+def _check_auto_scavenge(nodes: t.Sequence[Target], admin: Admin, plan: Plan) -> t.Iterator[Problem]:
+    """Report nodes that accept the section AutoScavenge, but lack a licence and never scavenge (measured on 26.1.0)."""
     planned = {
         f"{host}/{node['name']}": node["options"].get("AutoScavenge")
         for host, machine in plan["hosts"].items()
         for node in machine["nodes"]
     }
     wanted = [node for node in nodes if _is_on(planned.get(node.name))]
-    for node, answer in zip(wanted, admin.get(wanted, "/auto-scavenge/enabled", as_user=False) if wanted else ()):
-        if _parsed(answer) == {"enabled": False}:
+    if not wanted:
+        return
+    for node, answer in zip(wanted, admin.get(wanted, "/auto-scavenge/enabled", as_user=False)):
+        if _parse_answer(answer) == {"enabled": False}:
             yield Problem(
                 "auto-scavenge-off",
                 "AutoScavenge is enabled in its options, but it has no licence for it and never scavenges",
-                "Give the licence; or remove the section, and run playbook eventstore.cluster.scavenge regularly",
+                "Set a licence key; or remove the section, and run playbook eventstore.cluster.scavenge regularly",
                 node.name,
             )
 
@@ -121,7 +128,7 @@ def _is_on(section: object) -> bool:
     return isinstance(section, dict) and str(section.get("Enabled")).lower() == "true"
 
 
-def _parsed(answer: Result) -> t.Any:
+def _parse_answer(answer: Result) -> t.Any:
     try:
         return None if answer.error else parse_json(answer.body)
     except FormatError:

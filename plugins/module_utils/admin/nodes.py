@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Which nodes of a cluster answer, which of them is the leader, and how an operator makes another one the leader.
+"""Finds the nodes of a cluster that answer, and their leader, and prepares a switchover.
 
-By a hand-over from 20.6 on, before that by a restart of the leader's machine.
+From 20.6 on the leader resigns; before that, its machine is restarted.
 """
 
 from __future__ import annotations
@@ -25,11 +25,11 @@ RESIGN_COST, RESTART_COST = COST.format("0.3 to 2.2 s"), COST.format("0.4 to 5.5
 
 def listed(endpoints: t.Sequence[t.Any]) -> list[view.Target]:
     """The database nodes among the endpoints."""
-    return [each for each in query.read_endpoints(endpoints, names=True) if each.kind != view.MANAGER]
+    return [target for target in query.read_endpoints(endpoints, names=True) if target.kind != view.MANAGER]
 
 
 class Look:
-    """Gives the cluster as it is now; ``tls`` as for a sweep."""
+    """A callable that returns the current view of the cluster; ``tls`` as for a sweep."""
 
     def __init__(self, endpoints: t.Sequence[t.Any], cluster_size: int | None, tls: ssl.SSLContext | None) -> None:
         self._targets = listed(endpoints)
@@ -48,7 +48,7 @@ def living(endpoints: t.Sequence[t.Any], tls: ssl.SSLContext | None) -> list[vie
         require_reached(cluster)
         silent = [f"{node.label}: {node.view.text}" for node in cluster.nodes if node.view and node.view.error]
         raise GossipError(
-            "no node is leader, so that no change can be written" + (f" ({'; '.join(silent)})" if silent else ""),
+            "no node is leader, so no change can be written" + (f" ({'; '.join(silent)})" if silent else ""),
             hint="Run playbook eventstore.cluster.status, and restore the quorum first",
         )
     answering = [node.target for node in cluster.nodes if node.target and node.answers]
@@ -56,7 +56,7 @@ def living(endpoints: t.Sequence[t.Any], tls: ssl.SSLContext | None) -> list[vie
 
 
 def require_reached(cluster: view.ClusterView) -> None:
-    """GossipError where nothing is known of the quorum, with the reason."""
+    """Raise GossipError, with the reason, if it is unknown whether the cluster has quorum."""
     for problem in rules_quorum.no_quorum(cluster):
         if isinstance(problem, Problem) and problem.code == rules_quorum.QUORUM_UNKNOWN:
             raise GossipError.of(problem)
@@ -65,11 +65,14 @@ def require_reached(cluster: view.ClusterView) -> None:
 def operator(
     cluster: view.ClusterView, trust: ssl.SSLContext | None, user: str, password: str
 ) -> t.Callable[[view.ServerView, str], None]:
-    """Sends an empty POST to a node as this user; GossipError where it is refused, or the leader knows no such user."""
+    """Return a function that sends an empty POST to a node as this user.
+
+    Raise GossipError if the leader does not know the user. The function raises it if a node refuses the request.
+    """
 
     def target(node: view.ServerView) -> view.Target:
         if node.target is None:
-            raise GossipError(f"{node.name} is not one of the endpoints", hint="Give the endpoints of all nodes")
+            raise GossipError(f"{node.name} is not one of the endpoints", hint="List all nodes in endpoints")
         return node.target
 
     first = target(t.cast("view.ServerView", cluster.master))
@@ -80,7 +83,7 @@ def operator(
 
 
 def nodes_on(cluster: view.ClusterView, machine: str) -> list[view.ServerView]:
-    """The nodes of a machine; all other nodes than the leader without a machine."""
+    """Return the nodes of a machine or, if ``machine`` is empty, all nodes except the leader."""
     if not machine:
         return [node for node in cluster.nodes if node is not cluster.master]
     found = [node for node in cluster.nodes if node.target and node.target.host == machine]
@@ -91,7 +94,7 @@ def nodes_on(cluster: view.ClusterView, machine: str) -> list[view.ServerView]:
 
 
 def restart_refusal(cluster: view.ClusterView, wanted: t.Sequence[view.ServerView]) -> Problem | None:
-    """Why a restart of the leader would not surely make one of these nodes the leader, for nodes up to 5.x.
+    """Return a problem unless a restart of the leader is sure to elect one of these nodes (up to 5.x).
 
     Of nodes that have all of the log, the one with the highest NodePriority wins: 23 of 23 elections (measured).
     """
@@ -100,18 +103,18 @@ def restart_refusal(cluster: view.ClusterView, wanted: t.Sequence[view.ServerVie
     if not candidates:
         return Problem("no-candidate", "no other node that may be leader is in sync", "Start it, and wait until it is")
     rest = [node for node in others if node not in wanted]
-    if rest and max(map(_priority, candidates)) <= max(map(_priority, rest)):
+    if rest and max(map(_get_priority, candidates)) <= max(map(_get_priority, rest)):
         names = ", ".join(node.name for node in candidates)
         return Problem(
             "no-priority",
-            f"{names} would not surely win the election, as its NodePriority is not the highest of those that are left",
-            "Give NodePriority: 1 to that machine alone, in its eventstore_database_options; then run site, "
+            f"{names} might not win the election: its NodePriority is not the highest among the remaining nodes",
+            "Set NodePriority: 1 in the eventstore_database_options of that machine only; then run site, "
             "rolling_restart, and this again",
         )
     return None
 
 
-def _priority(node: view.ServerView) -> int:
+def _get_priority(node: view.ServerView) -> int:
     return node.own.node_priority if node.own else 0
 
 

@@ -4,7 +4,7 @@
 
 At its first write to a stream after a reset, a projection replaces the metadata of that stream by ``$tb`` and an empty
 ``$acl`` (measured on 24.10.14 and 26.1.0). Nothing prevents that, so the metadata are read before and written again
-afterwards. Only streams that the query names as a plain text can be found, and only with AtomPub.
+afterwards. Only streams that the query names in a string literal can be found, and only with AtomPub.
 """
 
 from __future__ import annotations
@@ -36,43 +36,43 @@ def named_in(query: str) -> list[str]:
 
 
 def read(streams: t.Iterable[str], ask: Ask) -> dict[str, Metadata]:
-    """The metadata of those streams that have something to lose."""
-    found = {stream: _metadata(stream, ask) for stream in streams}
-    return {stream: metadata for stream, metadata in found.items() if _own(metadata)}
+    """Read the metadata of the streams, and return those that a reset would lose."""
+    found = {stream: _read_metadata(stream, ask) for stream in streams}
+    return {stream: metadata for stream, metadata in found.items() if _select_own(metadata)}
 
 
 def shown(saved: t.Mapping[str, Metadata]) -> str:
-    """The streams with their metadata, as an operator would write them again."""
-    return "; ".join(f"{stream} {json.dumps(_own(metadata))}" for stream, metadata in saved.items())
+    """Format the streams with their metadata, as an operator would write them again."""
+    return "; ".join(f"{stream} {json.dumps(_select_own(metadata))}" for stream, metadata in saved.items())
 
 
 def restore(saved: t.Mapping[str, Metadata], ask: Ask, send: t.Callable[[Change], None]) -> dict[str, Metadata]:
-    """Write the metadata of each stream again once the projection has replaced them; those still to be replaced."""
+    """Write each stream's metadata again once the projection has replaced them; return those not replaced yet."""
     waiting = dict(saved)
 
     def restore_replaced() -> dict[str, Metadata]:
         for stream, before in list(waiting.items()):
-            now = _metadata(stream, ask)
+            now = _read_metadata(stream, ask)
             if now != before:
-                event = {"eventId": str(uuid.uuid4()), "eventType": "$metadata", "data": {**now, **_own(before)}}
-                send(Change("POST", _path(stream), [event], "metadata"))
+                event = {"eventId": str(uuid.uuid4()), "eventType": "$metadata", "data": {**now, **_select_own(before)}}
+                send(Change("POST", _build_path(stream), [event], "metadata"))
                 del waiting[stream]
         return waiting
 
     return wait_until(restore_replaced, lambda left: not left, timeout_s=FIRST_WRITE_S).last
 
 
-def _metadata(stream: str, ask: Ask) -> Metadata:
-    answer = ask(_path(stream))
+def _read_metadata(stream: str, ask: Ask) -> Metadata:
+    answer = ask(_build_path(stream))
     return answer if isinstance(answer, dict) else {}
 
 
-def _own(metadata: Metadata) -> Metadata:
+def _select_own(metadata: Metadata) -> Metadata:
     """The metadata without those that the projection has written."""
     return {key: value for key, value in metadata.items() if key != _TRUNCATE_BEFORE and value != {}}
 
 
-def _path(stream: str) -> str:
+def _build_path(stream: str) -> str:
     return f"/streams/{quote(stream, safe='$')}/metadata"
 
 

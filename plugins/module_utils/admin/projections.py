@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Projections that stand still while all nodes are in sync, and how they go on.
+"""Finds projections that are stalled although all nodes are in sync, and enables them again.
 
 Measured on 24.10.14 and 26.1.0: after an election one can be faulted, because its script took too long once, or all
 are, after a leadership of some milliseconds. Both last until someone enables them or another node leads. Every node
@@ -33,7 +33,7 @@ ENABLE = "Run playbook eventstore.cluster.status with -e enable_projections=true
 
 
 class Projection(t.NamedTuple):
-    """``reason``: why it is faulted."""
+    """A projection as the leader lists it. ``reason``: why it is faulted."""
 
     name: str
     status: str
@@ -41,22 +41,22 @@ class Projection(t.NamedTuple):
 
     @property
     def is_faulted(self) -> bool:
-        """Whether it is wanted, and has stopped at an error."""
+        """Tell whether the projection should run, but has stopped at an error."""
         return self.status.startswith("Faulted") and not self.is_disabled
 
     @property
     def is_disabled(self) -> bool:
-        """Whether an operator has stopped it. One with a syntax error stays ``Faulted/Stopped`` then."""
+        """Tell whether an operator has stopped the projection. With a syntax error it stays ``Faulted/Stopped``."""
         return self.status.startswith(("Stopped", "Faulted/Stopped")) and ENABLED not in self.status
 
     @property
     def is_stuck(self) -> bool:
-        """Whether it is enabled, and nodes do not start it. On its way to Running, each passes these in a moment."""
+        """Tell whether the projection is enabled, but not started. A normal start passes these states briefly."""
         return self.status == LOADED or (self.status.startswith("Stopped") and ENABLED in self.status)
 
     @property
     def is_settled(self) -> bool:
-        """Whether it runs, or is not meant to."""
+        """Tell whether the projection runs, or is not meant to."""
         return self.is_disabled or self.status.startswith(("Running", "Completed", "Aborted"))
 
 
@@ -64,7 +64,7 @@ Found = t.Optional[list[Projection]]
 
 
 class Projections:
-    """Those of one cluster, asked at its leader. ``read`` gives None where that gives no answer.
+    """The projections of one cluster, queried at its leader. ``read`` returns None if the leader does not answer.
 
     ``only_system``: the nodes are planned to run system projections only, so the others are left out.
     """
@@ -86,12 +86,12 @@ class Projections:
         return found
 
     def settled(self) -> Found:
-        """The projections; one that does not run in it has not run for ``CONFIRM_S`` under one leader."""
-        found = wait_until(self.read, _all_go_on, timeout_s=CONFIRM_S, longest_pause_s=LONGEST_PAUSE_S).last
-        return found if _all_go_on(found) or self._leads() else None
+        """Return the projections once all run or are disabled, or after ``CONFIRM_S``; None if the leader changed."""
+        found = wait_until(self.read, _are_all_settled, timeout_s=CONFIRM_S, longest_pause_s=LONGEST_PAUSE_S).last
+        return found if _are_all_settled(found) or self._is_still_leader() else None
 
     def enable(self, names: t.Sequence[str]) -> Found:
-        """Enable these again, and give what came of it."""
+        """Enable these projections again, and return the state of all afterwards."""
         for name in names:
             self._admin.change(self._leader, Change("POST", f"/projection/{quote(name)}/command/enable", {}, "enabled"))
         return self.settled()
@@ -99,14 +99,14 @@ class Projections:
     def _get(self, path: str) -> t.Any:
         return self._admin.get([self._leader], path, as_user=False, timeout_s=ANSWER_S)[0]
 
-    def _leads(self) -> bool:
+    def _is_still_leader(self) -> bool:
         result = self._get("/info")
-        state = "" if result.error else str(_field(parse_json(result.body), "state"))
-        return state.lower() in {each.lower() for each in MASTERS}
+        state = "" if result.error else str(_get_field(parse_json(result.body), "state"))
+        return state.lower() in {name.lower() for name in MASTERS}
 
 
 def parse(body: bytes) -> Found:
-    """The answer; None for something else."""
+    """Return the projections in the body of an answer; None if it is no list of projections."""
     try:
         return read(parse_json(body))
     except FormatError:
@@ -114,77 +114,79 @@ def parse(body: bytes) -> Found:
 
 
 def read(answer: object) -> Found:
-    """The same for an answer that is parsed. At first some fields can be missing, never name and status."""
-    listed = _field(answer, "projections")
+    """Return the projections in a parsed answer. At first some fields can be missing, but never name and status."""
+    listed = _get_field(answer, "projections")
     if not isinstance(listed, list):
         return None
-    return [Projection(*(_text(entry, key) for key in ("name", "status", "stateReason"))) for entry in listed]
+    return [Projection(*(_read_text(entry, key) for key in ("name", "status", "stateReason"))) for entry in listed]
 
 
-def _text(entry: object, key: str) -> str:
-    """The field on one line: the reason of a fault has several."""
-    return printable(re.sub(r"[\r\n\t]+", " ", str(_field(entry, key) or "")), 300)
+def _read_text(entry: object, key: str) -> str:
+    """Return a field on one line: the reason of a fault has several."""
+    return printable(re.sub(r"[\r\n\t]+", " ", str(_get_field(entry, key) or "")), 300)
 
 
-def _field(value: object, key: str) -> object:
+def _get_field(value: object, key: str) -> object:
     return value.get(key) if isinstance(value, dict) else None
 
 
-def _all_go_on(found: Found) -> bool:
+def _are_all_settled(found: Found) -> bool:
     return found is not None and all(projection.is_settled for projection in found)
 
 
 def problems(found: Found, enabled: t.Collection[str] = ()) -> t.Iterator[Problem]:
-    """What stands still. ``enabled``: those that stood still and were enabled again."""
+    """Yield a problem for each stalled projection. ``enabled``: those that were stalled and were enabled again."""
     if found is None:
         yield Problem(
             "projections-unknown",
-            f"the leader gave no steady answer about projections within {CONFIRM_S:g} s",
-            "That is normal for a minute after an election: check again. If it stays, run playbook "
+            f"the leader gave no stable answer about projections within {CONFIRM_S:g} s",
+            "That is normal for a minute after an election: check again. If it persists, run playbook "
             "eventstore.cluster.move_leader",
         )
         return
-    faulted = [each for each in found if each.is_faulted]
-    stopped = [each.name for each in faulted if ALL_STOPPED in each.reason]
+    faulted = [projection for projection in found if projection.is_faulted]
+    stopped = [projection.name for projection in faulted if ALL_STOPPED in projection.reason]
     if stopped:
         yield Problem(
-            "projections-faulted", f"{', '.join(stopped)} stand still since an election: {ALL_STOPPED}", ENABLE
+            "projections-faulted", f"{', '.join(stopped)} are stalled since an election: {ALL_STOPPED}", ENABLE
         )
-    for each in faulted:
-        if each.name not in stopped:
+    for projection in faulted:
+        if projection.name not in stopped:
             yield Problem(
-                "projections-faulted", f"{each.name} is {each.status}: {each.reason or 'no reason given'}", _hint(each)
+                "projections-faulted",
+                f"{projection.name} is {projection.status}: {projection.reason or 'no reason given'}",
+                _advise_on_fault(projection),
             )
     yield from (
-        _not_started(projection) for projection in found if not (projection.is_settled or projection.is_faulted)
+        _report_not_started(projection) for projection in found if not (projection.is_settled or projection.is_faulted)
     )
-    again = [each.name for each in found if each.name in enabled and not each.is_faulted]
+    again = [projection.name for projection in found if projection.name in enabled and not projection.is_faulted]
     if again:
         yield Problem(
             "projections-enabled",
-            f"enabled again: {', '.join(again)}, which stood still since an election",
+            f"enabled again: {', '.join(again)}, which had stalled after an election",
             "If this comes back, set a larger ProjectionExecutionTimeout",
         )
 
 
-def _not_started(projection: Projection) -> Problem:
+def _report_not_started(projection: Projection) -> Problem:
     text = f"{projection.name} is {projection.status} after {CONFIRM_S:g} s, neither running nor stopped"
     if not projection.is_stuck:
         return Problem(
             "projections-unknown",
             text,
-            "That is normal for a minute after an election: check again. If it stays, run playbook "
+            "That is normal for a minute after an election: check again. If it persists, run playbook "
             "eventstore.cluster.move_leader",
         )
     hint = (
-        "Check that RunProjections is All. Then give it a checkpoint_unhandled_bytes_threshold that is at least its "
+        "Check that RunProjections is All. Then set its checkpoint_unhandled_bytes_threshold to at least its "
         "checkpoint_handled_threshold, with playbook eventstore.cluster.definitions, before the next election"
     )
     return Problem("projections-stuck", text, way_out(projection.name) if projection.status == LOADED else hint)
 
 
 def way_out(name: str) -> str:
-    """What to do for a projection that stays ``Loaded`` (seen to work on 26.1.0)."""
+    """Return the hint for a projection that stays ``Loaded`` (seen to work on 26.1.0)."""
     return (
         f"Its stored thresholds are wrong. Append the last event of the stream $projections-{name} again, with the "
         "same type and a checkpointUnhandledBytesThreshold of at least checkpointHandledThreshold. Then run playbook "
@@ -192,7 +194,7 @@ def way_out(name: str) -> str:
     )
 
 
-def _hint(projection: Projection) -> str:
+def _advise_on_fault(projection: Projection) -> str:
     if "took too long" in projection.reason:
         return f"{ENABLE}. If it comes back, set a larger ProjectionExecutionTimeout"
     return f"Correct its script or the events that it fails at. {ENABLE}"

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Continuous projections as they shall be: their query, their settings, and whether they run.
+"""Defines continuous projections: their query, their settings, and whether they run.
 
 Statuses and requests were measured on 24.10.14 and 26.1.0, and read in the source of the versions from 3.4.0 on. A
 node stops a projection with a changed query, and starts it from its last checkpoint. Checkpoints of ``$all`` and of
@@ -82,26 +82,26 @@ class Query(Definition):
             if self.name in SYSTEM:
                 raise self.refusal("a system projection cannot be removed", "To stop it, write state: disabled")
         if "query" in self.given:
-            self.given["query"] = _lines(self.given["query"])
+            self.given["query"] = _normalise(self.given["query"])
             if not COMMENT.sub("", self.given["query"]).strip():
                 problem = f"{f'the file {file}' if file else 'the query'} has no JavaScript"
-                raise self.refusal(problem, "Give the query; to keep the one that the projection has, leave it out")
+                raise self.refusal(problem, "Write the query, or leave it out to keep the current one")
         for name in filter(self.given.__contains__, SETTINGS):
             least = LEAST.get(name, 0)
             if self.given[name] < least:
                 raise self.refusal(f"{name} is {self.given[name]}", f"Set it to {least} or more")
 
     def look(self, leader: Leader) -> State | None:
-        """A projection that is being removed can go between any two of the requests."""
+        """Read the projection; None if it is gone, which can happen between any two requests during a removal."""
         query = leader.ask(f"{self._path}/query?config=yes")
-        settings = self._settings(leader) if self.given.keys() & SETTINGS.keys() else {}
-        state = None if query is None else self._status(leader)
+        settings = self._read_settings(leader) if self.given.keys() & SETTINGS.keys() else {}
+        state = None if query is None else self._read_status(leader)
         if state is None or settings is None:
             return None
-        found = {"state": state, "emit": query.get("emitEnabled", False), "query": _lines(query.get("query") or "")}
+        found = {"state": state, "emit": query.get("emitEnabled", False), "query": _normalise(query.get("query") or "")}
         return {**found, **settings}
 
-    def _settings(self, leader: Leader) -> State | None:
+    def _read_settings(self, leader: Leader) -> State | None:
         config = leader.ask(f"{self._path}/config")
         if config is None and leader.ask(f"{OF_THE_SYSTEM}/config") is None:
             raise self.refusal(
@@ -109,8 +109,8 @@ class Query(Definition):
             )
         return None if config is None else {name: config.get(camel(name)) for name in SETTINGS}
 
-    def _status(self, leader: Leader) -> str | None:
-        """``present`` if it runs, ``disabled``, the status of one that should run and does not; None if it is gone."""
+    def _read_status(self, leader: Leader) -> str | None:
+        """Return ``present`` if the projection runs, ``disabled``, None if it is gone, or else its status."""
         found = wait_until(
             lambda: projections.read(leader.ask(f"{self._path}/statistics")),
             lambda found: not found or LASTING.match(found[0].status) is not None,
@@ -125,7 +125,8 @@ class Query(Definition):
     def check(self, leader: Leader, found: State | None) -> None:
         if found and found["state"] == projections.LOADED:
             raise self.refusal(
-                "it is Loaded, in which nodes neither start, change nor remove it", projections.way_out(self.name)
+                "it is Loaded, a status in which nodes do not start, change or remove it",
+                projections.way_out(self.name),
             )
         if self.state == ABSENT:
             return
@@ -158,9 +159,11 @@ class Query(Definition):
             )
         if writes:
             again = (
-                "A run that succeeds writes these metadata again; those of other streams" if self._saved else "These"
+                "A successful run restores the metadata shown. Set those of other streams"
+                if self._saved
+                else "Set them"
             )
-            self.warnings.append(f"{loss}. {again} you have to set again yourself")
+            self.warnings.append(f"{loss}. {again} again yourself")
 
     def finish(self, leader: Leader) -> None:
         waiting = outputs.restore(self._saved, leader.ask, leader.send)
@@ -184,58 +187,75 @@ class Query(Definition):
 
     def changes(self, found: State | None) -> list[Change]:
         if self.state == ABSENT:
-            if found is None:
-                return []
-            # Another projection of this name passes over old checkpoints. If nodes from 4.0 on had to delete those of a
-            # projection that emits and reads several streams, its removal would never end. What it has emitted stays.
-            path = f"{self._path}?deleteCheckpointStream={_yes(not found['emit'])}"
-            gone = Change("DELETE", path, None, "removed")
-            return [*self._command("disable", found["state"] != DISABLED), gone]
+            return [] if found is None else self._plan_removal(found)
         if found is None:
-            return [self._creation()]
-        has_settings = self.differs(found, *SETTINGS)
-        begins_again = self._may_reset and self._needs_reset(found)
-        pauses = has_settings or begins_again
-        is_on, shall_be_on = found["state"] != DISABLED, self.state == PRESENT
-        if shall_be_on and found["state"].startswith("Stopped") and not has_settings:
+            return [self._plan_creation()]
+        return self._plan_update(found)
+
+    def _plan_removal(self, found: State) -> list[Change]:
+        # Another projection of this name passes over old checkpoints. If nodes from 4.0 on had to delete those of a
+        # projection that emits and reads several streams, its removal would never end. What it has emitted stays.
+        path = f"{self._path}?deleteCheckpointStream={_format_flag(not found['emit'])}"
+        removal = Change("DELETE", path, None, "removed")
+        return [*self._build_command("disable", found["state"] != DISABLED), removal]
+
+    def _plan_update(self, found: State) -> list[Change]:
+        """Return the requests for an existing projection: stop, reset, edit and start it, each only if needed."""
+        has_new_settings = self.differs(found, *SETTINGS)
+        resets = self._may_reset and self._needs_reset(found)
+        pauses = has_new_settings or resets
+        is_on = found["state"] != DISABLED
+        shall_be_on = self.state == PRESENT
+        if shall_be_on and found["state"].startswith("Stopped") and not has_new_settings:
             raise self.refusal(
                 "it is enabled, and nodes do not start it",
-                f"{RUN_ALL}. If that is set, give {HANDLED} and {UNHANDLED}, the latter at least as large",
+                f"{RUN_ALL}. If it is All already, set {HANDLED}, and {UNHANDLED} to at least as much",
             )
-        made = self._command("disable", is_on and (pauses or not shall_be_on))
-        made += self._command("reset", begins_again)
+        changes = self._build_command("disable", is_on and (pauses or not shall_be_on))
+        changes += self._build_command("reset", resets)
+        changes += self._plan_edits(found)
+        needs_restart = found["state"] != PRESENT and not changes
+        return changes + self._build_command("enable", shall_be_on and (pauses or not is_on or needs_restart))
+
+    def _plan_edits(self, found: State) -> list[Change]:
+        """Return the requests that write the query and the settings, if they differ."""
         wanted = {**found, **self.given}
+        edits = []
         changed = [name for name in ("query", "emit") if self.differs(found, name)]
         if changed:
-            path = f"{self._path}/query?emit={_yes(wanted['emit'])}"
-            made.append(Change("PUT", path, wanted["query"], ", ".join(changed)))
-        if has_settings:
+            path = f"{self._path}/query?emit={_format_flag(wanted['emit'])}"
+            edits.append(Change("PUT", path, wanted["query"], ", ".join(changed)))
+        if self.differs(found, *SETTINGS):
             body = {camel(name): wanted[name] for name in SETTINGS if wanted.get(name) is not None}
-            made.append(Change("PUT", f"{self._path}/config", {**body, "emitEnabled": wanted["emit"]}, "settings"))
-        starts = shall_be_on and (pauses or not is_on or (found["state"] != PRESENT and not made))
-        return made + self._command("enable", starts)
+            edits.append(Change("PUT", f"{self._path}/config", {**body, "emitEnabled": wanted["emit"]}, "settings"))
+        return edits
 
-    def _command(self, command: str, is_needed: bool) -> list[Change]:
+    def _build_command(self, command: str, is_needed: bool) -> list[Change]:
         words = {"disable": "stopped", "enable": "started", "reset": "starts again from the first event"}
         path = f"{self._path}/command/{command}"
         return [Change("POST", path, {}, words[command])] if is_needed else []
 
-    def _creation(self) -> Change:
+    def _plan_creation(self) -> Change:
         if not self.given.get("query"):
             raise self.refusal("there is no such projection yet, and a new one needs a query", "Set file or query")
         # One with settings gets them before it starts.
         is_on = self.state == PRESENT and not self.given.keys() & SETTINGS.keys()
-        options = {"name": self.name, "type": "JS", "enabled": _yes(is_on), "emit": _yes(self.given.get("emit"))}
+        options = {
+            "name": self.name,
+            "type": "JS",
+            "enabled": _format_flag(is_on),
+            "emit": _format_flag(self.given.get("emit")),
+        }
         path = f"/projections/continuous?{urlencode(options, quote_via=quote)}"
         return Change("POST", path, self.given["query"], "created")
 
     def _needs_reset(self, found: State) -> bool:
-        """Whether the query does not fit its checkpoints. An empty query has none, so it tells nothing of them."""
+        """Tell whether the new query does not fit the checkpoints. An empty stored query says nothing about them."""
         query = str(self.given.get("query", found["query"]))
         return NO_WAY_ON in found["state"] or bool(found["query"] and _reads_all(query) != _reads_all(found["query"]))
 
 
-def _lines(text: str) -> str:
+def _normalise(text: str) -> str:
     """The text without what editors and YAML change. Nodes drop a byte order mark, and keep all other characters."""
     return re.sub(r"\r\n?", "\n", text.lstrip("\ufeff")).strip()
 
@@ -244,7 +264,7 @@ def _reads_all(query: str) -> bool:
     return ALL_EVENTS.search(COMMENT.sub("", query)) is not None
 
 
-def _yes(value: object) -> str:
+def _format_flag(value: object) -> str:
     return "yes" if value else "no"
 
 

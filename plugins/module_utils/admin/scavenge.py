@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""One scavenge of one node, from its machine: is there space, is it begun, how has it ended.
+"""Scavenges one node from its machine: checks the space, starts the scavenge, and waits for its result.
 
 A node scavenges itself alone, one run at a time. What it says of a run differs with its version (measured on 3.4.0,
 4.1.4, 5.0.11, 23.10.6, 24.10.4 and 26.1.0); a run that a restart has cut off does not go on by itself on any.
@@ -48,24 +48,24 @@ _RESULTS = {"InProgress": RUNNING, "Success": SUCCESS, "Stopped": STOPPED}
 _END_LINE, _ERROR_LINE = b"scavenging: total time taken", b"scavenging: error while scavenging"
 
 
-def _log_sizes(directory: Path) -> dict[Path, int]:
-    """The log files of the last days, as a run can go on over midnight, no matter how the files of a day are named."""
+def _measure_logs(directory: Path) -> dict[Path, int]:
+    """Return the sizes of all recent log files, whatever their names: a scavenge can run past midnight."""
     recent = time.time() - 2 * 24 * 3600
     files = {path: path.stat() for path in directory.rglob("*") if path.suffix in (".log", ".json") and path.is_file()}
     return {path: status.st_size for path, status in files.items() if status.st_mtime > recent}
 
 
-def _said_since(directory: Path, sizes: t.Mapping[Path, int]) -> bytes:
-    """What the node has said of scavenges since its log files had these sizes, in lower case."""
-    said = b""
-    for path in _log_sizes(directory):
+def _read_log_since(directory: Path, sizes: t.Mapping[Path, int]) -> bytes:
+    """Return the log lines about scavenges, in lower case, written since the log files had these sizes."""
+    lines = b""
+    for path in _measure_logs(directory):
         with path.open("rb") as stream:
             stream.seek(sizes.get(path, 0))
-            said += b"".join(line.lower() for line in stream if b"SCAVENGING:" in line)
-    return said
+            lines += b"".join(line.lower() for line in stream if b"SCAVENGING:" in line)
+    return lines
 
 
-def _largest_file(directory: Path) -> int:
+def _measure_largest_file(directory: Path) -> int:
     """The size of the largest table of an index: a scavenge writes each anew beside the old one, one at a time."""
     sizes = [0]
     for path in directory.glob("*"):
@@ -75,7 +75,7 @@ def _largest_file(directory: Path) -> int:
 
 
 class Scavenge:
-    """``data``, ``log``: the node's directories on this machine. ``notes``: for the operator."""
+    """The scavenge of one node. ``data``, ``log``: its directories on this machine. ``notes``: for the operator."""
 
     def __init__(self, node: Target, admin: Admin, data: str, log: str) -> None:
         self._traits = server_traits.traits(admin.version)
@@ -90,8 +90,8 @@ class Scavenge:
     # -- before ------------------------------------------------------------------------------------------------------
 
     def require_space(self, index: Path) -> None:
-        """ServiceError where the file system of the data, or that of the directory ``index``, is too full."""
-        tables = _largest_file(index) * 11 // 10 if self._traits.scavenges_index else 0
+        """Raise ServiceError if the file system of the data, or that of the directory ``index``, is too full."""
+        tables = _measure_largest_file(index) * 11 // 10 if self._traits.scavenges_index else 0
         if not tables:
             self._require_free(self._data, NEEDED_BYTES, "new chunks")
         elif index.stat().st_dev == self._data.stat().st_dev:
@@ -101,38 +101,38 @@ class Scavenge:
             self._require_free(index, tables, "new tables of the index")
 
     def _require_free(self, directory: Path, needed: int, purpose: str) -> None:
-        found = os.statvfs(directory)
-        free = found.f_bavail * found.f_frsize
+        space = os.statvfs(directory)
+        free = space.f_bavail * space.f_frsize
         if free < needed:
-            raise self._refusal(
+            raise self._build_refusal(
                 f"{free // 2**20} MiB are free in {directory}, and {needed // 2**20} MiB are needed for {purpose} "
                 "next to the old ones",
                 "Add space first: a node whose disk is full exits",
             )
 
     def require_chunk_size(self) -> None:
-        """ServiceError where this version would free nothing and report success."""
+        """Raise ServiceError if this version would free nothing and report success."""
         if self._traits.scavenges_any_chunk_size:
             return
         options = self._admin.ask(self._node, "/info/options")
-        size = next((each["value"] for each in options if each["name"] == "ChunkSize"), "")
+        size = next((option["value"] for option in options if option["name"] == "ChunkSize"), "")
         if size not in ("", str(CHUNK_BYTES)):
-            raise self._refusal(
+            raise self._build_refusal(
                 f"it runs with ChunkSize {size}, with which {self._admin.version} looks at the first chunks, frees "
                 "nothing and reports success",
                 "Upgrade to 25.0 or later first. Do not change the ChunkSize of a database",
             )
 
-    def _refusal(self, problem: str, hint: str) -> ServiceError:
+    def _build_refusal(self, problem: str, hint: str) -> ServiceError:
         return ServiceError(f"not scavenged: {problem}", where=self._node.name, hint=hint)
 
     # -- a run -------------------------------------------------------------------------------------------------------
 
     def run(self, keep: t.Callable[[], None], *, sync_only: bool = False) -> str:
-        """Remove what was deleted until now; how the scavenge ended. With real data, that can take hours.
+        """Scavenge what was deleted until now, and return the outcome. With real data, that can take hours.
 
-        ``keep`` is called until then. ``sync_only``: only up to the last scavenge point, which another node has just
-        written.
+        ``keep`` is called repeatedly meanwhile. ``sync_only``: only up to the last scavenge point, which another node
+        has just written.
         """
         if not self._traits.scavenge_points:
             return self._run(PATH, keep)
@@ -156,7 +156,7 @@ class Scavenge:
                 look, lambda seen: seen != RUNNING, timeout_s=float("inf"), longest_pause_s=POLL_S
             ).last
             if outcome == STOPPED and self._has_waited:
-                raise self._refusal(
+                raise self._build_refusal(
                     "the scavenge that was under way was stopped, and none was started", "Run this again"
                 )
             if self._traits.scavenge_points and outcome in (SUCCESS, ENDED):
@@ -166,17 +166,17 @@ class Scavenge:
                     continue
             if outcome != CUT_OFF:
                 return outcome
-            self.notes.append("a restart of the node ended the scavenge, which does not continue without a new start")
+            self.notes.append("a restart of the node interrupted the scavenge, which needs a new start")
         return CUT_OFF
 
     def _begin(self, path: str) -> None:
         self._process, self._seen = self._ask_process(), time.monotonic()
-        self._log_sizes = _log_sizes(self._log)
+        self._log_sizes = _measure_logs(self._log)
         is_running = self._traits.scavenge == server_traits.BY_LOG and self._has_temporary_file()
         answer = self._admin.send("POST", self._node, path)
         is_running = is_running or answer.status == 400
         if not is_running and answer.status != 200:
-            raise self._refusal(f"HTTP status {answer.status}", "Read the log of the node")
+            raise self._build_refusal(f"HTTP status {answer.status}", "Read the log of the node")
         self._has_waited = is_running
         if is_running:
             self.notes.append("a scavenge was under way, so this run has waited for that one")
@@ -192,23 +192,23 @@ class Scavenge:
                 raise ServiceError(
                     f"the node has not answered for {BACK_S:g} s: {error.problem}",
                     where=self._node.name,
-                    hint="The scavenge ends with the node. Read its log, start the node, and run this again",
+                    hint="A scavenge stops when its node exits. Read its log, start the node, and run this again",
                 ) from None
             return RUNNING
         if process != self._process:
             return CUT_OFF
         if self._traits.scavenge == server_traits.BY_LOG:
-            return self._look_at_files(now)
+            return self._read_outcome_from_files(now)
         self._seen = now
         if self._traits.scavenge == server_traits.BY_CURRENT:
             return RUNNING if self._id and self.current() == self._id else ENDED
         last = self._admin.ask(self._node, f"{PATH}/last")
         return _RESULTS.get(last["scavengeResult"], FAILED) if last["scavengeId"] == self._id else ENDED
 
-    def _look_at_files(self, now: float) -> str:
-        said = _said_since(self._log, self._log_sizes)
-        if _ERROR_LINE in said or _END_LINE in said:
-            return FAILED if _ERROR_LINE in said else SUCCESS
+    def _read_outcome_from_files(self, now: float) -> str:
+        lines = _read_log_since(self._log, self._log_sizes)
+        if _ERROR_LINE in lines or _END_LINE in lines:
+            return FAILED if _ERROR_LINE in lines else SUCCESS
         if self._has_temporary_file():
             self._seen = now
         return RUNNING if now - self._seen < QUIET_S else ENDED
@@ -223,18 +223,20 @@ class Scavenge:
     # -- its end -----------------------------------------------------------------------------------------------------
 
     def current(self) -> str:
-        """The id of the run that is under way, empty if there is none; ServiceError where nodes do not say it."""
-        said = None if self._traits.scavenge == server_traits.BY_LOG else self._admin.ask(self._node, f"{PATH}/current")
-        if said is None:  # also with DisableAdminUi
+        """Return the id of the running scavenge, empty if there is none; ServiceError if the node does not say."""
+        answer = (
+            None if self._traits.scavenge == server_traits.BY_LOG else self._admin.ask(self._node, f"{PATH}/current")
+        )
+        if answer is None:  # also with DisableAdminUi
             raise ServiceError(
                 f"{self._admin.version} does not say which scavenge runs, so it cannot be stopped",
                 where=self._node.name,
                 hint="Wait for it, or restart the node: the old chunks stay as they are",
             )
-        return str(said["scavengeId"] or "")
+        return str(answer["scavengeId"] or "")
 
     def stop(self) -> bool:
-        """Stop what runs, and return when it has ended; whether there was something to stop."""
+        """Stop the running scavenge and wait for its end. Return whether one was running."""
         scavenge = self.current()
         if not scavenge:
             return False
@@ -249,7 +251,7 @@ class Scavenge:
         return True
 
     def _ask_process(self) -> object:
-        """What changes with a restart. None with DisableStatsOnHttp, where a restart is not seen."""
+        """Return the node's start time and pid; None with DisableStatsOnHttp, which hides a restart."""
         stats = self._admin.ask(self._node, "/stats")
         return stats and (stats["proc"].get("startTime"), stats["proc"]["id"])
 

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""The default rights of streams, and persistent subscriptions to them, as they shall be.
+"""Defines the default ACL of streams, and persistent subscriptions.
 
-Read in the source of 3.4.0 to 26.1. Measured on 3.4.0: the stream ``$settings``, whose last event has the default
-rights, is 404 until it is first written, and only administrators read and write it.
+Read in the source of 3.4.0 to 26.1. Measured on 3.4.0: the stream ``$settings``, whose last event has the default ACL,
+is 404 until it is first written, and only administrators read and write it.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ SETTINGS_STREAM = "/streams/$settings"
 POLICY_STREAM = "/streams/$authorization-policy-settings"
 EVERYONE, ADMINS = "$all", "$admins"
 RIGHTS = {"read": "$r", "write": "$w", "delete": "$d", "read_metadata": "$mr", "write_metadata": "$mw"}
-# The option, the server's name for it, and who has all rights in a new database.
+# The option, the server's name for it, and who has all permissions in a new database.
 STREAMS = {"user_streams": ("$userStreamAcl", EVERYONE), "system_streams": ("$systemStreamAcl", ADMINS)}
 # The server's name -> the option.
 SERVER_NAMES = {
@@ -77,12 +77,12 @@ SUBSCRIPTION: dict[str, dict[str, t.Any]] = {
 
 
 class DefaultAcl(Definition):
-    """The default rights of all streams."""
+    """The default ACL of all streams."""
 
     kind = "default ACL"
     needs = (
         "atomPub",
-        "nodes from 20.6 on show and take the default ACL only with EnableAtomPubOverHttp",
+        "nodes from 20.6 on show and accept the default ACL only with EnableAtomPubOverHttp",
         "Set it to true in eventstore_database_options, and run playbook eventstore.cluster.rolling_restart",
     )
 
@@ -96,11 +96,11 @@ class DefaultAcl(Definition):
         }
 
     def look(self, leader: Leader) -> State | None:
-        last = _last_event(leader, SETTINGS_STREAM)
+        last = _read_last_event(leader, SETTINGS_STREAM)
         found: State = {}
         for streams, (acl, owner) in STREAMS.items():
             rights = last[acl] if isinstance(last.get(acl), dict) else {}
-            found |= {f"{streams}.{right}": _listed(rights.get(key), owner) for right, key in RIGHTS.items()}
+            found |= {f"{streams}.{right}": _list_names(rights.get(key), owner) for right, key in RIGHTS.items()}
         return found
 
     def check(self, leader: Leader, found: State | None) -> None:
@@ -109,13 +109,13 @@ class DefaultAcl(Definition):
                 "nodes that run with Insecure have no users, and enforce no ACL",
                 "Set eventstore_tls to certificates, or remove eventstore_default_acl",
             )
-        self.warnings += _open_through_metadata({**(found or {}), **self.given})
-        self.warnings += self._unknown_names(leader)
+        self.warnings += _warn_about_metadata_writers({**(found or {}), **self.given})
+        self.warnings += self._warn_about_unknown_names(leader)
         has_policies = server_traits.has(leader.version, "24.10.0")
-        if has_policies and _last_event(leader, POLICY_STREAM).get("streamAccessPolicyType", "acl") != "acl":
+        if has_policies and _read_last_event(leader, POLICY_STREAM).get("streamAccessPolicyType", "acl") != "acl":
             self.warnings.append("$authorization-policy-settings turns stream policies on, so nodes enforce no ACL")
 
-    def _unknown_names(self, leader: Leader) -> t.Iterator[str]:
+    def _warn_about_unknown_names(self, leader: Leader) -> t.Iterator[str]:
         listed = leader.ask("/users/")
         if listed is None:  # another program has the users
             return
@@ -140,7 +140,7 @@ class DefaultAcl(Definition):
         return [Change("POST", SETTINGS_STREAM, [event], ", ".join(changed))]
 
 
-def _last_event(leader: Leader, stream: str) -> dict[str, t.Any]:
+def _read_last_event(leader: Leader, stream: str) -> dict[str, t.Any]:
     """The data of the last event; empty if they are no JSON object, for which nodes use their defaults."""
     page = leader.ask(f"{stream}?embed=tryharder")  # also the data of an event that is not marked as JSON
     data = page["entries"][0].get("data") if page and page["entries"] else None
@@ -151,14 +151,14 @@ def _last_event(leader: Leader, stream: str) -> dict[str, t.Any]:
     return found if isinstance(found, dict) else {}
 
 
-def _listed(who: object, default: str) -> list[str]:
+def _list_names(who: object, default: str) -> list[str]:
     if isinstance(who, list):
         return sorted(map(str, who))
     return [who if isinstance(who, str) else default]
 
 
-def _open_through_metadata(acl: State) -> t.Iterator[str]:
-    """Who may write the metadata of a stream can give it an ACL of its own, or truncate it (measured)."""
+def _warn_about_metadata_writers(acl: State) -> t.Iterator[str]:
+    """Warn about users who may write metadata: they can give a stream its own ACL, or truncate it (measured)."""
     for streams in STREAMS:
         may_change = set(acl[f"{streams}.write_metadata"]) - {ADMINS}
         rights = {right: acl[f"{streams}.{right}"] for right in ("read", "write", "delete")}
@@ -183,7 +183,7 @@ class Subscription(Definition):
         self._takes_zero = True
         if stream == "$all":
             raise self.refusal(
-                "nodes take persistent subscriptions to $all over gRPC only",
+                "nodes accept persistent subscriptions to $all over gRPC only",
                 "Remove the entry, and create this one with a client",
             )
         for name, value in self.given.items():
@@ -220,7 +220,7 @@ class Subscription(Definition):
         lost = [name for name, value in wanted.items() if value == 0 and name not in ZEROS]
         if lost and not self._takes_zero:
             raise self.refusal(
-                f"nodes up to 5.x would set {lost[0]} to its default, as they do not take 0 over HTTP",
+                f"nodes up to 5.x would set {lost[0]} to its default, as they do not accept 0 over HTTP",
                 f"Set {lost[0]} to another value, or change the subscription with a client",
             )
         if found and "max_subscriber_count" not in wanted:

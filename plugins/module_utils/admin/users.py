@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""The users of a cluster: how they are, how they shall be, and the requests in between.
+"""Compares the wanted users with those of a cluster, and sends the requests that change them.
 
 Every change writes an event, also one that changes nothing, and nodes take up to 1.4 s to accept a new password and to
 refuse the old one (measured on 3.4.0 to 26.1.0). So nodes are asked first, and all of them afterwards.
@@ -44,7 +44,7 @@ GONE: State = {"state": ABSENT}
 
 @dataclass(frozen=True)
 class Wanted:
-    """A user as it shall be. None: as it is, and for a new user its name, and no groups."""
+    """A user as it should be. A field that is None stays as it is; a new user gets its name, and no groups."""
 
     name: str
     password: str | None = field(default=None, repr=False)
@@ -57,7 +57,7 @@ class Wanted:
         return f"/users/{in_path(self.name, 'users')}"
 
     def after(self, found: State) -> State:
-        """The user as it shall be, in the form of what was ``found``."""
+        """Return the wanted state of the user, in the form of ``found``."""
         if self.state == ABSENT:
             return GONE
         shall = {"full_name": self.name, "groups": [], **found, "state": self.state}
@@ -69,7 +69,7 @@ class Wanted:
 
 
 def read(entries: t.Sequence[t.Mapping[str, t.Any]], admin: str) -> list[Wanted]:
-    """The users that a task asks for, ``admin`` being who changes them; ConfigError where that would lock one out."""
+    """Return the users that a task asks for; ConfigError if one is invalid, or ``admin`` would be locked out."""
     found: dict[str, Wanted] = {}
     for number, entry in enumerate(entries, start=1):
         user = Wanted(**entry)
@@ -79,7 +79,7 @@ def read(entries: t.Sequence[t.Mapping[str, t.Any]], admin: str) -> list[Wanted]
         in_path(user.name, where)
         if user.password == "":
             raise ConfigError(
-                "the password is empty, and nodes would take it", where=where, hint="Give one, or leave password out"
+                "the password is empty, and nodes would accept it", where=where, hint="Set one, or leave password out"
             )
         if user.name in found:
             raise ConfigError("this user is listed twice", where=where, hint="Remove one of the entries")
@@ -94,7 +94,7 @@ def read(entries: t.Sequence[t.Mapping[str, t.Any]], admin: str) -> list[Wanted]
 
 
 def require_readable(wanted: t.Iterable[Wanted], versions: t.Iterable[str]) -> None:
-    """ConfigError for a name or a password with which no one could log in: nodes store it, and cannot read it."""
+    """Raise ConfigError for a name or a password that nodes store, but cannot read at a login."""
     for version in dict.fromkeys(versions):
         unread = server_traits.traits(version).unread_in_passwords
         for user in wanted:
@@ -109,7 +109,7 @@ def require_readable(wanted: t.Iterable[Wanted], versions: t.Iterable[str]) -> N
 
 
 def changes(wanted: Wanted, found: State) -> list[Change]:
-    """The requests to a node that has the user as ``found``."""
+    """Return the requests that turn the user from ``found`` into ``wanted``."""
     shall, made = wanted.after(found), []
     if shall == found:
         return []
@@ -153,9 +153,10 @@ class Users:
         return self._admin
 
     def log_in(self) -> bool:
-        """Whether the nodes know the administrator with this password; False if with the default one, used from now on.
+        """Return True if the nodes accept the administrator's password, False if they accept the default password.
 
-        GossipError if with neither. Two requests at most: a password is not guessed.
+        The accepted one is used from now on; GossipError if neither is. Two requests at most: a password is not
+        guessed.
         """
         master, given = self._targets[0], self._admin
         if given.knows_password(master):
@@ -166,20 +167,21 @@ class Users:
         return False
 
     def bring(self, wanted: t.Sequence[Wanted], *, check: bool) -> dict[str, t.Any]:
-        """Change what differs, after a check of all users; the result of es_user. ``check``: only say it."""
+        """Check all users, then change those that differ, unless ``check``. Return the result of es_user."""
         before, after, lines, steps = {}, {}, [], []
         last_with_password = {user.name: user for user in wanted if user.password}
         for user in wanted:
             if user.password and user is not last_with_password[user.name]:  # the administrator, who is also listed
                 continue
-            found = self._look(user, self._targets[0])
+            found = self._read_user(user, self._targets[0])
             made = changes(user, found)
             if made:
                 lines.append(f"{user.name}: {', '.join(change.text for change in made)}")
                 before[user.name], after[user.name] = found, user.after(found)
                 steps.append((user, made))
-        for user, made in () if check else steps:
-            self._change(user, made)
+        if not check:
+            for user, made in steps:
+                self._change(user, made)
         safe = {name for name, user in after.items() if check and (user["state"] != PRESENT or "password" in user)}
         return {
             "changed": bool(lines),
@@ -192,7 +194,7 @@ class Users:
             "diff": {"before": before, "after": after},
         }
 
-    def _look(self, wanted: Wanted, target: Target) -> State:
+    def _read_user(self, wanted: Wanted, target: Target) -> State:
         """The user as a node has it; ``password`` is there if it does not accept the wanted one."""
         answer = self._admin.ask(target, wanted.path)
         if answer is None:
@@ -222,12 +224,12 @@ class Users:
             raise GossipError(
                 f"user {wanted.name} was changed, but {AGREE_S:g} s later these nodes do not know it: "
                 f"{', '.join(late)}",
-                hint="Run playbook eventstore.cluster.status: do they copy the log of the leader?",
+                hint="Run playbook eventstore.cluster.status, and check that they replicate from the leader",
             )
 
     def _is_late(self, wanted: Wanted, target: Target) -> bool:
         try:
-            found = self._look(wanted, target)
+            found = self._read_user(wanted, target)
         except GossipError:
             return True
         return found != wanted.after(found)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Which node a backup is made of, and whether one can be restored."""
+"""Chooses the node to back up, and decides whether a backup can be restored."""
 
 from __future__ import annotations
 
@@ -39,10 +39,10 @@ def choose(gossip: ClusterFacts, hosts: t.Collection[str]) -> MemberFacts:
 
 
 def found(backups: Store, name: str) -> Backup:
-    """The backup; ServiceError with those that are there if it is not."""
+    """Return the backup of this name; if there is none, raise ServiceError with the names of the others."""
     backup = backups.find(name)
     if backup is None:
-        there = ", ".join(each.name for each in backups.all()) or "none"
+        there = ", ".join(entry.name for entry in backups.all()) or "none"
         copy = "No other machine of the play has it, nor the directory eventstore_backup_fetch of the controller"
         raise ServiceError(
             f"{f'there is no backup {name}' if name else 'no backup was named'}. This machine has: {there}",
@@ -53,19 +53,20 @@ def found(backups: Store, name: str) -> Backup:
 
 
 def require_restorable(cluster: ClusterView, host: str, position: int) -> None:
-    """ServiceError unless a node of this machine that starts with a log up to ``position`` keeps it.
+    """Raise ServiceError unless a node of this machine would keep a restored log that goes up to ``position``.
 
-    Either no server of the cluster runs, and all nodes get the same backup; or the others lead, and go further.
+    Either no server of the cluster runs, and all nodes get the same backup; or the other nodes have a leader whose log
+    is at least as long.
     """
     servers = [*cluster.managers, *cluster.nodes]
-    running = [each for each in servers if each.answers]
+    running = [server for server in servers if server.answers]
     if cluster.has_quorum:  # a manager starts its node as soon as it can
-        running = [each for each in running if each.target and each.target.host == host]
+        running = [server for server in running if server.target and server.target.host == host]
     if running:
         raise ServiceError.of(
             Problem(
                 "restore-running",
-                f"nothing was restored: {', '.join(each.label for each in running)} must not run",
+                f"nothing was restored: {', '.join(server.label for server in running)} must not run",
                 "To restore one node, the others must have quorum without it. To restore the cluster, stop all its "
                 "managers and nodes with playbook eventstore.cluster.stop",
                 host,

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Which files of a database a backup needs, in which order they are read, and whether a copy of them is whole.
+"""Knows the files of a database that a backup needs, the order in which to read them, and when a copy is complete.
 
 Measured on 3.4.0, 4.1.4, 23.10.6, 24.10.4 and 26.1.0: a node starts with a copy whose ``.chk`` files were read before
 any chunk, chaser.chk before writer.chk, and never with one whose ``.chk`` files were read last. A chunk above that of
@@ -47,7 +47,7 @@ class Chunk(t.NamedTuple):
 
 
 def opened(path: Path) -> io.FileIO:
-    """A file of the node, whose account could have put a link in its place."""
+    """Open a file of the node without following a link, which the node's account could have put in its place."""
     return open(os.open(path, os.O_RDONLY | os.O_NOFOLLOW | os.O_CLOEXEC), "rb", buffering=0)
 
 
@@ -58,19 +58,19 @@ def checkpoints(names: t.Iterable[str]) -> list[str]:
 
 
 def positions(db: Path) -> dict[str, int]:
-    """What the ``.chk`` files say of the log."""
-    found = {}
+    """Read the positions in the log from the ``.chk`` files, by file name."""
+    by_file = {}
     for name in (database.CHASER, database.EPOCH, database.TRUNCATE, database.WRITER):
         with contextlib.suppress(FileNotFoundError):
             content = (db / name).read_bytes()
             if len(content) != 8:
                 raise FormatError(f"{name} has {len(content)} bytes, expected 8")
-            found[name] = int.from_bytes(content, "little", signed=True)
-    return found
+            by_file[name] = int.from_bytes(content, "little", signed=True)
+    return by_file
 
 
 def require_positions(found: t.Mapping[str, int]) -> None:
-    """FormatError for positions with which a node does not start, or starts and cuts its log."""
+    """Raise FormatError for positions with which a node does not start, or starts and truncates its log."""
     writer = found.get(database.WRITER, 0)
     if writer <= 0:
         raise FormatError("the database is empty")
@@ -78,17 +78,17 @@ def require_positions(found: t.Mapping[str, int]) -> None:
         if found.get(name, 0) > writer:
             raise FormatError(f"{name} is at {found[name]}, after {database.WRITER} at {writer}")
     if found.get(database.TRUNCATE, -1) != -1:
-        raise FormatError(f"the node is about to cut its log at {found[database.TRUNCATE]}")
+        raise FormatError(f"the node is about to truncate its log at {found[database.TRUNCATE]}")
 
 
 def was_cut(before: t.Mapping[str, int], after: t.Mapping[str, int]) -> bool:
-    """Whether a node has cut its log between two looks, and perhaps written something else in its place."""
+    """Tell whether a node has truncated its log between two reads, and perhaps written other events there."""
     writer = before[database.WRITER]
     return after[database.WRITER] < writer or before.get(database.EPOCH) != after.get(database.EPOCH, -1) < writer
 
 
 def tables(text: str) -> list[str]:
-    """The files of the index that are named in a text, as that of its map."""
+    """Return the names of index tables that occur in a text, such as that of the index map."""
     return list(dict.fromkeys(_TABLE.findall(text)))
 
 
@@ -101,20 +101,20 @@ def listed(index: Path) -> list[str]:
 def log(db: Path, writer: int) -> list[Chunk]:
     """The files of the log up to ``writer``, without old versions and later chunks. FormatError if one is missing."""
     newest = {int(name[6:12]): name for name in sorted(filter(database.CHUNK.fullmatch, os.listdir(db)))}
-    found: list[Chunk] = []
-    while not found or (found[-1].last + 1) * found[-1].size < writer:
-        number = found[-1].last + 1 if found else 0
+    chunks: list[Chunk] = []
+    while not chunks or (chunks[-1].last + 1) * chunks[-1].size < writer:
+        number = chunks[-1].last + 1 if chunks else 0
         if number not in newest:
             raise FormatError(f"chunk {number} is missing")
-        found.append(_chunk(db / newest[number], writer))
+        chunks.append(_read_chunk(db / newest[number], writer))
     # A node that has filled its last chunk exactly may have made the next one, or not.
-    after = found[-1].last + 1
-    if after * found[-1].size == writer and after in newest:
-        found.append(_chunk(db / newest[after], writer))
-    return found
+    after = chunks[-1].last + 1
+    if after * chunks[-1].size == writer and after in newest:
+        chunks.append(_read_chunk(db / newest[after], writer))
+    return chunks
 
 
-def _chunk(path: Path, writer: int) -> Chunk:
+def _read_chunk(path: Path, writer: int) -> Chunk:
     with opened(path) as stream:
         head, length = stream.read(HEADER_BYTES), os.fstat(stream.fileno()).st_size
     try:

@@ -68,9 +68,10 @@ def copy_file(source: Path, target: Path, used: int, keep: t.Callable[[], None] 
 
 
 def fill(backups: Store, new: Backup, db: str, index: str, last: Backup | None, keep: t.Callable[[], None]) -> int:
-    """Make the new backup of the files of a node; the bytes that were copied. Moved where they do not fit together.
+    """Copy the files of a node into the new backup, and return the number of bytes copied.
 
-    ``last``: a backup whose files may be linked. ``keep`` is called again and again until the end.
+    Raise Moved if the files do not fit together. ``last``: a backup whose files may be linked. ``keep`` is called
+    repeatedly until the end.
     """
     new.files = {}
     with backups.begun(new):
@@ -83,14 +84,14 @@ def fill(backups: Store, new: Backup, db: str, index: str, last: Backup | None, 
 
 class _Copier:
     def __init__(self, db: Path, index: Path, new: Backup, last: Backup | None, keep: t.Callable[[], None]) -> None:
-        self._rooms = {DB: db, INDEX: index}
+        self._data_dirs = {DB: db, INDEX: index}
         self._new, self._last, self._keep = new, last, keep
         self._is_doubtful = bool(last and has_failed(last))
         self.copied_bytes = 0
 
     def run(self) -> None:
-        """Moved where it has to begin again in another directory."""
-        db = self._rooms[DB]
+        """Copy the index, the checkpoints and the log. Raise Moved if the copy has to start over."""
+        db = self._data_dirs[DB]
         try:
             self._copy_index()
             for name in contents.checkpoints(os.listdir(db)):
@@ -98,19 +99,19 @@ class _Copier:
             positions = contents.positions(self._new.path / DB)
             contents.require_positions(positions)
             self._new.position, self._new.epoch = positions[WRITER], positions.get(EPOCH, -1)
-            for each in contents.log(db, positions[WRITER]):
-                self._take(DB, each.name, each.used, is_final=each.is_full)
+            for chunk in contents.log(db, positions[WRITER]):
+                self._take(DB, chunk.name, chunk.used, is_final=chunk.is_full)
             after = contents.positions(db)
         except FileNotFoundError as error:
             raise Moved(f"{error.filename} has vanished") from None
         except FormatError as error:
             raise Moved(str(error)) from None
         if contents.was_cut(positions, after):
-            raise Moved("the node has cut its log")
+            raise Moved("the node has truncated its log")
 
     def _copy_index(self) -> None:
-        """The tables that the map names. A merge replaces tables, and then the map, so it is read again."""
-        index = self._rooms[INDEX]
+        """Copy the tables that the map names. A merge replaces tables, and then the map, so it is read again."""
+        index = self._data_dirs[INDEX]
         if not (index / INDEX_MAP).exists():  # a small node keeps its index in memory
             if any(contents.tables(path.name) for path in index.glob("*")):
                 raise Moved("the node replaces the map of its index")
@@ -127,9 +128,9 @@ class _Copier:
                     return
         raise Moved("the node merges its index")
 
-    def _take(self, room: str, name: str, used: int = sys.maxsize, *, is_final: bool = False) -> None:
+    def _take(self, part: str, name: str, used: int = sys.maxsize, *, is_final: bool = False) -> None:
         """Copy a file, or link it. ``is_final``: the node never changes it."""
-        key, source = f"{room}/{name}", self._rooms[room] / name
+        key, source = f"{part}/{name}", self._data_dirs[part] / name
         if key in self._new.files and is_final:
             return
         target = self._new.path / key
@@ -141,7 +142,7 @@ class _Copier:
         self._new.files[key] = file
 
     def _link(self, source: Path, key: str) -> File | None:
-        """The file of the last backup under this name, if it is the same one."""
+        """Link the file from the last backup if it has not changed, and return it; None if it has to be copied."""
         if self._last and key in self._last.files:
             file, old = self._last.files[key], self._last.path / key
             with contextlib.suppress(OSError):  # also where the file system has no links, or no more of them
@@ -154,7 +155,7 @@ class _Copier:
 
 
 def require_whole(backup: Backup) -> None:
-    """ServiceError where a node would not start with this backup, as far as its names, sizes and positions tell."""
+    """Raise ServiceError if the names, sizes or positions in a backup would keep a node from starting."""
     try:
         for name, file in backup.files.items():
             size = (backup.path / name).stat().st_size
@@ -163,7 +164,7 @@ def require_whole(backup: Backup) -> None:
         db, index = backup.path / DB, backup.path / INDEX
         positions = contents.positions(db)
         contents.require_positions(positions)
-        names = {each.name for each in contents.log(db, positions[WRITER])}
+        names = {chunk.name for chunk in contents.log(db, positions[WRITER])}
         excess = sorted({*filter(CHUNK.fullmatch, os.listdir(db))} - names)
         if excess:
             raise FormatError(f"{', '.join(excess)} would stop the start of a node")
@@ -173,12 +174,12 @@ def require_whole(backup: Backup) -> None:
     except (FormatError, OSError) as error:
         text = error.problem if isinstance(error, FormatError) else f"{error.filename}: {error.strerror}"
         raise ServiceError(
-            f"the backup is not whole: {text}", where=str(backup.path), hint="Use another backup"
+            f"the backup is incomplete: {text}", where=str(backup.path), hint="Use another backup"
         ) from None
 
 
 def require_sound(backup: Backup) -> None:
-    """ServiceError where a file is no longer what was copied. Reads all of them."""
+    """Read all files of a backup, and raise ServiceError if a checksum is wrong."""
     names = [name for name, file in backup.files.items() if not is_sound(backup.path / name, file)]
     if names:
         note_failure(backup.path, names)
@@ -216,7 +217,7 @@ def damaged(name: str, directory: Path) -> ServiceError:
     """Note that a file of a backup has another checksum, and return the error for it."""
     note_failure(directory, [name])
     return ServiceError(
-        f"{name} is damaged: its checksum is another one than when it was copied",
+        f"{name} is damaged: its checksum has changed since it was copied",
         where=str(directory),
         hint="Use another backup, and check the disk. The next backup copies this file from the node again",
     )
@@ -224,39 +225,39 @@ def damaged(name: str, directory: Path) -> ServiceError:
 
 @contextlib.contextmanager
 def locked(directory: Path, refused: str) -> t.Iterator[None]:
-    """ServiceError if another run has the directory."""
+    """Lock a directory; raise ServiceError with the text ``refused`` if another run holds the lock."""
     descriptor = os.open(directory, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
     try:
         fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
         yield
     except BlockingIOError:
-        raise ServiceError(refused, where=str(directory), hint="Wait for its end") from None
+        raise ServiceError(refused, where=str(directory), hint="Wait until the other run has finished") from None
     finally:
         os.close(descriptor)
 
 
 def needed_bytes(db: str, index: str, last: Backup | None) -> int:
-    """At most so much space does a backup take: all files that are not in the last one with the same size."""
+    """Return the most space that a backup takes: that of all files that are not in the last one with their size."""
     had = last.files if last else {}
     total = 0
-    for room, directory in ((DB, db), (INDEX, index)):
+    for part, directory in ((DB, db), (INDEX, index)):
         with contextlib.suppress(FileNotFoundError), os.scandir(directory) as entries:
             for entry in entries:
                 with contextlib.suppress(FileNotFoundError):
                     status = entry.stat(follow_symlinks=False)
-                    old = had.get(f"{room}/{entry.name}")
+                    old = had.get(f"{part}/{entry.name}")
                     if stat.S_ISREG(status.st_mode) and not (old and old.used == old.size == status.st_size):
                         total += min(status.st_size, status.st_blocks * 512)
     return total
 
 
 def require_space(directory: Path, needed: int) -> None:
-    """ServiceError unless so much space is free, and some is left: a node whose disk is full ends."""
+    """Raise ServiceError unless ``needed`` bytes and a reserve are free: a node whose disk is full exits."""
     there = directory
     while not there.exists():
         there = there.parent
-    found = os.statvfs(there)
-    free = found.f_bavail * found.f_frsize
+    space = os.statvfs(there)
+    free = space.f_bavail * space.f_frsize
     if free < needed + RESERVE_BYTES:
         raise ServiceError(
             f"{free // MIB} MiB are free, and {needed // MIB} MiB for the copy and {RESERVE_BYTES // MIB} MiB for the "

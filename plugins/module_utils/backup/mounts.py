@@ -27,16 +27,18 @@ def find_missing(path: str, data: str = "") -> list[str]:
 
     They are those of fstab and of mount units, and that of the last backup of the node in ``data``.
     """
-    expected = {os.path.realpath(point) for point in (*_declared(), *_remembered(path, data))}
+    expected = {os.path.realpath(point) for point in (*_read_declared(), *_read_remembered(path, data))}
     return sorted(
         point for point in expected - locations.read_mount_points() if point != "/" and _is_below(path, point)
     )
 
 
 def require_mounted(path: str, data: str = "") -> None:
-    """ServiceError if the disk of ``path`` is not mounted."""
+    """Raise ServiceError if the disk of ``path`` is not mounted."""
     for point in find_missing(path, data):
-        source = Path(data, LAST_DISK) if point in _remembered(path, data) else "its entry in /etc/fstab, or its unit"
+        source = (
+            Path(data, LAST_DISK) if point in _read_remembered(path, data) else "its entry in /etc/fstab, or its unit"
+        )
         raise ServiceError.of(
             Problem(
                 "backup-not-mounted",
@@ -57,7 +59,7 @@ def _is_below(path: str, point: str) -> bool:
     return Path(os.path.realpath(path)).is_relative_to(point)
 
 
-def _remembered(path: str, data: str) -> list[str]:
+def _read_remembered(path: str, data: str) -> list[str]:
     if data:
         with contextlib.suppress(OSError, ValueError), contents.opened(Path(data, LAST_DISK)) as stream:
             directory, point = stream.read(_NOTE_BYTES).decode().splitlines()
@@ -65,7 +67,7 @@ def _remembered(path: str, data: str) -> list[str]:
     return []
 
 
-def _declared() -> t.Iterator[str]:
+def _read_declared() -> t.Iterator[str]:
     for field in re.findall(r"^[ \t]*[^#\s]\S*[ \t]+(/\S*)", _read(FSTAB), re.MULTILINE):
         yield re.sub(r"\\([0-7]{3})", lambda match: chr(int(match[1], 8)), field)  # fstab(5)
     for unit in UNITS.glob("*.mount"):

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""The data of a node that does not run, moved out of its way."""
+"""Moves the data of a stopped node aside, into a subdirectory."""
 
 from __future__ import annotations
 
@@ -17,22 +17,22 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.files import at
 
 # Where a node has its database and its index.
 DB, INDEX = "db", "index"
-Rooms = dict[str, Path]
+DataDirectories = dict[str, Path]
 
 
 def put_aside(db: str, index: str) -> str:
-    """Move the data of a node that does not run out of its way. Gives where they are."""
-    rooms = {room: path for room, path in rooms_of(db, index).items() if path.is_dir()}
+    """Move the data of a stopped node aside, and return the directory that has them now."""
+    data_dirs = {part: path for part, path in rooms_of(db, index).items() if path.is_dir()}
     name = f"{ASIDE}{now()}"
-    with opened(rooms, name) as aside:
-        clear(rooms, aside, lambda _room, _name: False)
-    for path in rooms.values():  # a later restore would take the rest of a copy for a whole one
+    with opened(data_dirs, name) as aside:
+        clear(data_dirs, aside, lambda _part, _name: False)
+    for path in data_dirs.values():  # a later restore would take the rest of a copy for a whole one
         for copy in path.glob(f"{COPY}*"):
             gate.remove_scratch(copy)
-    return str(rooms[DB] / name)
+    return str(data_dirs[DB] / name)
 
 
-def rooms_of(db: str, index: str) -> Rooms:
+def rooms_of(db: str, index: str) -> DataDirectories:
     return {DB: Path(db), INDEX: Path(db, index)}
 
 
@@ -40,35 +40,35 @@ def now() -> str:
     return time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
 
 
-def clear(rooms: Rooms, aside: Rooms, stays: t.Callable[[str, str], bool]) -> None:
-    """Move what a node has aside, writer.chk first, without which no node starts. What is not a node's stays."""
-    for path in rooms.values():
+def clear(data_dirs: DataDirectories, aside: DataDirectories, stays: t.Callable[[str, str], bool]) -> None:
+    """Move a node's files aside, first writer.chk, without which no node starts. Other files stay."""
+    for path in data_dirs.values():
         gate.require_unused(path, (name for name in gate.survey(path).known if not name.startswith((COPY, ASIDE))))
-    for room, path in rooms.items():
+    for part, path in data_dirs.items():
         for name in sorted(os.listdir(path), key=writer_last, reverse=True):
-            if _is_the_nodes(room, name) and not stays(room, name):
-                gate.move(path / name, _free(aside[room] / name))
-        atomic.sync(aside[room])
+            if _belongs_to_node(part, name) and not stays(part, name):
+                gate.move(path / name, _find_free_name(aside[part] / name))
+        atomic.sync(aside[part])
         atomic.sync(path)
 
 
-def _is_the_nodes(room: str, name: str) -> bool:
-    if room == INDEX:
+def _belongs_to_node(part: str, name: str) -> bool:
+    if part == INDEX:
         return bool(database.INDEX_FILE.fullmatch(name) or database.INDEX_DIRECTORY.fullmatch(name))
     return name == database.MARK or bool(database.LOG_FILE.fullmatch(name))
 
 
 @contextlib.contextmanager
-def opened(rooms: Rooms, name: str) -> t.Iterator[Rooms]:
-    """A directory of ours in each of the node's, whose account could put a link in its place."""
+def opened(data_dirs: DataDirectories, name: str) -> t.Iterator[DataDirectories]:
+    """Create and open a subdirectory in each of the node's directories, safe from links of the node's account."""
     with contextlib.ExitStack() as held:
         found = {}
-        for room, above in rooms.items():
+        for part, above in data_dirs.items():
             path = str(above / name)
             descriptor = held.enter_context(directories.opened(path, directories.Others(), make=0o700))
             if descriptor is None or os.fstat(descriptor).st_uid != os.geteuid():
                 raise ServiceError("belongs to another account", where=path, hint="Move it away")
-            found[room] = Path(f"/proc/self/fd/{descriptor}")
+            found[part] = Path(f"/proc/self/fd/{descriptor}")
         yield found
 
 
@@ -76,11 +76,11 @@ def writer_last(name: str) -> tuple[bool, str]:
     return name == WRITER, name
 
 
-def _free(path: Path) -> Path:
-    """The path, or one like it: a node that was started in between has left other files of this name."""
+def _find_free_name(path: Path) -> Path:
+    """Return the path, with ``~`` appended while it exists: a node that was started meanwhile has left such files."""
     while path.exists():
         path = path.with_name(f"{path.name}~")
     return path
 
 
-__all__ = ["DB", "INDEX", "Rooms", "clear", "now", "opened", "put_aside", "rooms_of", "writer_last"]
+__all__ = ["DB", "INDEX", "DataDirectories", "clear", "now", "opened", "put_aside", "rooms_of", "writer_last"]

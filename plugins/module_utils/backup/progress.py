@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""How far the restore of a whole cluster has come, so that "run it again" never takes away events written since.
+"""Tracks the restore of a whole cluster, so that running it again never discards events written since.
 
 A restore has a name, which becomes the history of the data (service/history.py). ``CONFIG.restore`` has that name from
 before the stop until all nodes are in sync again.
@@ -15,7 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import P
 
 
 class Step(t.TypedDict):
-    """``history``: the name of the restore to begin or to continue. ``is_put``: all nodes have its backup already."""
+    """The restore to begin or to continue. ``history``: its name. ``is_put``: all nodes have its backup already."""
 
     history: str
     is_put: bool
@@ -47,7 +47,7 @@ def decide(
             return Problem(
                 "restored-before",
                 f"backup {backup} was restored at {name.removeprefix(prefix)}, and that restore has finished. Another "
-                "one takes away all events written since",
+                "one discards all events written since",
                 "Nothing was restored. To do it once more, add -e restore_again=<the cluster's name>",
             )
     return Step(history=name_restore(backup, time), is_put=False)

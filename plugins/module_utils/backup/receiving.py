@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Brings a backup back with the operator's command. It gets its name only if it is whole and undamaged."""
+"""Fetches a backup with the operator's command. The backup gets its name only if it is complete and undamaged."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ HINT = "Nothing was kept. Check the name of the backup, and that the command cop
 
 
 def require_name(name: str) -> None:
-    """ConfigError for a name that would lead out of the directory of backups."""
+    """Raise ConfigError for a name that would lead out of the directory of backups."""
     if not name or "/" in name or name.startswith("."):
         raise ConfigError(
             f"expected the name of a backup, got {name!r}",
@@ -35,8 +35,8 @@ def receive(backups: store.Store, name: str, command: str) -> store.Backup:
         if outcome.code:
             raise ServiceError(f"exited with {outcome.code}: {outcome.last_line}", where=WHERE, hint=HINT)
         backup = _find(directory, name)
-        for room in (copying.DB, copying.INDEX):
-            (backup.path / room).mkdir(0o700, exist_ok=True)  # object stores have no empty directories
+        for part in (copying.DB, copying.INDEX):
+            (backup.path / part).mkdir(0o700, exist_ok=True)  # object stores have no empty directories
         try:
             copying.require_whole(backup)
             copying.require_sound(backup)
@@ -61,7 +61,7 @@ def _find(directory: Path, name: str) -> store.Backup:
                 return backup
             others.append(backup.name)
     came = ", ".join(others) or f"no readable {store.MANIFEST}"
-    raise ServiceError(f"exited with 0, but brought {came} instead of backup {name}", where=WHERE, hint=HINT)
+    raise ServiceError(f"exited with 0, but delivered {came} instead of backup {name}", where=WHERE, hint=HINT)
 
 
 __all__ = ["receive", "require_name"]

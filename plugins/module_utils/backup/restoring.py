@@ -26,18 +26,18 @@ class Restorer:
     """Restores a backup to the directories of one node."""
 
     def __init__(self, db: str, index: str, backup: store.Backup) -> None:
-        self._rooms = move_aside.rooms_of(db, index)
+        self._data_dirs = move_aside.rooms_of(db, index)
         self._backup = backup
 
     @property
     def is_done(self) -> bool:
-        """Whether there is nothing to do."""
-        return not self._tags() and self._is_restored()
+        """Tell whether the backup is restored, and no copy of it is left."""
+        return not self._list_tags() and self._is_restored()
 
     def _is_restored(self) -> bool:
-        """Whether the data are those of the backup, and no node has written since."""
+        """Tell whether the data are those of the backup, and no node has written since."""
         for name, file in self._backup.files.items():
-            there = self._rooms[os.path.dirname(name)] / os.path.basename(name)
+            there = self._data_dirs[os.path.dirname(name)] / os.path.basename(name)
             if not there.is_file() or there.stat().st_size != file.size:
                 return False
             if copying.ends(there) != copying.ends(self._backup.path / name):
@@ -46,31 +46,31 @@ class Restorer:
 
     @property
     def is_copied(self) -> bool:
-        """Whether only names have to change."""
-        return any(self._copied(tag) == self._backup.name for tag in self._tags())
+        """Tell whether a complete copy of the backup is next to the data, so that only renames remain."""
+        return any(self._read_copied_name(tag) == self._backup.name for tag in self._list_tags())
 
     def copy(self) -> None:
         """Copy the backup next to the data, if no run has done so."""
-        for tag in self._tags():
-            if self._copied(tag) == self._backup.name:
+        for tag in self._list_tags():
+            if self._read_copied_name(tag) == self._backup.name:
                 return
-            if self._copied(tag) and (self._rooms[DB] / f"{ASIDE}{tag}").exists():
+            if self._read_copied_name(tag) and (self._data_dirs[DB] / f"{ASIDE}{tag}").exists():
                 self._replace(tag)  # another backup, half in its place
             self._drop(tag)
         if self._is_restored():
             return
         copying.require_whole(self._backup)
         tag = move_aside.now()
-        owner = store.account(self._rooms[DB])
-        if not self._rooms[INDEX].exists():
-            directories.give(str(self._rooms[INDEX]), owner, ())
+        owner = store.account(self._data_dirs[DB])
+        if not self._data_dirs[INDEX].exists():
+            directories.give(str(self._data_dirs[INDEX]), owner, ())
         sizes: t.Counter[int] = collections.Counter()
         for name, file in self._backup.files.items():
-            sizes[self._rooms[os.path.dirname(name)].stat().st_dev] += file.used
-        for room in self._rooms.values():  # the index can have a disk of its own
-            if needed := sizes.pop(room.stat().st_dev, 0):
-                copying.require_space(room, needed)
-        with self._opened(COPY, tag) as copies:
+            sizes[self._data_dirs[os.path.dirname(name)].stat().st_dev] += file.used
+        for directory in self._data_dirs.values():  # the index can have a disk of its own
+            if needed := sizes.pop(directory.stat().st_dev, 0):
+                copying.require_space(directory, needed)
+        with self._open_subdirectories(COPY, tag) as copies:
             for name, file in self._backup.files.items():
                 target = copies[os.path.dirname(name)] / os.path.basename(name)
                 if name != LAST:
@@ -83,48 +83,48 @@ class Restorer:
             atomic.write(copies[DB] / WRITER, position, mode=0o644, owner=owner)
 
     def put(self) -> str:
-        """Let the copy and the data change places, if there is a copy. Gives where the old data are."""
-        for tag in self._tags():
+        """Replace the data by the copy, if there is one. Return the directory with the old data."""
+        for tag in self._list_tags():
             self._replace(tag)
-            return str(self._rooms[DB] / f"{ASIDE}{tag}")
+            return str(self._data_dirs[DB] / f"{ASIDE}{tag}")
         return ""
 
-    def _tags(self) -> list[str]:
+    def _list_tags(self) -> list[str]:
         """The times of the copies that killed runs have left."""
-        return sorted(path.name[len(COPY) :] for path in self._rooms[DB].glob(f"{COPY}*"))
+        return sorted(path.name[len(COPY) :] for path in self._data_dirs[DB].glob(f"{COPY}*"))
 
-    def _copied(self, tag: str) -> str:
+    def _read_copied_name(self, tag: str) -> str:
         """The name of the backup whose copy is complete, empty if it is not."""
-        copy = self._rooms[DB] / f"{COPY}{tag}"
+        copy = self._data_dirs[DB] / f"{COPY}{tag}"
         try:
             return store.load(copy).name if (copy / WRITER).exists() else ""
         except (FileNotFoundError, FormatError):
             return ""
 
     def _replace(self, tag: str) -> None:
-        with self._opened(COPY, tag) as copies, self._opened(ASIDE, tag) as old:
+        with self._open_subdirectories(COPY, tag) as copies, self._open_subdirectories(ASIDE, tag) as old:
             new = store.load(copies[DB]).files
             # What has already come from the copy stays.
             move_aside.clear(
-                self._rooms, old, lambda room, name: f"{room}/{name}" in new and not (copies[room] / name).exists()
+                self._data_dirs, old, lambda part, name: f"{part}/{name}" in new and not (copies[part] / name).exists()
             )
-            for room in (INDEX, DB):
-                for name in sorted(set(os.listdir(copies[room])) - {store.MANIFEST}, key=move_aside.writer_last):
+            for part in (INDEX, DB):
+                for name in sorted(set(os.listdir(copies[part])) - {store.MANIFEST}, key=move_aside.writer_last):
                     if name == WRITER:
-                        atomic.sync(self._rooms[room])
-                    gate.move(copies[room] / name, self._rooms[room] / name)
-                atomic.sync(self._rooms[room])
+                        atomic.sync(self._data_dirs[part])
+                    gate.move(copies[part] / name, self._data_dirs[part] / name)
+                atomic.sync(self._data_dirs[part])
         self._drop(tag)
 
     def _drop(self, tag: str) -> None:
         """Remove a copy, the mark of a complete one first."""
-        with self._opened(COPY, tag) as copies:
+        with self._open_subdirectories(COPY, tag) as copies:
             gate.remove_file(copies[DB] / WRITER)
-        for room in (INDEX, DB):
-            gate.remove_scratch(self._rooms[room] / f"{COPY}{tag}")
+        for part in (INDEX, DB):
+            gate.remove_scratch(self._data_dirs[part] / f"{COPY}{tag}")
 
-    def _opened(self, prefix: str, tag: str) -> t.ContextManager[move_aside.Rooms]:
-        return move_aside.opened(self._rooms, f"{prefix}{tag}")
+    def _open_subdirectories(self, prefix: str, tag: str) -> t.ContextManager[move_aside.DataDirectories]:
+        return move_aside.opened(self._data_dirs, f"{prefix}{tag}")
 
 
 __all__ = ["Restorer"]

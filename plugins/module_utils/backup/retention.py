@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Which backups are removed after a new one."""
+"""Removes old backups after a new one was made."""
 
 from __future__ import annotations
 

@@ -72,7 +72,7 @@ class Backup:
 
     @property
     def name(self) -> str:
-        return _name(self.time, self.node)
+        return _build_name(self.time, self.node)
 
     @property
     def size(self) -> int:
@@ -96,10 +96,10 @@ class Entry(t.NamedTuple):
 
     @property
     def name(self) -> str:
-        return _name(self.time, self.node)
+        return _build_name(self.time, self.node)
 
 
-def _name(time: str, node: str) -> str:
+def _build_name(time: str, node: str) -> str:
     return f"{time}-{node.replace('/', '-')}"
 
 
@@ -112,7 +112,7 @@ def read(text: str | bytes) -> Backup:
         files = {
             str(name): File(int(size), int(used), int(crc32)) for name, (size, used, crc32) in content["files"].items()
         }
-        found = Backup(
+        backup = Backup(
             cluster=str(content["cluster"]),
             node=str(content["node"]),
             version=str(content["version"]),
@@ -128,14 +128,14 @@ def read(text: str | bytes) -> Backup:
         raise FormatError(f"{MANIFEST} is incomplete: {error!r}") from None
     if any(os.path.isabs(name) or ".." in name.split("/") for name in files):
         raise FormatError(f"{MANIFEST} names files outside of the backup")
-    return found
+    return backup
 
 
 def load(directory: Path) -> Backup:
     """The backup in a directory; FileNotFoundError if none is there."""
-    found = read((directory / MANIFEST).read_bytes())
-    found.path = directory
-    return found
+    backup = read((directory / MANIFEST).read_bytes())
+    backup.path = directory
+    return backup
 
 
 def read_entry(directory: Path) -> Entry:
@@ -165,13 +165,13 @@ def identify(directory: Path, position: int) -> str:
 @contextlib.contextmanager
 def used(directory: Path) -> t.Iterator[None]:
     """Keep other runs from removing a backup, finished or not; FileNotFoundError if one has just done so."""
-    with _locked(directory, fcntl.LOCK_SH):
+    with _lock(directory, fcntl.LOCK_SH):
         directory.stat()
         yield
 
 
 @contextlib.contextmanager
-def _locked(directory: Path, how: int) -> t.Iterator[None]:
+def _lock(directory: Path, how: int) -> t.Iterator[None]:
     descriptor = os.open(directory, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
     try:
         fcntl.flock(descriptor, how)
@@ -181,13 +181,13 @@ def _locked(directory: Path, how: int) -> t.Iterator[None]:
 
 
 def account(db: Path) -> tuple[int, int]:
-    """User and group that own a node's database; -1 where this process may not give them a file."""
+    """Return the user and the group that own a node's database; -1 if this process may not change owners."""
     status = db.stat()
     return (status.st_uid, status.st_gid) if os.geteuid() == 0 else (-1, -1)
 
 
 def note(db: str, name: str, text: str, when: float) -> None:
-    """Say next to the data when they were last backed up, or scavenged."""
+    """Write a small file next to a node's data, with ``when`` as its time, such as that of the last backup."""
     with atomic.staged(Path(db, name), text.encode(), mode=0o644, owner=account(Path(db))) as path:
         os.utime(path, (when, when))
         os.replace(path, Path(db, name))
@@ -205,8 +205,8 @@ class Store:
         return cls(str(directory.parent.parent), directory.parent.name)
 
     def create(self) -> None:
-        """ServiceError where another account could put something in its place."""
-        with opened(str(self.path), Others(), make=0o711):  # a node that proves a backup has to get through
+        """Create the store's directory; raise ServiceError if another account could replace it."""
+        with opened(str(self.path), Others(), make=0o711):  # a node that verifies a backup has to get through
             pass
 
     def all(self) -> list[Entry]:
@@ -214,13 +214,13 @@ class Store:
 
         The clock decides only between backups of release 2.0 whose logs have the same length.
         """
-        found = []
+        entries = []
         for path in self.path.glob(f"[!.]*/{MANIFEST}"):
             with contextlib.suppress(FileNotFoundError, FormatError):
                 entry = read_entry(path.parent)
                 if entry.name == path.parent.name:
-                    found.append(entry)
-        return sorted(found, key=lambda entry: (entry.sequence, entry.position, entry.time))
+                    entries.append(entry)
+        return sorted(entries, key=lambda entry: (entry.sequence, entry.position, entry.time))
 
     def find(self, name: str | None) -> Backup | None:
         """The backup of this name, or the newest one; None if there is none. FormatError if its list is damaged."""
@@ -245,26 +245,26 @@ class Store:
     def note(self, name: str, kind: str, text: str = "") -> None:
         """Note what has happened to a backup; the time of the file says when."""
         (self.path / NOTES).mkdir(0o700, exist_ok=True)
-        atomic.write(self._note(name, kind), text.encode(), mode=0o600)
+        atomic.write(self._locate_note(name, kind), text.encode(), mode=0o600)
 
     def noted(self, name: str, kind: str) -> float | None:
         """Return the time of a note, None if the backup has none of this kind."""
         try:
-            return self._note(name, kind).stat().st_mtime
+            return self._locate_note(name, kind).stat().st_mtime
         except FileNotFoundError:
             return None
 
     def forget(self, name: str, *kinds: str) -> None:
         """Remove notes of a backup, by default all."""
         for kind in kinds or (DUE, SENT, VERIFIED, FAILED):
-            self._note(name, kind).unlink(missing_ok=True)
+            self._locate_note(name, kind).unlink(missing_ok=True)
 
-    def _note(self, name: str, kind: str) -> Path:
+    def _locate_note(self, name: str, kind: str) -> Path:
         return self.path / NOTES / f"{name}.{kind}"
 
     def damaged_files(self, name: str) -> list[str]:
         """Return the files of a backup that were found damaged."""
-        return (atomic.read_text(str(self._note(name, FAILED))) or "").splitlines()
+        return (atomic.read_text(str(self._locate_note(name, FAILED))) or "").splitlines()
 
     def note_failure(self, name: str, files: t.Collection[str] = ()) -> None:
         """Note that a backup has failed a check, and so have all backups with a link to one of its damaged files."""
@@ -281,11 +281,11 @@ class Store:
 
     @contextlib.contextmanager
     def unfinished(self, name: str) -> t.Iterator[Path]:
-        """Give an empty directory, which is removed unless it is renamed, as is what killed runs left."""
+        """Yield an empty directory, which is removed unless it is renamed. Also remove what killed runs left."""
         self.clear()
         path = self.path / f"{UNFINISHED}{name}"
         if path.exists():
-            raise ServiceError("another run is writing this backup", where=str(path), hint="Wait for its end")
+            raise ServiceError("another run is writing this backup", where=str(path), hint="Wait until it has finished")
         path.mkdir(0o700)
         try:
             with used(path):
@@ -297,14 +297,14 @@ class Store:
     def begun(self, backup: Backup) -> t.Iterator[None]:
         """Give a new backup its directory, which is removed unless it is finished."""
         with self.unfinished(backup.name) as backup.path:
-            for room in (DB, INDEX):
-                (backup.path / room).mkdir(0o700)
+            for part in (DB, INDEX):
+                (backup.path / part).mkdir(0o700)
             yield
 
     def clear(self) -> None:
         """Remove the unfinished backups that no run is writing."""
         for path in self.path.glob(f"{UNFINISHED}*"):
-            with contextlib.suppress(BlockingIOError, FileNotFoundError), _locked(path, fcntl.LOCK_EX | fcntl.LOCK_NB):
+            with contextlib.suppress(BlockingIOError, FileNotFoundError), _lock(path, fcntl.LOCK_EX | fcntl.LOCK_NB):
                 gate.remove_scratch(path)
 
     def finish(self, backup: Backup) -> None:
@@ -318,8 +318,8 @@ class Store:
     def publish(self, backup: Backup) -> None:
         """Give the backup its name, when all of it is on the disk."""
         final = self.path / backup.name
-        for room in (DB, INDEX):
-            atomic.sync(backup.path / room)
+        for part in (DB, INDEX):
+            atomic.sync(backup.path / part)
         if not (final / MANIFEST).exists():
             self.forget(backup.name)  # the notes of an earlier copy that was removed by hand
         try:
@@ -333,7 +333,7 @@ class Store:
     def remove(self, backup: Entry | Backup) -> bool:
         """Remove a backup unless it is being sent or verified; return whether it was removed."""
         try:
-            with _locked(backup.path, fcntl.LOCK_EX | fcntl.LOCK_NB):
+            with _lock(backup.path, fcntl.LOCK_EX | fcntl.LOCK_NB):
                 hidden = gate.move(backup.path, self.path / f"{UNFINISHED}{backup.name}")
                 if gate.remove_backup(hidden):  # what an operator has put into it stays
                     gate.move(hidden, self.path / f"{backup.name}.other-files")

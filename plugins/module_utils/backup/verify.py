@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Starts a node alone with a backup, and looks whether it has all of it.
+"""Verifies a backup: starts a single node with it, and checks that the node has all of its log.
 
 The node works in a separate directory: files that it only reads are links to those of the backup. It listens on
 127.0.0.1, is a cluster of one, and knows no other node.
@@ -78,13 +78,13 @@ class Faulty(ServiceError):
 
 
 class Failed(Faulty):
-    """The node did not start with the backup, or has less than that."""
+    """The node did not start with the backup, or has a shorter log than the backup."""
 
 
 def prove(backup: Backup, software: Software, timeout_s: float) -> str:
-    """ServiceError unless a node that is started with the backup has all of it.
+    """Verify a backup; raise ServiceError unless a node that is started with it has all of its log.
 
-    Gives why the event of the backup could not be read, which says nothing against the backup.
+    Return the reason if the backup's event could not be read, which is no fault of the backup.
     """
     backups = Store.around(backup.path)
     with used(backup.path):
@@ -105,7 +105,7 @@ def prove(backup: Backup, software: Software, timeout_s: float) -> str:
 
 
 def _start_node(backup: Backup, software: Software, timeout_s: float) -> str:
-    scratch, before = backup.path.parent / SCRATCH, _stamps(backup)
+    scratch, before = backup.path.parent / SCRATCH, _read_stamps(backup)
     with alone(scratch):
         for attempt in range(1, ATTEMPTS + 1):
             clear(scratch)
@@ -117,21 +117,21 @@ def _start_node(backup: Backup, software: Software, timeout_s: float) -> str:
             except Failed:
                 if attempt == ATTEMPTS:
                     raise
-    if _stamps(backup) != before:
+    if _read_stamps(backup) != before:
         raise Faulty("the node has changed files of the backup", where=str(backup.path), hint="Make a new backup")
     return unread
 
 
-def _stamps(backup: Backup) -> list[tuple[int, int]]:
-    """The sizes and times of the files."""
+def _read_stamps(backup: Backup) -> list[tuple[int, int]]:
+    """Return the size and the modification time of each file of a backup."""
     found = (os.stat(backup.path / name) for name in backup.files)
-    return [(each.st_size, each.st_mtime_ns) for each in found]
+    return [(status.st_size, status.st_mtime_ns) for status in found]
 
 
 @contextlib.contextmanager
 def alone(scratch: Path) -> t.Iterator[None]:
-    """No other run works in the directory, which is removed at the end."""
-    with copying.locked(scratch.parent, "another backup is being proved"):
+    """Keep other runs out of the scratch directory, and remove it at the end."""
+    with copying.locked(scratch.parent, "another backup is being verified"):
         try:
             yield
         finally:
@@ -144,7 +144,10 @@ def clear(scratch: Path) -> None:
 
 
 def fill(scratch: Path, backup: Backup, owner: tuple[int, int]) -> None:
-    """What the node can change, or its account cannot read, is copied; that account owns the directories."""
+    """Fill the scratch directory from a backup, with ``owner`` as the owner.
+
+    Files that the node can change, or that its account cannot read, are copied; the others are linked.
+    """
     written = f"{copying.DB}/{contents.log(backup.path / copying.DB, backup.position)[-1].name}"
     for folder in (scratch, *(scratch / name for name in (copying.DB, copying.INDEX, "log"))):
         folder.mkdir(0o700)
@@ -186,14 +189,14 @@ def leading(
     tls: ssl.SSLContext | None = None,
     server_name: str = "",
 ) -> t.Iterator[Target]:
-    """A node that leads with the files in ``scratch``, and is stopped at the end; Failed if it does not start.
+    """Run a node with the files in ``scratch``, and yield it once it is leader. Raise Failed if it does not start.
 
     ``tls``: it has the certificates of ``software.options``, and with them users from 20.6 on.
     """
     given = software.options.items()
     access = {name: value for name, value in given if tls and name.startswith(_CERTIFICATES)} or {"Insecure": True}
     options = {
-        **isolated.alone(software.version, iter(_free_ports()), access),
+        **isolated.alone(software.version, iter(_find_free_ports()), access),
         **{name: value for name, value in given if name.lower() in _READS_WITH},
         **{"Db": str(scratch / copying.DB), "Index": str(scratch / copying.INDEX), "Log": str(scratch / "log")},
     }
@@ -205,7 +208,7 @@ def leading(
     node = Target(Endpoint(isolated.LOOPBACK, options[addresses.http_ports(options)[-1]]), server_name=server_name)
     owner, is_root = scratch.stat(), os.geteuid() == 0
     with open(scratch / "output", "w+b") as output:
-        # timeout ends the node also where this process is killed.
+        # timeout stops the node even if this process is killed.
         limit = ["timeout", "--kill-after=30", f"{timeout_s + STOP_S:g}"]
         process = programs.Program(
             [*limit, software.executable, "--config", str(config)],
@@ -226,16 +229,23 @@ def leading(
         )
         try:
             waited = wait_until(
-                lambda: process.poll() is not None or _leads(node, tls), bool, timeout_s=timeout_s, longest_pause_s=0.5
+                lambda: process.poll() is not None or _is_leader(node, tls),
+                bool,
+                timeout_s=timeout_s,
+                longest_pause_s=0.5,
             )
             if process.poll() is not None or not waited.ok:
                 output.seek(-min(OUTPUT_BYTES, output.seek(0, os.SEEK_END)), os.SEEK_END)
                 said = printable(output.read().decode("utf-8", "replace"), OUTPUT_BYTES)
-                ended = "it did not lead" if process.returncode is None else f"it ended with code {process.returncode}"
+                ended = (
+                    "it did not become leader"
+                    if process.returncode is None
+                    else f"it exited with code {process.returncode}"
+                )
                 raise Failed(
-                    f"a node of {software.version} does not start with the backup: {ended}. It said: {said}",
+                    f"a node of {software.version} does not start with the backup: {ended}. Its output: {said}",
                     where=backup.name,
-                    hint="Make and prove a new one. An encrypted log needs options, and a slow start a longer timeout",
+                    hint="Make and verify a new one. An encrypted log needs its options, a slow start a longer timeout",
                 )
             yield node
         finally:
@@ -247,7 +257,7 @@ def _ask(request: Request, tls: ssl.SSLContext | None = None) -> Result:
         return sweeper.sweep([request], timeout_s=ANSWER_S)[0]
 
 
-def _leads(node: Target, tls: ssl.SSLContext | None) -> bool:
+def _is_leader(node: Target, tls: ssl.SSLContext | None) -> bool:
     answer = _ask(Request(node.address, "/info", node.server_name), tls)
     with contextlib.suppress(FormatError, KeyError, TypeError):
         return not answer.error and parse_json(answer.body)["state"] in _LEADS
@@ -255,9 +265,9 @@ def _leads(node: Target, tls: ssl.SSLContext | None) -> bool:
 
 
 def _require_event(at: Endpoint, backup: Backup) -> str:
-    """Read the event that was written right before the backup, if one was; ServiceError if the node does not have it.
+    """Read the event that was written right before the backup, if any; raise Faulty if the node lacks it.
 
-    Gives why the node does not say whether it has it: a refusal, or an error.
+    Return the reason if the node does not say whether it has the event: a refusal, or an error.
     """
     if not backup.event:
         return ""
@@ -270,7 +280,7 @@ def _require_event(at: Endpoint, backup: Backup) -> str:
     last = wait_until(read, lambda answer: answer is None, timeout_s=READ_S).last
     if last and last.status in (200, 404, 410):
         raise Faulty(
-            f"the node started, but has not the event {path}, which was acknowledged before the backup: "
+            f"the node started, but does not have the event {path}, which was acknowledged before the backup: "
             f"{last.text or 'another event is there'}",
             where=backup.name,
             hint="Do not use this backup",
@@ -279,7 +289,7 @@ def _require_event(at: Endpoint, backup: Backup) -> str:
 
 
 def _stop(process: programs.Program) -> None:
-    """End the node and all that it has started."""
+    """Stop the node and all processes that it has started."""
     for number in (signal.SIGTERM, signal.SIGKILL):
         with contextlib.suppress(ProcessLookupError):
             os.killpg(process.pid, number)
@@ -287,11 +297,11 @@ def _stop(process: programs.Program) -> None:
             return
 
 
-def _free_ports() -> list[int]:
-    """As many ports of this machine as a node needs, on which nothing listens."""
+def _find_free_ports() -> list[int]:
+    """Return as many unused loopback ports as a node needs."""
     with contextlib.ExitStack() as held:
         taken = [held.enter_context(socket.create_server((isolated.LOOPBACK, 0))) for _port in range(4)]
-        return [each.getsockname()[1] for each in taken]
+        return [listener.getsockname()[1] for listener in taken]
 
 
 __all__ = ["SCRATCH", "Software", "alone", "clear", "fill", "leading", "prove"]

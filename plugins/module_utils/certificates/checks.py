@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""What is wrong with the certificates of a cluster before a node has them, one function for each rule.
+"""Checks the certificates of a cluster before a node gets them, with one function for each rule.
 
 Measured on 23.10.6, 24.10.4 and 26.1.0. A node that starts or reloads looks at the key, the chain, the dates and its
 common name only (``REFUSED``). All other faults are noticed by the others only: the node runs
@@ -76,11 +76,12 @@ class Seen:
 
 @dataclass(frozen=True)
 class Node:
-    """What one node is to have. ``bundle``: its certificate and the intermediates; ``key_fault``: "" if the key fits.
+    """The certificates and the names that are planned for one node.
 
-    ``names``: those by which the others dial it, ``client_names``: clients. ``reserved_name``: its
-    CertificateReservedNodeCommonName, if any. ``server_only``: SERVER_ONLY. ``cluster_dns``: a name that the others
-    take in place of its addresses, if there is one.
+    ``bundle``: its certificate and the intermediates. ``key_fault``: "" if the key fits. ``names``, ``client_names``:
+    the names by which other nodes and clients connect to it. ``reserved_name``: its CertificateReservedNodeCommonName,
+    if any. ``server_only``: SERVER_ONLY. ``cluster_dns``: a name that the others accept in place of its addresses, if
+    there is one.
     """
 
     where: str
@@ -117,19 +118,28 @@ class Cluster:
 
 
 def problems(cluster: Cluster) -> list[Problem]:
-    """What stops nodes, what separates them, and with another code what will do so later; of each node the worst."""
-    found = list(_authorities(cluster)) or [each for node in cluster.nodes for each in _of_node(cluster, node)]
-    return found if REFUSED in (each.code for each in found) else [*found, *_unused(cluster)]
+    """Return the problems that stop nodes or isolate them, now or later; for each node only the worst kind."""
+    found = list(_check_cas(cluster))
+    if not found:
+        for node in cluster.nodes:
+            found += [replace(problem, where=node.where) for problem in _check_node(cluster, node)]
+    if not any(problem.code == REFUSED for problem in found):
+        found += _check_unused_cas(cluster)
+    return found
 
 
-def _of_node(cluster: Cluster, node: Node) -> list[Problem]:
-    found = next(_start_faults(cluster, node), None)
-    others = (each for rule in _MEETING for each in rule(cluster, node))
-    return [replace(each, where=node.where) for each in ([found] if found else others)]
+def _check_node(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
+    """Yield the first reason why the node would not start or, if it would start, all its other problems."""
+    start_fault = next(_check_start(cluster, node), None)
+    if start_fault:
+        yield start_fault
+        return
+    for rule in _RULES_AFTER_START:
+        yield from rule(cluster, node)
 
 
 def key_fault(text: str, version: str) -> str:
-    """Why a server cannot read the lines of a key file: the first is the header, all but the last are base64."""
+    """Return why a server cannot read a key file, or "". It takes the first line as header, the last as footer."""
     lines = text.splitlines()
     headers = (*_HEADERS, *((_ENCRYPTED,) if server_traits.traits(version).encrypted_keys else ()))
     if not lines:
@@ -144,48 +154,48 @@ def key_fault(text: str, version: str) -> str:
 # --- a start or a reload is refused ---
 
 
-def _authorities(cluster: Cluster) -> t.Iterator[Problem]:
+def _check_cas(cluster: Cluster) -> t.Iterator[Problem]:
     if not cluster.authorities:
         yield Problem(
             REFUSED,
             "no node starts without the certificate of a CA that it trusts",
-            "Put that of the CA that signed the nodes' certificates into the folder ca, in a file whose name "
-            "ends in .crt, .cert, .cer, .pem or .der, in small letters",
+            "Put the certificate of the nodes' CA into the folder ca, in a file whose name "
+            "ends in .crt, .cert, .cer, .pem or .der, in lower case",
         )
-    for path, found in cluster.authorities.items():
-        if not found:
+    for path, certificates in cluster.authorities.items():
+        if not certificates:
             yield Problem(
                 REFUSED,
                 "no node starts with this file among the CAs: it holds no certificate that can be read",
                 "Remove it from the folder, or fix it",
                 path,
             )
-        elif not found[0].is_self_signed:
+        elif not certificates[0].is_self_signed:
             yield Problem(
                 REFUSED,
-                f"no node starts with this file among the CAs: the {found[0].certificate} is not self-signed",
-                "Keep only root certificates there. That of an intermediate CA belongs into node.crt, after the "
+                f"no node starts with this file among the CAs: the {certificates[0].certificate} is not self-signed",
+                "Keep only root certificates there. An intermediate CA's certificate belongs in node.crt, after the "
                 "node's own",
                 path,
             )
-        elif len(found) > 1:
-            text = f"this file has {len(found)} certificates, and the servers read only the first"
-            yield Problem(REFUSED, text, "Give each CA its own file", path)
+        elif len(certificates) > 1:
+            text = f"this file has {len(certificates)} certificates, and the servers read only the first"
+            yield Problem(REFUSED, text, "Put each CA into a file of its own", path)
 
 
-def _start_faults(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
-    """The first one counts."""
+def _check_start(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
+    """Yield the reasons why a node would not start. Read only the first: later rules rely on the earlier ones."""
     if not node.bundle:
         text = "the node would not start: node.crt holds no certificate that can be read"
         yield Problem(REFUSED, text, "Put the node's certificate there, in PEM or DER form")
     if node.key_fault:
         text = f"the node would not start: node.key {node.key_fault}"
         yield Problem(REFUSED, text, "Put the RSA key of the first certificate in node.crt there, and nothing else")
-    for each in node.bundle[1:]:
-        if each.is_self_signed:
-            text = f"the node would not start: node.crt holds a root certificate, the {each.certificate}"
-            yield Problem(REFUSED, text, "Remove it from node.crt: root certificates belong into the folder ca")
-    chain = _path(cluster, node)
+    for seen in node.bundle[1:]:
+        if seen.is_self_signed:
+            text = f"the node would not start: node.crt holds a root certificate, the {seen.certificate}"
+            yield Problem(REFUSED, text, "Remove it from node.crt: root certificates belong in the folder ca")
+    chain = _find_chain(cluster, node)
     if not chain:
         yield Problem(
             REFUSED,
@@ -193,11 +203,11 @@ def _start_faults(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
             "Put the certificate of the CA that signed it into the folder ca, and those of intermediate "
             "CAs into node.crt, after the node's own",
         )
-    for each in chain:
-        if each.certificate.ends <= cluster.now:
-            yield Problem(REFUSED, f"the node would not start: the {each.certificate} has ended", "Get a new one")
-        if each.certificate.begins > cluster.now:
-            text = f"the node would not start: the {each.certificate} has not begun"
+    for seen in chain:
+        if seen.certificate.ends <= cluster.now:
+            yield Problem(REFUSED, f"the node would not start: the {seen.certificate} has expired", "Get a new one")
+        if seen.certificate.begins > cluster.now:
+            text = f"the node would not start: the {seen.certificate} is not yet valid"
             yield Problem(REFUSED, text, "Check the clock of the controller, or get a new one")
     is_read = node.reserved_name and not server_traits.traits(cluster.version).shared_name
     if is_read and not _is_named(cluster, node.leaf.common_name, node.reserved_name):
@@ -206,24 +216,24 @@ def _start_faults(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
             f"the node would not start: the common name of its certificate is {node.leaf.common_name}, and "
             f"CertificateReservedNodeCommonName is {node.reserved_name}",
             "Change the option, on all nodes together, or get a certificate with that name. A wildcard such as "
-            "*.es.example.org stands for one label and has at least three itself",
+            "*.es.example.org matches one label, and must have at least three labels",
         )
 
 
-def _path(cluster: Cluster, node: Node) -> list[Seen]:
-    """The certificates from a node's own to a root, over valid ones where there are; empty where there is no way."""
-    found, left = [node.leaf], [*cluster.roots, *node.bundle[1:]]
-    while found[-1] not in cluster.roots:
-        signers = [each for each in left if each.thumbprint in found[-1].signers]
+def _find_chain(cluster: Cluster, node: Node) -> list[Seen]:
+    """Return the chain from a node's certificate to a root, preferring valid certificates; empty if there is none."""
+    chain, left = [node.leaf], [*cluster.roots, *node.bundle[1:]]
+    while chain[-1] not in cluster.roots:
+        signers = [seen for seen in left if seen.thumbprint in chain[-1].signers]
         if not signers:
             return []
-        found.append(min(signers, key=lambda each: not each.is_valid(cluster.now)))
-        left.remove(found[-1])
-    return found
+        chain.append(min(signers, key=lambda seen: not seen.is_valid(cluster.now)))
+        left.remove(chain[-1])
+    return chain
 
 
 def _is_named(cluster: Cluster, common_name: str, reserved: str) -> bool:
-    """Whether a node with this reserved name takes the other for a node."""
+    """Tell whether a node with this reserved name accepts a certificate with ``common_name`` as that of a node."""
     has_wildcard = reserved.startswith("*.") and reserved.count(".") >= 2
     if common_name == reserved or not has_wildcard or server_traits.traits(cluster.version).shared_name:
         return common_name == reserved
@@ -231,11 +241,11 @@ def _is_named(cluster: Cluster, common_name: str, reserved: str) -> bool:
     return rest == reserved[2:] and "*" not in label
 
 
-def _unused(cluster: Cluster) -> t.Iterator[Problem]:
-    """Anyone who has the key of a CA that is trusted can make a node, so one that is left over is a risk."""
+def _check_unused_cas(cluster: Cluster) -> t.Iterator[Problem]:
+    """Report trusted CAs that have signed no node's certificate: anyone with such a key could still add a node."""
     used = {cluster.signer}
     for node in cluster.nodes:
-        used.update(each.thumbprint for each in _path(cluster, node))
+        used.update(seen.thumbprint for seen in _find_chain(cluster, node))
     for path, (root, *_more) in cluster.authorities.items():
         if used != {""} and root.thumbprint not in used:
             yield Problem(
@@ -247,29 +257,29 @@ def _unused(cluster: Cluster) -> t.Iterator[Problem]:
             )
 
 
-# --- the others do not take it for a node ---
+# --- the others do not accept it as a node ---
 
 
-def _missing(node: Node, names: t.Iterable[str]) -> list[str]:
-    """Those that its certificate does not carry."""
-    return [name for name in names if not any(_covers(each, name) for each in node.leaf.certificate.names)]
+def _find_uncovered(node: Node, names: t.Iterable[str]) -> list[str]:
+    """Return the names that the node's certificate does not cover."""
+    return [name for name in names if not any(_covers(pattern, name) for pattern in node.leaf.certificate.names)]
 
 
-def _names(_cluster: Cluster, node: Node) -> t.Iterator[Problem]:
-    has_cluster_dns = bool(node.cluster_dns) and not _missing(node, [node.cluster_dns])
-    missing = [name for name in _missing(node, node.names) if not (has_cluster_dns and is_ip(name))]
+def _check_names(_cluster: Cluster, node: Node) -> t.Iterator[Problem]:
+    has_cluster_dns = bool(node.cluster_dns) and not _find_uncovered(node, [node.cluster_dns])
+    missing = [name for name in _find_uncovered(node, node.names) if not (has_cluster_dns and is_ip(name))]
     if missing or not node.leaf.certificate.names:
         yield Problem(
             DENIED,
-            f"the other nodes dial {', '.join(missing) or 'it'}, which its {node.leaf.certificate} does not name",
+            f"the other nodes connect to {', '.join(missing) or 'it'}, which its {node.leaf.certificate} does not name",
             "Get one that has each name and address among its alternative names; or let each machine advertise a name "
             "that it covers, such as es1.example.org with *.example.org (eventstore_advertise_host)",
         )
 
 
-def _client_names(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
-    """The nodes find each other then, and status is green, while no client can connect that checks certificates."""
-    missing = _missing(node, node.client_names)
+def _check_client_names(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
+    """Report names that only clients use: the cluster is healthy, but clients that verify certificates fail."""
+    missing = _find_uncovered(node, node.client_names)
     if missing:
         yield Problem(
             CLIENTS,
@@ -277,8 +287,8 @@ def _client_names(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
             f"{node.leaf.certificate} does not name: they refuse it",
             "Get a certificate that has this name, too, or change the option",
         )
-    addresses = [name for name in _missing(node, node.names) if is_ip(name)]
-    if addresses and not node.client_names and not any(_names(cluster, node)):
+    addresses = [name for name in _find_uncovered(node, node.names) if is_ip(name)]
+    if addresses and not node.client_names and not any(_check_names(cluster, node)):
         yield Problem(
             CLIENTS,
             f"clients are told to connect to {', '.join(addresses)}, which the {node.leaf.certificate} does not name: "
@@ -293,8 +303,8 @@ def _covers(pattern: str, name: str) -> bool:
     return name.lower().partition(".")[2] == pattern[2:].lower()
 
 
-def _strength(_cluster: Cluster, node: Node) -> t.Iterator[Problem]:
-    """Such a certificate loads, and then no TLS handshake works, not even that of a reload over HTTP."""
+def _check_strength(_cluster: Cluster, node: Node) -> t.Iterator[Problem]:
+    """Report a weak key or signature: it loads, and then no TLS handshake works, not even for a reload over HTTP."""
     weak = node.leaf.bits < MIN_BITS
     if weak or node.leaf.digest in WEAK_DIGESTS:
         what = f"a key of {node.leaf.bits} bits" if weak else f"a signature with {node.leaf.digest}"
@@ -305,7 +315,7 @@ def _strength(_cluster: Cluster, node: Node) -> t.Iterator[Problem]:
         )
 
 
-def _common_name(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
+def _check_common_name(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
     for other in cluster.nodes:
         if not other.bundle:
             continue
@@ -314,14 +324,14 @@ def _common_name(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
         if not _is_named(cluster, node.leaf.common_name, reserved):
             yield Problem(
                 DENIED,
-                f"{other.where} takes only {reserved} for a node, and the common name of this one's certificate is "
+                f"{other.where} accepts only the common name {reserved} for a node, and this node's certificate has "
                 f"{node.leaf.common_name}",
-                _remedy_of_common_names(cluster.version),
+                _advise_on_common_names(cluster.version),
             )
             return
 
 
-def _remedy_of_common_names(version: str) -> str:
+def _advise_on_common_names(version: str) -> str:
     same = "Get certificates with the same common name for all nodes"
     if server_traits.traits(version).shared_name:
         return (
@@ -331,24 +341,24 @@ def _remedy_of_common_names(version: str) -> str:
     return f"{same}, or set CertificateReservedNodeCommonName on all of them to a wildcard such as *.es.example.org"
 
 
-def _usages(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
+def _check_usages(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
     missing = " and ".join(missing_usages(node.leaf.certificate.usages, server_only=node.server_only))
     if missing and server_traits.traits(cluster.version).key_usages:
         yield Problem(
             DENIED,
-            f"the other nodes do not take it for a node: its {node.leaf.certificate} is not for {missing}",
+            f"the other nodes do not accept it as a node: its {node.leaf.certificate} is not for {missing}",
             remedy_of_usages(cluster.version, missing.split(" and ")),
         )
     elif missing:
         yield Problem(
             USAGES,
-            f"from 24.2 on the other nodes do not take it for a node: its {node.leaf.certificate} is not for {missing}",
+            f"from 24.2 on the others do not accept it as a node: its {node.leaf.certificate} is not for {missing}",
             f"Before an upgrade: {HINT_OF_USAGES[0].lower()}{HINT_OF_USAGES[1:]}",
         )
 
 
 def remedy_of_usages(version: str, missing: t.Collection[str]) -> str:
-    """What to do for certificates without these usages."""
+    """Return the hint for certificates that lack these usages."""
     if set(missing) != {CLIENT}:
         return HINT_OF_USAGES
     if option_set("database", version).find(SERVER_ONLY):
@@ -357,25 +367,32 @@ def remedy_of_usages(version: str, missing: t.Collection[str]) -> str:
 
 
 def missing_usages(usages: t.Collection[str], *, server_only: bool = False) -> list[str]:
-    """What from 24.2 on a node's certificate needs in addition to these usages."""
+    """Return the usages that a node's certificate needs from 24.2 on, and that are not among ``usages``."""
     needed = (SERVER,) if server_only else (CLIENT, SERVER)
     missing = [] if SIGNATURE in usages else [SIGNATURE]
     missing += [] if AGREEMENTS & set(usages) else ["keyEncipherment"]
-    return missing + [each for each in needed if each not in usages]
+    return missing + [usage for usage in needed if usage not in usages]
 
 
-def _ends_soon(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
-    for each in _path(cluster, node):
-        left_s = each.certificate.ends - cluster.now
+def _check_expiry(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
+    for seen in _find_chain(cluster, node):
+        left_s = seen.certificate.ends - cluster.now
         if left_s < ENDS_SOON_S:
             yield Problem(
                 ENDS_SOON,
-                f"{int(left_s // 86400)} days are left of the {each.certificate}",
+                f"{int(left_s // 86400)} days are left until the {seen.certificate} expires",
                 "Get a new one, and run the playbook eventstore.cluster.renew_certificates",
             )
 
 
-_MEETING = (_names, _client_names, _strength, _common_name, _usages, _ends_soon)
+_RULES_AFTER_START = (
+    _check_names,
+    _check_client_names,
+    _check_strength,
+    _check_common_name,
+    _check_usages,
+    _check_expiry,
+)
 
 
 __all__ = [

@@ -31,13 +31,13 @@ def read(directory: str) -> dict[str, str]:
 
 
 def fault(directory: str, password: str | None) -> str:
-    """Why a node does not start with what is there; "" if it does."""
+    """Return why a node would not start with the certificates in this directory; "" if it would."""
     certificate, key, authorities = (os.path.join(directory, name) for name in (BUNDLE, KEY, FOLDER))
     return loading.fault(certificate, key, authorities, password)
 
 
 def is_private(directory: str, owner: tuple[int, int]) -> bool:
-    """Whether the key belongs to its owner, and no one else can read it."""
+    """Tell whether the key belongs to its owner, and no one else can read it."""
     with contextlib.suppress(OSError):
         status = os.stat(os.path.join(directory, KEY))
         return not stat.S_IMODE(status.st_mode) & 0o077 and owner[0] in (-1, status.st_uid)
@@ -46,7 +46,7 @@ def is_private(directory: str, owner: tuple[int, int]) -> bool:
 
 @contextlib.contextmanager
 def staged(parent: str, name: str, files: t.Mapping[str, str], owner: tuple[int, int]) -> t.Iterator[str]:
-    """A new directory with these files below ``parent``, which is removed at the end if it is not in use then."""
+    """Yield a new directory with these files below ``parent``; remove it at the end unless it is in use then."""
     fresh = tempfile.mkdtemp(prefix=f".{name}-", dir=parent)
     try:
         os.mkdir(os.path.join(fresh, FOLDER))
@@ -83,7 +83,7 @@ def clear(directory: str) -> None:
 
 
 def refuse(directory: str) -> None:
-    """ConfigError where the directory cannot be replaced: its parent is missing, or it holds other files."""
+    """Raise ConfigError if the directory cannot be replaced: its parent is missing, or it holds other files."""
     refuse_planted_links(os.path.dirname(directory))
     if not os.path.isdir(os.path.dirname(directory)):
         raise ConfigError("its parent directory is missing", where=directory, hint="Create it first")

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Whether a node would start with the certificates on its machine, found with Python alone.
+"""Checks, with Python alone, whether a node would start with the certificates on its machine.
 
-A node that runs notices neither the end of its certificate nor new files, and cannot start again then (measured on
-23.10.6 and 24.10.4). So this is asked before it is stopped. What OpenSSL does not know, ``checks`` says.
+A running node notices neither the expiry of its certificate nor new files, and then cannot start again (measured on
+23.10.6 and 24.10.4). So this is checked before a stop. The rules that OpenSSL does not know are in ``checks``.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ _WRONG_PURPOSE = 26  # X509_V_ERR_INVALID_PURPOSE, at which no server looks when
 
 
 def fault(certificate: str, key: str, authorities: str, password: str | None = None) -> str:
-    """Why a node does not start with these files; "" if it does."""
+    """Return why a node would not start with these files; "" if it would."""
     served = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     try:
         open(key, "rb").close()  # OpenSSL does not say which file it misses
@@ -34,7 +34,7 @@ def fault(certificate: str, key: str, authorities: str, password: str | None = N
         return f"{error.filename} cannot be read: {error.strerror}"
     except GossipError as error:
         return str(error)
-    why = _mistrust(served, asking)
+    why = _explain_mistrust(served, asking)
     return f"{certificate} is not valid with the CAs in {authorities}: {why}" if why else ""
 
 
@@ -45,8 +45,8 @@ def _is_der(path: str) -> bool:
     return False
 
 
-def _mistrust(served: ssl.SSLContext, asking: ssl.SSLContext) -> str:
-    """Why one side does not trust the other; they shake hands in memory."""
+def _explain_mistrust(served: ssl.SSLContext, asking: ssl.SSLContext) -> str:
+    """Do a TLS handshake in memory, and return why the client does not trust the server; "" if it does."""
     asking.check_hostname = False
     to_server, to_client = ssl.MemoryBIO(), ssl.MemoryBIO()
     client = asking.wrap_bio(to_client, to_server)

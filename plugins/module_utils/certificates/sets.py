@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Which certificates a machine gets next, from those that it has and those that it is to have.
+"""Computes the certificates that a machine gets next, from its current and its wanted ones.
 
-Nodes that run must trust each other's certificates at every moment. So a new CA comes in three steps, each on
-all machines before the next: the CAs of both, the certificate, and then the old CA away.
+Running nodes must trust each other's certificates at every moment. So a CA is replaced in three steps, each on all
+machines before the next: trust both CAs, install the new certificate, remove the old CA.
 """
 
 from __future__ import annotations
@@ -17,14 +17,17 @@ FOLDER, BUNDLE, KEY = "ca", "node.crt", "node.key"  # below the directory of a m
 
 
 class Certificates(t.NamedTuple):
-    """``authorities``: texts of their files, by name; ``bundle``: the node's certificate, then intermediates."""
+    """The certificates of a machine.
+
+    ``authorities``: the texts of the CAs' files, by name. ``bundle``: the node's certificate, then intermediates.
+    """
 
     authorities: t.Mapping[str, str]
     bundle: str
 
     @classmethod
     def of(cls, files: t.Mapping[str, str]) -> Certificates:
-        """From the texts of a machine's files, by path below the directory."""
+        """Build the set from the texts of a machine's files, by path below the directory."""
         folder = f"{FOLDER}/"
         roots = {path[len(folder) :]: text for path, text in files.items() if path.startswith(folder)}
         return cls(roots, files.get(BUNDLE, ""))
@@ -38,17 +41,19 @@ class Certificates(t.NamedTuple):
         return next(iter(in_pem(self.bundle).values()), None)
 
     def lines(self) -> str:
-        """Whose certificates these are, for a diff."""
-        found = ((path, each) for path, text in sorted(self.files().items()) for each in in_pem(text).values())
-        return "".join(f"{path}: {each}\n" for path, each in found)
+        """Describe each certificate in one line, for a diff."""
+        found = (
+            (path, certificate) for path, text in sorted(self.files().items()) for certificate in in_pem(text).values()
+        )
+        return "".join(f"{path}: {certificate}\n" for path, certificate in found)
 
 
 def joined(*texts: str) -> str:
-    """Each certificate of the texts once, in their order."""
+    """Concatenate the certificates in the texts, in their order and without duplicates."""
     found: dict[str, str] = {}
     for whole in texts:
-        for text, each in in_pem(whole).items():
-            found.setdefault(each.thumbprint, f"{text.strip()}\n")
+        for text, certificate in in_pem(whole).items():
+            found.setdefault(certificate.thumbprint, f"{text.strip()}\n")
     return "".join(found.values())
 
 
@@ -58,15 +63,15 @@ def intermediates(bundle: str) -> str:
 
 
 def following(present: Certificates | None, wanted: Certificates, part: str) -> Certificates:
-    """What a machine gets in this step; one without certificates that its node could use gets all at once."""
+    """Return the certificates for this step. A machine without usable certificates gets all at once."""
     if part == ALL or present is None:
         return wanted
-    known = {each.thumbprint for text in wanted.authorities.values() for each in in_pem(text).values()}
+    known = {certificate.thumbprint for text in wanted.authorities.values() for certificate in in_pem(text).values()}
     kept = {
-        f"{each.thumbprint}.crt": f"{text.strip()}\n"
+        f"{certificate.thumbprint}.crt": f"{text.strip()}\n"
         for file in present.authorities.values()
-        for text, each in in_pem(file).items()
-        if each.thumbprint not in known
+        for text, certificate in in_pem(file).items()
+        if certificate.thumbprint not in known
     }
     first, second = (present, wanted) if part == AUTHORITIES else (wanted, present)
     return Certificates({**wanted.authorities, **kept}, joined(first.bundle, intermediates(second.bundle)))

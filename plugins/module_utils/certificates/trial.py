@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Certificates are tried on the nodes that run, from the machine that is to have them, before they are laid there.
+"""Tests new certificates against the running nodes, from the machine that is to get them, before they are installed.
 
 What a file says of trust, a running node may not have loaded yet; only an answer shows it. The window is short: a node
 that others do not trust is dead to them as soon as their connections are 10 minutes old, and some are (measured).
@@ -34,7 +34,7 @@ class Peer(t.TypedDict):
 
 
 def refusals(directory: str, scratch: str, peers: t.Sequence[Peer], password: str | None = None) -> dict[str, str]:
-    """Why nodes and one with the certificates of ``directory`` would not take each other for nodes, "" if they would.
+    """Map each peer to the reason why it and a node with these certificates would reject each other, or to "".
 
     Nodes that do not run are left out. ``scratch``: a directory for temporary files.
     """
@@ -49,12 +49,14 @@ def refusals(directory: str, scratch: str, peers: t.Sequence[Peer], password: st
     asked = [sweep.Request(Endpoint.parse(peer["address"], names=True), PATH, peer["server_name"]) for peer in peers]
     with sweep.Sweeper(sweep.Access(context)) as sweeper:
         answers = sweeper.sweep(asked, timeout_s=TIMEOUT_S)
-    return {peer["name"]: _reason(each) for peer, each in zip(peers, answers) if each.error not in _NOT_THERE}
+    return {
+        peer["name"]: _explain_refusal(answer) for peer, answer in zip(peers, answers) if answer.error not in _NOT_THERE
+    }
 
 
-def _reason(answer: sweep.Result) -> str:
+def _explain_refusal(answer: sweep.Result) -> str:
     if answer.status == 401:
-        return "takes it for a client, not for a node: its common name, names or key usages are others"
+        return "treats it as a client, not as a node: its common name, names or key usages do not fit"
     if answer.status or not answer.error:
         return ""
     if answer.error in (sweep.CLOSED, tls.HANDSHAKE):

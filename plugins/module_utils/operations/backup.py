@@ -27,7 +27,7 @@ ATTEMPTS = 5
 
 
 def run(params: t.Mapping[str, t.Any], *, check: bool, alive: t.Callable[[], None] = lambda: None) -> dict[str, t.Any]:
-    """The result of the module es_backup with these arguments; ``alive`` is called as long as the copy advances."""
+    """Make a backup, and return the result of es_backup. ``alive`` is called as long as the copy advances."""
     stops = exclusive.Exclusive(params["cluster"], "no backup was made")
     node = stops.target(params["name"])
     db = params["data"]
@@ -92,7 +92,7 @@ def _warn(backups: store.Store, new: store.Backup, outcome: retention.Outcome) -
 def make(
     backups: store.Store, new: store.Backup, place: data.Place, last: store.Backup | None, keep: t.Callable[[], None]
 ) -> int:
-    """Fill and finish the new backup; the bytes that were copied."""
+    """Fill and finish the new backup, and return the number of bytes copied."""
     for attempt in range(1, ATTEMPTS + 1):
         require_quiet(new.node, place)
         try:
@@ -100,15 +100,15 @@ def make(
         except copying.Moved as moved:
             if attempt == ATTEMPTS:
                 raise ServiceError(
-                    f"no backup was made: {ATTEMPTS} times the files did not fit together, at last: {moved}",
+                    f"no backup was made: the files did not fit together in {ATTEMPTS} attempts (last: {moved})",
                     where=new.node,
-                    hint="Check the log of the node, and try again when it is calm",
+                    hint="Check the log of the node, and try again when the cluster is stable",
                 ) from None
     raise AssertionError("each attempt returns or raises")  # pragma: no cover
 
 
 def require_apart(path: str, place: data.Place) -> None:
-    """ServiceError for backups among the data, which are lost with them."""
+    """Raise ServiceError if the backups would be inside the data directories, and be lost with them."""
     for directory in (place.db, place.index):
         if f"{os.path.realpath(path)}/".startswith(f"{os.path.realpath(directory)}/"):
             raise ServiceError(
@@ -117,19 +117,19 @@ def require_apart(path: str, place: data.Place) -> None:
 
 
 def require_local(name: str, db: str) -> None:
-    """ServiceError where scavenges have moved the beginning of the log to the archive."""
+    """Raise ServiceError if scavenges have moved the beginning of the log to the archive."""
     first = contents.first_chunk(os.listdir(db))
     if first:
         raise ServiceError(
             f"no backup was made: the log on this machine begins with chunk {first}. With the section Archive, older "
-            "chunks are in the archive only, and a copy without them is no whole backup",
+            "chunks are in the archive only, and a copy without them is no complete backup",
             where=name,
             hint="Keep versions of the objects in the archive, and take snapshots of the disks of the archiver",
         )
 
 
 def require_quiet(name: str, place: data.Place) -> None:
-    """ServiceError unless the node runs with these data and does not replace them."""
+    """Raise ServiceError unless the node runs with these data and does not replace them."""
     pids = procfs.writers(place.db, procfs.all_pids())
     if not pids:
         raise ServiceError(
@@ -139,14 +139,14 @@ def require_quiet(name: str, place: data.Place) -> None:
         )
     if data.is_scavenged(place, pids):
         raise ServiceError(
-            "no backup was made: the node is scavenged, which replaces its files",
+            "no backup was made: the node is being scavenged, which replaces its files",
             where=name,
-            hint="Wait for the end of the scavenge, or take another node with --limit",
+            hint="Wait until the scavenge has finished, or choose another node with --limit",
         )
 
 
 def require_readable(backup: store.Backup, version: str) -> None:
-    """ServiceError where the node would not start with data of the backup's version."""
+    """Raise ServiceError if the node would not start with data of the backup's version."""
     if not is_release(backup.version, version) and not edge(Version.parse(backup.version), Version.parse(version)):
         raise ServiceError(
             f"the backup is of version {backup.version}, and {version} may not start with its data",

@@ -34,11 +34,11 @@ class Files(t.TypedDict):
 
 def load(name: str, files: Files, endpoints: t.Sequence[t.Any], reload: t.Callable[[], None]) -> str:
     """Reload the node if it serves another certificate than its file has; ServiceError if that would harm it."""
-    address = next(str(each["address"]) for each in endpoints if each["name"] == name)
+    address = next(str(endpoint["address"]) for endpoint in endpoints if endpoint["name"] == name)
     wanted = next(iter(in_pem(Path(files["certificate"]).read_text("ascii", "replace")).values()), None)
     if wanted is None:
         raise ServiceError("holds no certificate in PEM form", where=files["certificate"], hint="Nothing was loaded")
-    served = _served(address)
+    served = _fetch_served(address)
     if served is None:
         raise ServiceError("the node shows no certificate", where=name, hint="Nothing was loaded. Check that it runs")
     fault = loading.fault(files["certificate"], files["key"], files["authorities"], files["password"])
@@ -50,36 +50,36 @@ def load(name: str, files: Files, endpoints: t.Sequence[t.Any], reload: t.Callab
                 hint="Correct the files before its next restart",
             )
         return f"nothing new, {int((served.ends - time.time()) // 86400)} days left"
-    refusals = {} if fault else _refusals(files, [each for each in endpoints if each["name"] != name])
+    refusals = {} if fault else _find_refusals(files, [endpoint for endpoint in endpoints if endpoint["name"] != name])
     why = fault or "; ".join(f"{other} {why}" for other, why in refusals.items() if why and _EXPIRED not in why)
     if why:
         raise ServiceError(
             f"the new certificate was not loaded: {why}",
             where=name,
-            hint="The node runs on with the present one. Correct the files before its next restart",
+            hint="The node keeps its current certificate. Correct the files before its next restart",
         )
     reload()
     if not wait_until(
-        lambda: _served(address),
+        lambda: _fetch_served(address),
         lambda now: now is not None and now.thumbprint == wanted.thumbprint,
         timeout_s=RELOAD_S,
     ).ok:
         raise ServiceError(
-            f"still serves another certificate than {files['certificate']}, {RELOAD_S:g} s after a reload",
+            f"still does not serve the certificate in {files['certificate']}, {RELOAD_S:g} s after a reload",
             where=name,
             hint="Read the log of the node",
         )
     return f"loaded the {wanted}"
 
 
-def _served(address: str) -> Certificate | None:
+def _fetch_served(address: str) -> Certificate | None:
     request = sweep.Request(Endpoint.parse(address, names=True), "/info")
     with sweep.Sweeper(sweep.Access(tls.looking())) as sweeper:
         return read(sweeper.sweep([request], timeout_s=ANSWER_S)[0].certificate)
 
 
-def _refusals(files: Files, others: t.Sequence[t.Any]) -> dict[str, str]:
-    """Why the nodes that run would not take this one for a node with the new certificate."""
+def _find_refusals(files: Files, others: t.Sequence[t.Any]) -> dict[str, str]:
+    """Map each running node to the reason why it would reject the new certificate, or to ""."""
     with tempfile.TemporaryDirectory() as directory:
         names = {sets.BUNDLE: files["certificate"], sets.KEY: files["key"], sets.FOLDER: files["authorities"]}
         for name, path in names.items():

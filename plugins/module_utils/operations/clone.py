@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Makes of a backup one with which another cluster may start: no password of the first cluster works in it.
+"""Turns a backup into one for another cluster, in which no password of the first cluster works.
 
 A node is started alone with the backup, where only its machine can reach it, and its users are changed. What it leaves
 is a backup of the other cluster, whose nodes never have the former passwords.
@@ -29,7 +29,7 @@ NODE = "clone"  # in the names of these backups
 
 
 class Access(t.NamedTuple):
-    """How the users are changed. ``password``: that of ``admin`` in the backup; ``users``: as they shall be."""
+    """The logins for changing a clone's users. ``password``: that of ``admin`` in the backup. ``users``: as wanted."""
 
     admin: Wanted
     password: str
@@ -41,7 +41,7 @@ class Access(t.NamedTuple):
 def make(
     source: store.Backup, backups: store.Store, software: verify.Software, access: Access | None, timeout_s: float
 ) -> tuple[store.Backup, list[str]]:
-    """The new backup in ``backups``, and what was changed. ``access``: None where nodes have no users."""
+    """Return the new backup in ``backups``, and the changes of its users. ``access``: None if nodes have no users."""
     began = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
     new = store.Backup(cluster=backups.path.name, node=NODE, version=software.version, time=began)
     db = Path(software.options["Db"])
@@ -53,9 +53,9 @@ def make(
     copying.require_whole(source)
     copying.require_sound(source)
     backups.clear()
-    for each in backups.all():
-        if each.node == NODE:  # of a run that was killed
-            backups.remove(each)
+    for entry in backups.all():
+        if entry.node == NODE:  # of a run that was killed
+            backups.remove(entry)
     scratch = backups.path / verify.SCRATCH
     with verify.alone(scratch):
         verify.clear(scratch)
@@ -69,7 +69,7 @@ def make(
 
 
 def replace_users(node: Target, access: Access) -> list[str]:
-    """Give the users their passwords, and disable those that get none; the changes in words."""
+    """Set the passwords of the users, and disable those that get none. Return the changes in words."""
     there = Users([node], access.tls, access.admin.name, access.password)
 
     def log_in() -> GossipError | None:
@@ -82,22 +82,23 @@ def replace_users(node: Target, access: Access) -> list[str]:
     refused = wait_until(log_in, lambda error: error is None, timeout_s=verify.READ_S).last
     if refused:
         raise GossipError(
-            f"{refused.problem}. Nothing was cloned", hint=f"Set clone_password to that of {access.admin.name} in it"
+            f"{refused.problem}. Nothing was cloned",
+            hint=f"Set clone_password to the password of {access.admin.name} in the backup",
         )
     there.bring([access.admin], check=False)
     admin = Admin(access.tls, access.admin.name, access.admin.password or "")
     canary.fly([node], admin)  # what the node reads is as new as its log: it lists all users
-    kept = [each for each in access.users if each.password or each.state != PRESENT]
-    known = {access.admin.name, *(each.name for each in kept)}
-    others = [Wanted(name, state=DISABLED) for name in _names(admin, node) if name not in known]
+    kept = [user for user in access.users if user.password or user.state != PRESENT]
+    known = {access.admin.name, *(user.name for user in kept)}
+    others = [Wanted(name, state=DISABLED) for name in _list_logins(admin, node) if name not in known]
     return t.cast("list[str]", there.bring([*kept, *others], check=False)["changes"])
 
 
-def _names(admin: Admin, node: Target) -> list[str]:
+def _list_logins(admin: Admin, node: Target) -> list[str]:
     """The logins of all users."""
     answer = admin.get([node], "/users/")[0]
     try:
-        return [str(each["loginName"]) for each in parse_json(answer.body)["data"]]
+        return [str(user["loginName"]) for user in parse_json(answer.body)["data"]]
     except (FormatError, KeyError, TypeError):
         raise GossipError(f"GET /users/: {answer.text or 'it lists no users'}", where=node.label) from None
 

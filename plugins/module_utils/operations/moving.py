@@ -36,17 +36,17 @@ class Room(t.NamedTuple):
 
     @property
     def is_renamed(self) -> bool:
-        """Whether the new path is only another name of the old directory, as with a link or a bind mount."""
+        """Tell whether the new path is only another name of the old directory, as with a link or a bind mount."""
         return locations.is_same(self.old, self.new)
 
     def files(self, directory: Path) -> dict[str, os.stat_result]:
         """Find the node's files in the old or the new directory, by their path in it."""
-        found = {}
+        files = {}
         for name in gate.survey(directory).known:
             if self._has(name):
                 with contextlib.suppress(FileNotFoundError):  # a node that runs has replaced it
-                    found[name] = (directory / name).lstat()
-        return found
+                    files[name] = (directory / name).lstat()
+        return files
 
     def _has(self, path: str) -> bool:
         folder, name = os.path.split(path)
@@ -78,7 +78,7 @@ class Mover:
         needed: dict[int, tuple[Path, int]] = {}
         for room in self._copied:
             above = next(path for path in (room.new, *room.new.parents) if path.exists())
-            size = sum(min(status.st_size, status.st_blocks * 512) for status in self._missing(room).values())
+            size = sum(min(status.st_size, status.st_blocks * 512) for status in self._find_missing(room).values())
             device = above.stat().st_dev
             needed[device] = (above, needed.get(device, (above, 0))[1] + size)
         for above, size in needed.values():
@@ -87,7 +87,7 @@ class Mover:
 
     def copy(self) -> None:
         """Copy what the node does not change any more; if it does not run, all."""
-        runs = self._runs()
+        runs = self._is_running()
         self._read_log()
         self._refuse_others()
         owner = store.account(Path(self._was.db))
@@ -96,14 +96,14 @@ class Mover:
             atomic.write(room.new / FORMER, self._describe_origin(room).encode(), mode=0o644, owner=owner)
         self._remove_writer()
         for room in reversed(self._copied):  # writer.chk last
-            missing = self._missing(room)
+            missing = self._find_missing(room)
             for name in sorted(missing, key=lambda name: (name == WRITER, name)):
                 if name in self._final or not runs:
                     self._copy(room, name, missing[name].st_size, owner)
             for name in room.files(room.new).keys() - room.files(room.old).keys():
                 gate.remove_file(room.new / name)  # a merge or a scavenge has replaced it
             atomic.sync(room.new)
-        if self._runs() and not runs:
+        if self._is_running() and not runs:
             self._remove_writer()
             raise ServiceError(
                 "the node was started while its data were copied", where=self._was.name, hint="Run it again"
@@ -175,7 +175,7 @@ class Mover:
             if not room.is_index:
                 gate.remove_file(room.new / WRITER)
 
-    def _runs(self) -> bool:
+    def _is_running(self) -> bool:
         return bool(procfs.writers(self._was.db, procfs.all_pids()))
 
     def _copy(self, room: Room, name: str, size: int, owner: tuple[int, int]) -> None:
@@ -188,7 +188,7 @@ class Mover:
         with contextlib.suppress(FileNotFoundError):  # a node that runs has replaced it
             copying.copy_file(room.old / name, target, self._used.get(name, size))
 
-    def _missing(self, room: Room) -> dict[str, os.stat_result]:
+    def _find_missing(self, room: Room) -> dict[str, os.stat_result]:
         """Find the files that are not in the new directory, or not as they are."""
         there = room.files(room.new)
         return {
@@ -221,7 +221,7 @@ def of(node: NodePlan) -> Mover | None:
 
 
 def require_same(files: t.Sequence[t.Mapping[str, t.Any]], version: str) -> None:
-    """ServiceError if the planned files differ from those in use in more than where data are."""
+    """Raise ServiceError if the planned files differ from those in use in more than Db and Index."""
     for file in files:
         path, options = Path(file["path"]), option_set(file["kind"], version)
         planned = writing.render(options, file["options"])

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""How the last run of each timer has ended, next to the data of a node: the manager and the exporter read it there."""
+"""Stores the result of each timer's last run next to the data of a node, where the manager and the exporter read it."""
 
 from __future__ import annotations
 
@@ -20,9 +20,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.operations.unit
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json, printable
 
 RESULT = f"{NOTES}run-"
-# The name of the backup that was last taken away; the file has the time at which that was done.
+# The name of the backup that was last sent; the file has the time at which that was done.
 LAST_SENT = f"{NOTES}sent"
-# The name of the backup with which a node was last started as a proof.
+# The name of the backup that was last verified.
 LAST_PROOF = f"{NOTES}proof"
 # The name of the backup that has failed the last verification; a verification that succeeds removes it.
 FAILED_PROOF = f"{NOTES}proof-failed"
@@ -52,16 +52,16 @@ def is_of_earlier_boot(result: t.Mapping[str, t.Any]) -> bool:
 
 
 def results(data: str | Path) -> dict[str, dict[str, t.Any]]:
-    """Job -> what was noted of its last run; nothing of a job that never ran."""
-    found = {}
+    """Map each job to the stored result of its last run. A job that never ran is left out."""
+    by_job = {}
     for job in JOBS:
         with contextlib.suppress(OSError, FormatError):
-            said = parse_json(Path(data, RESULT + job).read_bytes())
-            if isinstance(said, dict) and isinstance(said.get("code"), str):
-                if said.get("running") and is_of_earlier_boot(said):
-                    said.update(code=INTERRUPTED, text="the machine went down during the run", running=False)
-                found[job] = said
-    return found
+            result = parse_json(Path(data, RESULT + job).read_bytes())
+            if isinstance(result, dict) and isinstance(result.get("code"), str):
+                if result.get("running") and is_of_earlier_boot(result):
+                    result.update(code=INTERRUPTED, text="the machine went down during the run", running=False)
+                by_job[job] = result
+    return by_job
 
 
 def read_last(data: str) -> dict[str, dict[str, t.Any]]:

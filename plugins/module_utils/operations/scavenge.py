@@ -38,7 +38,7 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
         outcome = work.run(keep, sync_only=bool(params.get("sync_only")))
     if outcome in (scavenge.FAILED, scavenge.CUT_OFF):
         raise ServiceError(
-            f"the scavenge has {outcome if outcome == scavenge.FAILED else 'been cut off by restarts of the node'}",
+            f"the scavenge has {outcome if outcome == scavenge.FAILED else 'been interrupted by restarts of the node'}",
             where=node.name,
             hint="Read the log of the node; the old chunks are as they were. Then run this again",
         )

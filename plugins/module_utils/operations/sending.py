@@ -40,9 +40,9 @@ class Outbox:
     def _is_settled(self, name: str) -> bool:
         if self._backups.noted(name, store.SENT) or self._backups.damaged_files(name):
             return True
-        return name == self._last_sent()  # release 2.0 has noted only the last one
+        return name == self._read_last_sent()  # release 2.0 has noted only the last one
 
-    def _last_sent(self) -> str:
+    def _read_last_sent(self) -> str:
         with contextlib.suppress(FileNotFoundError), contents.opened(Path(self._data, LAST_SENT)) as stream:
             return stream.read(_NAME_BYTES).decode("utf-8", "replace").strip()
         return ""
@@ -65,11 +65,11 @@ class Outbox:
                 self._backups.note_failure(entry.name, [store.MANIFEST])
                 raise ServiceError(f"not sent: {error.problem}", where=entry.name, hint="Make a new backup") from None
             self._backups.note(entry.name, store.DUE)  # it goes on waiting when it is no longer the newest
-            variables = {"BACKUP": str(entry.path), "NAME": entry.name, "LAST": self._last_sent()}
+            variables = {"BACKUP": str(entry.path), "NAME": entry.name, "LAST": self._read_last_sent()}
             outcome = commands.run(self._settings["send"], variables, show)
             if outcome.code:
                 raise ServiceError(
-                    f"eventstore_backup_send ended with {outcome.code}: {outcome.last_line}",
+                    f"eventstore_backup_send exited with {outcome.code}: {outcome.last_line}",
                     where=entry.name,
                     hint="The backup is still on this machine, and the command will be run again",
                 )

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""What the jobs of a machine's timers need to know, from the plan and the inventory's variables."""
+"""Builds the settings of a machine's timer jobs from the plan and the inventory's variables."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ VARIABLES = (*SCHEDULES.values(), *(f"eventstore_{name}" for name in _OTHERS))
 
 
 def schedules(variables: Variables) -> dict[str, str]:
-    """When each job runs; a job that another one starts has no time."""
+    """Map each job to its schedule, which is empty for a job that another one starts."""
     found = {job: str(variables[name]) for job, name in SCHEDULES.items() if variables.get(name)}
     return {**found, **({units.SEND: ""} if units.BACKUP in found and variables.get("eventstore_backup_send") else {})}
 
@@ -48,7 +48,10 @@ def prefix(machine: MachinePlan) -> str:
 
 
 def settings(plan: Plan, host: str, variables: Variables, peers: t.Iterable[str] | None = None) -> dict[str, t.Any]:
-    """What es_manager/jobs.py reads. ``peers``: the machines with the same backup schedule, by default all."""
+    """Return the settings that es_manager/jobs.py reads.
+
+    ``peers``: the machines with the same backup schedule, by default all.
+    """
     machine = plan["hosts"][host]
     return {
         "units": prefix(machine),
@@ -81,7 +84,7 @@ def settings(plan: Plan, host: str, variables: Variables, peers: t.Iterable[str]
 
 
 def certificate_files(options: Options) -> Files | None:
-    """None where the node has its certificate from somewhere else, as from a file with both."""
+    """Return the certificate files of a node; None if it has no separate files for certificate and key."""
     if not options.get("CertificateFile") or not options.get("CertificatePrivateKeyFile"):
         return None
     return {

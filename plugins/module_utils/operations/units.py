@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""What a machine does without a controller, as units of systemd with their timers."""
+"""Writes the systemd units and timers of the jobs that a machine runs without a controller."""
 
 from __future__ import annotations
 
@@ -25,15 +25,15 @@ _LONGEST = {BACKUP: "infinity", SEND: "24h", SCAVENGE: "infinity", CERTIFICATES:
 
 
 def units(name: str, program: t.Sequence[str], schedules: t.Mapping[str, str]) -> dict[str, str]:
-    """File names and texts of the units; ``schedules``: job -> when, as in OnCalendar=, empty if others start it."""
+    """Map the file name of each unit to its text. ``schedules``: job -> OnCalendar=, empty if others start the job."""
     texts = {}
     for job, schedule in schedules.items():
-        texts[f"{name}-{job}.service"] = _service(job, [*program, job])
+        texts[f"{name}-{job}.service"] = _render_service(job, [*program, job])
         if schedule:
-            texts[f"{name}-{job}.timer"] = _timer(job, f"OnCalendar={schedule}\nPersistent=true")
+            texts[f"{name}-{job}.timer"] = _render_timer(job, f"OnCalendar={schedule}\nPersistent=true")
     if BACKUP in schedules or SCAVENGE in schedules:
-        texts[f"{name}-{RESUME}.service"] = _service(RESUME, [*program, RESUME])
-        texts[f"{name}-{RESUME}.timer"] = _timer(RESUME, "OnBootSec=5s\nOnCalendar=*:05")
+        texts[f"{name}-{RESUME}.service"] = _render_service(RESUME, [*program, RESUME])
+        texts[f"{name}-{RESUME}.timer"] = _render_timer(RESUME, "OnBootSec=5s\nOnCalendar=*:05")
     return texts
 
 
@@ -42,7 +42,7 @@ def unit_files(name: str) -> list[str]:
     return [f"{name}-{job}.{kind}" for job in (*JOBS, RESUME) for kind in ("service", "timer")]
 
 
-def _service(job: str, argv: t.Sequence[str]) -> str:
+def _render_service(job: str, argv: t.Sequence[str]) -> str:
     # Without a limit of starts, which would also count those of the timer, and end backups every 5 minutes.
     return f"""{MARK}[Unit]
 Description={_TITLES[job]}
@@ -63,8 +63,8 @@ IOSchedulingClass=idle
 """
 
 
-def _timer(job: str, when: str) -> str:
-    # The same moment on all machines: they agree on the one whose turn it is.
+def _render_timer(job: str, when: str) -> str:
+    # The same moment on all machines: they agree on the one that does the work.
     return f"""{MARK}[Unit]
 Description={_TITLES[job]}
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Security descriptors of Windows as text (SDDL): who has which rights."""
+"""Reads Windows security descriptors (SDDL), and builds the commands that set permissions."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ ALIASES = {
 _ITS_GROUPS = {LOCAL_SERVICE, "S-1-1-0", "S-1-5-6", "S-1-5-11", "S-1-5-32-545"}
 
 ALL, EXECUTE, WRITE, READ = 0x10000000, 0x20000000, 0x40000000, 0x80000000
-# What the letters of a right stand for (sddl.h, winnt.h).
+# What the letters of a permission stand for (sddl.h, winnt.h).
 _RIGHTS = {"GA": ALL, "GX": EXECUTE, "GW": WRITE, "GR": READ}
 _RIGHTS |= {"FA": 0x1F01FF, "FR": 0x120089, "FW": 0x120116, "FX": 0x1200A0}
 _RIGHTS |= {"CC": 0x1, "DC": 0x2, "LC": 0x4, "SW": 0x8, "RP": 0x10, "WP": 0x20, "DT": 0x40, "LO": 0x80, "CR": 0x100}
@@ -40,7 +40,7 @@ _DACL = re.compile(r"(?:O:[^:]+(?:G:[^:]+)?|G:[^:]+)?D:([A-Z_]*)((?:\([^()]*\))*
 
 
 class Entry(t.NamedTuple):
-    """One entry of a list of rights: kind (A allows, D denies), flags, rights as the bits of a number, SID."""
+    """One entry of an ACL: kind (A allows, D denies), flags, permissions as the bits of a number, SID."""
 
     kind: str
     flags: tuple[str, ...]
@@ -58,13 +58,13 @@ def entries(sddl: str) -> list[Entry] | None:
         parts = [part.strip().upper() for part in written.split(";")]
         try:
             kind, flags, rights, _object, _inherited, sid = parts[:6]
-            read.append(Entry(kind, tuple(re.findall("..", flags)), _bits(rights), ALIASES.get(sid, sid)))
+            read.append(Entry(kind, tuple(re.findall("..", flags)), _parse_bits(rights), ALIASES.get(sid, sid)))
         except (ValueError, KeyError):
             return None
     return read
 
 
-def _bits(rights: str) -> int:
+def _parse_bits(rights: str) -> int:
     if re.fullmatch("0X[0-9A-F]{1,8}", rights):
         return int(rights, 16)
     bits = 0
@@ -74,18 +74,18 @@ def _bits(rights: str) -> int:
 
 
 def is_for_local_service(sddl: str) -> bool:
-    """Whether LOCAL SERVICE may read what has this descriptor, as far as its text says."""
-    own = [each for each in entries(sddl) or () if "IO" not in each.flags]  # the others hold for what is in it
+    """Tell whether this descriptor lets LOCAL SERVICE read its file or directory."""
+    own = [entry for entry in entries(sddl) or () if "IO" not in entry.flags]  # the others hold for what is in it
     return _permit(own, _READING)
 
 
 def may_local_service_change(sddl: str) -> bool:
-    """Whether LOCAL SERVICE may replace what has this descriptor, or add to it, as far as its text says."""
+    """Tell whether this descriptor lets LOCAL SERVICE replace its file or directory, or add to it."""
     return _permit(entries(sddl) or (), _CHANGING)
 
 
 def may_local_service_write(sddl: str) -> bool:
-    """Whether LOCAL SERVICE may add, change and delete the files in a directory, as far as its text says."""
+    """Tell whether this descriptor lets LOCAL SERVICE add, change and delete the files in its directory."""
     for_files = [entry for entry in entries(sddl) or () if "OI" in entry.flags]
     own = [entry for entry in entries(sddl) or () if "IO" not in entry.flags]
     return (
@@ -94,22 +94,22 @@ def may_local_service_write(sddl: str) -> bool:
 
 
 def protect(path: str, *, writable: bool) -> list[str]:
-    """The command that leaves a directory to administrators, SYSTEM and LOCAL SERVICE."""
+    """Return the command that restricts a directory to administrators, SYSTEM and LOCAL SERVICE."""
     full = [f"*{ALIASES[alias]}:(OI)(CI)F" for alias in ("BA", "SY")]
-    return ["icacls.exe", path, "/inheritance:r", "/grant:r", *full, _right(writable=writable)]
+    return ["icacls.exe", path, "/inheritance:r", "/grant:r", *full, _format_permission(writable=writable)]
 
 
 def grant(path: str, *, writable: bool) -> list[str]:
-    """The command that adds the rights of LOCAL SERVICE to those of a directory."""
-    return ["icacls.exe", path, "/grant", _right(writable=writable)]
+    """Return the command that adds permissions for LOCAL SERVICE to the ACL of a directory."""
+    return ["icacls.exe", path, "/grant", _format_permission(writable=writable)]
 
 
-def _right(*, writable: bool) -> str:
+def _format_permission(*, writable: bool) -> str:
     return f"*{LOCAL_SERVICE}:(OI)(CI){'M' if writable else 'RX'}"
 
 
 def _permit(found: t.Iterable[Entry], bits: int) -> bool:
-    """Whether entries about LOCAL SERVICE give one of these rights, and none denies it."""
+    """Tell whether the entries for LOCAL SERVICE allow one of these permissions, and none denies one."""
     return {entry.kind for entry in found if entry.sid in _ITS_GROUPS and entry.rights & bits} == {"A"}
 
 

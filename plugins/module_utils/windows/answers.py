@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""What comes back from a Windows host: the answer of each part of a script that ``script`` has put together."""
+"""Parses the output of a Windows host: the answer to each part of a script that ``script`` has built."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ class Ran(t.NamedTuple):
 
 
 class Said(t.NamedTuple):
-    """The answer of any other part: its kind and its value. ``number``: of an error, as winerror.h counts them."""
+    """The answer of a part that runs no program: its kind and its value. ``number``: an error code of winerror.h."""
 
     kind: str
     value: str
@@ -36,14 +36,14 @@ class Said(t.NamedTuple):
 
 
 class File(t.NamedTuple):
-    """``written``: in UTC and ISO 8601, so that the order of two is that of their texts."""
+    """A file on the host. ``written``: its modification time in UTC and ISO 8601, so that times sort as strings."""
 
     written: str
     content: bytes
 
 
 def outputs(stdout: str, count: int) -> list[str] | None:
-    """What each part of a script printed; None if the host did not come to its end."""
+    """Return the output of each part of a script; None if the script did not run to its end."""
     lines = re.findall(r"^ES1:([A-Za-z0-9+/]*={0,2})[ \r]*$", stdout, re.MULTILINE)
     try:
         found = [base64.b64decode(line, validate=True).decode("utf-8", "replace") for line in lines]
@@ -53,7 +53,7 @@ def outputs(stdout: str, count: int) -> list[str] | None:
 
 
 def ran(stdout: str) -> Ran | None:
-    """What ``run`` gave; None if the program was not run to its end."""
+    """Parse the output of ``script.run``; None if the program did not run to its end."""
     lines = stdout.splitlines()
     for number in range(len(lines) - 1, -1, -1):
         code = re.fullmatch(r"ES1:RC:(-?[0-9]{1,10})\s*", lines[number])
@@ -64,7 +64,7 @@ def ran(stdout: str) -> Ran | None:
 
 
 def answer(stdout: str) -> Said | None:
-    """The one answer of any other part; None if there is none, or not exactly one."""
+    """Parse the answer of a part that runs no program; None unless there is exactly one."""
     marked = [line[len(MARK) :].rstrip() for line in stdout.splitlines() if line.startswith(MARK)]
     if len(marked) != 1:
         return None
@@ -76,13 +76,13 @@ def answer(stdout: str) -> Said | None:
 
 
 def file(value: str) -> File:
-    """The file that ``read_file`` gave."""
+    """Parse the answer of ``script.read_file``."""
     written, _bar, text = value.partition("|")
     return File(written, content(text))
 
 
 def number(value: str) -> tuple[int, str]:
-    """The number of an ``ERROR`` as Windows counts them, 0 for one of PowerShell's own, and its words."""
+    """Split an ``ERROR`` into its Windows error code, 0 for an error of PowerShell itself, and its message."""
     code, _bar, words = value.partition("|")
     hresult = int(code) if re.fullmatch("-?[0-9]{1,10}", code) else 0
     # FACILITY_WIN32: HRESULT_FROM_WIN32 of winerror.h.
@@ -90,7 +90,7 @@ def number(value: str) -> tuple[int, str]:
 
 
 def content(value: str) -> bytes:
-    """Content that came in base64; HostError if it did not come whole."""
+    """Decode the base64 content of a file; HostError if it is damaged."""
     try:
         return base64.b64decode(value, validate=True)
     except (ValueError, binascii.Error) as error:
@@ -98,13 +98,13 @@ def content(value: str) -> bytes:
 
 
 def texts(value: str) -> list[str]:
-    """The texts of an answer that has several."""
+    """Split an answer that has several strings."""
     read = [content(part).decode("utf-8", "replace") for part in value.split(",")]
     return [text for part in read for text in part.split("|") if text]
 
 
 def table(value: str) -> list[list[str]]:
-    """The rows of ``PROCESSES``, each with three texts; one that is no such row is left out."""
+    """Return the rows of ``PROCESSES``, each with three strings; a malformed row is left out."""
     rows = [row.split(" ", 2) for row in content(value).decode("utf-8", "replace").split("\0")]
     return [row for row in rows if len(row) == 3 and re.fullmatch("[0-9]{1,10}/[0-9]{1,10}", "/".join(row[:2]))]
 

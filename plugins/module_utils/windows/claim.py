@@ -26,21 +26,21 @@ _ROW = "'' + $_.State + ' ' + $_.LocalEndPoint + ' ' + $_.RemoteEndPoint"
 
 
 class Attempt(t.NamedTuple):
-    """``kind``: CLAIMED, with what the stop has printed; RIVALS, with their addresses; LATE; BLOCKED, with why."""
+    """The outcome of a claim. ``text`` is the stop's output if CLAIMED, the addresses if RIVALS, why if BLOCKED."""
 
     kind: str
     text: str = ""
 
 
 def ticks(host_time: str, later_s: float) -> int:
-    """A time of ``script.time``, so much later, as DateTime.Ticks: in 100 ns since the year 1."""
+    """Return ``later_s`` after the host's UTC time as DateTime.Ticks: in 100 ns since the year 1."""
     since = datetime.datetime.fromisoformat(host_time) - datetime.datetime.min
     return int(since.total_seconds() + later_s) * 10**7
 
 
 def claiming(own: t.Iterable[Endpoint], links: t.Mapping[int, Endpoint], deadline: int, stop: t.Sequence[str]) -> str:
     """The part that runs the parts ``stop`` if its claim holds. ``links``: source port -> another node."""
-    places = "|".join(sorted({_pattern(endpoint) for endpoint in own})) or "none"
+    places = "|".join(sorted({_build_pattern(endpoint) for endpoint in own})) or "none"
     # Only the side that has closed first is in TimeWait, and then both have.
     pattern = script.literal(f"^(?!TimeWait)[A-Za-z0-9]+ ({places}) [^ ]+:{_ROOT_PORT}$")
     text = (
@@ -54,12 +54,12 @@ def claiming(own: t.Iterable[Endpoint], links: t.Mapping[int, Endpoint], deadlin
     return text
 
 
-def _pattern(endpoint: Endpoint) -> str:
+def _build_pattern(endpoint: Endpoint) -> str:
     return f"[^ ]+:{endpoint.port}" if endpoint.host in (network.ANY, "::") else re.escape(str(endpoint))
 
 
 def read(printed: str) -> Attempt | None:
-    """What ``claiming`` gave; None if it is no answer of that part."""
+    """Parse the output of the part that claims a stop; None if it is something else."""
     first, _newline, rest = printed.partition("\n")
     if first.rstrip() == f"{answers.MARK}{CLAIMED}":
         return Attempt(CLAIMED, rest)

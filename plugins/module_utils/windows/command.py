@@ -18,8 +18,8 @@ _CONFIG = re.compile(r'(?<=\s)(--?config[=\s]+|-ManagerConfig[:\s]+)(?:"([^"]*)"
 
 
 def of_node(program: str, config: str) -> str:
-    """As the vendor's installation page of 26.1 has it."""
-    return f"{_quoted(program)} --config={_quoted(config)}"
+    """Return the command line of a node's service, as in the vendor's installation page of 26.1."""
+    return f"{_quote(program)} --config={_quote(config)}"
 
 
 def program_of(line: str) -> str:
@@ -33,29 +33,29 @@ def version_of(line: str) -> str:
 
 
 def is_server(line: str, *, is_node: bool) -> bool:
-    """Whether it runs the vendor's program itself, and no wrapper."""
+    """Tell whether a command line runs the vendor's program itself, and no wrapper."""
     names = network.NODE_PROGRAMS if is_node else (network.MANAGER_PROGRAM,)
     return ntpath.basename(program_of(line)).lower() in [name.lower() for name in names]
 
 
 def planned(line: str, program: str, config: str) -> str:
-    """The line with this program and this file; the same text if it has them."""
+    """Return the command line with this program and this file; unchanged if it has them."""
     given, named = _PROGRAM.match(line), _CONFIG.search(line)
     # Without quotes, Windows would try c:\Program.exe for c:\Program Files\….
     is_safe = given and (given[1] or not re.search(r"\s", program))
     if is_safe and _is_same(program_of(line), program) and (not named or _is_same(named[2] or named[3] or "", config)):
         return line
     rest = line[given.end() if given else 0 :]
-    rest = _CONFIG.sub(lambda option: option[1] + _quoted(config, always=bool(option[2])), rest, count=1)
-    return _quoted(program, always=bool(given and given[1])) + rest
+    rest = _CONFIG.sub(lambda option: option[1] + _quote(config, always=bool(option[2])), rest, count=1)
+    return _quote(program, always=bool(given and given[1])) + rest
 
 
-def _quoted(path: str, *, always: bool = False) -> str:
+def _quote(path: str, *, always: bool = False) -> str:
     return f'"{path}"' if always or re.search(r"\s", path) else path
 
 
 def _is_same(one: str, other: str) -> bool:
-    """reg.exe prints in the console's code page, which loses the letters that it does not have."""
+    """Compare two paths, ignoring non-ASCII letters: reg.exe prints in the console's code page, which loses some."""
     first, second = (re.sub(r"[^ ->@-~]+", "?", ntpath.normcase(ntpath.normpath(path))) for path in (one, other))
     return first == second
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""What Windows says of its addresses, ports, processes and the session: numbers count, words of any language do not.
+"""Parses the addresses, ports, processes and session of a Windows host, by numbers only and so in any language.
 
 Programs that serve HTTP with HttpListener, as Event Store does up to 5.x, do not bind their ports themselves: http.sys
 does, by default on all addresses, and netstat shows ``0.0.0.0:2113`` and the process 4, which is Windows. Which process
@@ -61,23 +61,23 @@ class Listener(t.NamedTuple):
     pid: int
 
     def holds(self, endpoint: Endpoint) -> bool:
-        """Whether nothing else can listen there."""
+        """Tell whether this listener keeps any other from listening on the endpoint."""
         return self.endpoint.port == endpoint.port and self.endpoint.host in (endpoint.host, ANY, "::")
 
 
 def read_listeners(netstat: str, queues: str) -> list[Listener]:
-    """Which process listens where: those of http.sys by its own list, all others by that of ``netstat -ano``."""
+    """Return the listeners: those of http.sys from its own list, all others from ``netstat -ano``."""
     told = read_queues(queues)
     ports = {listener.endpoint.port for listener in told}
     found = []
     for address, pid in _LISTENING.findall(netstat):
         with contextlib.suppress(ValueError):  # no address of any machine
             found.append(Listener(Endpoint.parse(address), int(pid)))
-    return told + [each for each in found if each.pid != SYSTEM or each.endpoint.port not in ports]
+    return told + [listener for listener in found if listener.pid != SYSTEM or listener.endpoint.port not in ports]
 
 
 def read_queues(output: str) -> list[Listener]:
-    """For which processes http.sys listens, of ``netsh http show servicestate view=requestq``.
+    """Return the listeners of http.sys, from the output of ``netsh http show servicestate view=requestq``.
 
     A URL with ``+``, ``*`` or a name for its host is one of all addresses.
     """
@@ -99,7 +99,7 @@ def read_addresses(output: str) -> list[str]:
 
 
 def is_elevated(output: str) -> bool:
-    """Whether the session of ``whoami /groups`` may change the machine."""
+    """Tell whether the session of ``whoami /groups`` may change the machine."""
     return bool(_ELEVATED.search(output))
 
 
@@ -119,28 +119,32 @@ class Process(t.NamedTuple):
         return re.split(r"[\\/]", words[0])[-1] if words else ""
 
     def is_program(self, *names: str) -> bool:
-        """Windows does not tell upper and lower case apart."""
+        """Tell whether the process runs one of these programs. Like Windows, ignore case."""
         return self.program.lower().removesuffix(".exe") in [name.lower().removesuffix(".exe") for name in names]
 
 
 def read_processes(value: str) -> list[Process]:
-    """What ``script.processes`` gave."""
+    """Parse the host's answer ``PROCESSES``."""
     return [Process(int(pid), int(parent), command) for pid, parent, command in answers.table(value)]
 
 
 def below(found: t.Sequence[Process], pid: int) -> list[Process]:
     """The process and all that it has started, directly or not."""
-    family = [each for each in found if each.pid == pid]
+    family = [other for other in found if other.pid == pid]
     for process in family:
-        family += [each for each in found if each.parent == process.pid and each not in family]
+        family += [other for other in found if other.parent == process.pid and other not in family]
     return family
 
 
 def held_by(pid: int, listeners: t.Iterable[Listener]) -> frozenset[Endpoint]:
-    """Where a process listens; what it has on all addresses counts for those on which it listens otherwise."""
-    endpoints = [each.endpoint for each in listeners if each.pid == pid]
+    """Return the endpoints on which a process listens. 0.0.0.0 is replaced by its other addresses, if it has any."""
+    endpoints = [listener.endpoint for listener in listeners if listener.pid == pid]
     ips = {endpoint.host for endpoint in endpoints if endpoint.host != ANY} or {ANY}
-    return frozenset(Endpoint(ip, each.port) for each in endpoints for ip in (ips if each.host == ANY else {each.host}))
+    return frozenset(
+        Endpoint(ip, listener.port)
+        for listener in endpoints
+        for ip in (ips if listener.host == ANY else {listener.host})
+    )
 
 
 __all__ = [

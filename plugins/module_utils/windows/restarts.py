@@ -46,7 +46,7 @@ def definition(service: str) -> str:
 
 
 def is_as_planned(service: str, ran: Ran) -> bool:
-    """Whether the task that ``query`` printed is enabled, and starts the service as often as planned."""
+    """Tell whether the task that ``query`` printed is enabled, and starts the service as often as planned."""
     has_triggers = len(re.findall("<Interval>PT1M</Interval>", ran.output)) == 60 // EVERY_S
     starts = f"<Arguments>start {service}</Arguments>" in ran.output
     return not ran.code and has_triggers and starts and "<Enabled>false</Enabled>" not in ran.output

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""What is sent to a Windows host, and what comes back: short PowerShell texts that carry native commands and files.
+"""Builds the scripts that are sent to a Windows host: short PowerShell texts that carry native commands and files.
 
 Every value is a single-quoted literal, every program is called with ``&`` and one literal for each argument, and the
 text is never a line of a shell. An answer counts only in lines that begin with ``ES1:``; no message is ever understood.
@@ -57,21 +57,21 @@ _FUNCTIONS = {
 
 
 def check_text(text: str, *, where: str) -> str:
-    """The text, if it reaches a program on the host unchanged; HostError says why it would not."""
+    """Return the string if it reaches a program on the host unchanged; else raise HostError with the reason."""
     wrong = any(char in _REFUSED_QUOTES or unicodedata.category(char) in _INVISIBLE for char in text)
     # A '\\' at the end of a text with white space becomes an escaped quote.
     if not text or wrong or text != text.strip() or (text.endswith("\\") and re.search(r"\s", text)):
         raise HostError(
-            f"{text!r} would not reach a program unchanged: expected a text without double and typographic quotes, "
-            "invisible characters, and white space at its ends; one with white space inside must not end with '\\'",
+            f"{text!r} would not reach a program unchanged: expected a string without double or typographic quotes, "
+            "invisible characters, or white space at its ends; one with white space inside must not end with '\\'",
             where=where,
-            hint="Nothing was changed. Write it without that",
+            hint="Nothing was changed. Remove these characters",
         )
     return text
 
 
 def is_text(text: str) -> bool:
-    """Whether ``check_text`` takes it."""
+    """Tell whether ``check_text`` accepts the string."""
     try:
         return bool(check_text(text, where=""))
     except HostError:
@@ -79,7 +79,7 @@ def is_text(text: str) -> bool:
 
 
 def check_path(path: str, *, where: str) -> str:
-    """An absolute path below a drive; HostError for all else."""
+    """Return the path if it is absolute and below a drive; else raise HostError."""
     check_text(path, where=where)
     problem = path_problem(path, windows=True)
     if problem:
@@ -88,7 +88,7 @@ def check_path(path: str, *, where: str) -> str:
 
 
 def check_service_name(name: str) -> str:
-    """A name that no program takes for an option or a path."""
+    """Return the name if no program would take it for an option or a path; else raise HostError."""
     if not _SERVICE_NAME.fullmatch(name):
         raise HostError(
             f"is {name!r}, and not 1 to 80 letters, digits, '.', '_' and '-', the first one a letter or a digit",
@@ -99,12 +99,12 @@ def check_service_name(name: str) -> str:
 
 
 def literal(text: str) -> str:
-    """A value as PowerShell reads it back without a change."""
+    """Quote a string so that PowerShell reads it back unchanged."""
     return "'" + "".join(char * 2 if char in _SINGLE_QUOTES else char for char in text) + "'"
 
 
-def _place(path: str, *, or_drive: bool = False) -> str:
-    """A path as a value; ``or_drive``: also a whole drive, which can be looked at."""
+def _quote_path(path: str, *, or_drive: bool = False) -> str:
+    """Check and quote a path. ``or_drive``: also accept the root of a drive, which may be read."""
     is_drive = or_drive and re.fullmatch(r"[A-Za-z]:\\", path)
     return literal(path if is_drive else check_path(path, where="path"))
 
@@ -113,7 +113,7 @@ def _place(path: str, *, or_drive: bool = False) -> str:
 
 
 def run(program: str, *arguments: str) -> str:
-    """Run a program; ``ran`` reads the answer. The code is printed because ssh keeps only 8 bits of it.
+    """Run a program, and print its exit code, because ssh keeps only 8 bits of it.
 
     net.exe writes the reason of a failure to stderr.
     """
@@ -122,24 +122,24 @@ def run(program: str, *arguments: str) -> str:
 
 
 def read_file(path: str) -> str:
-    """``FILE`` with the time of its last change and its content, ``DIRECTORY`` or ``ABSENT``; see ``file``."""
-    return f"EsRead {_place(path)}"
+    """Read a file. The answer is ``FILE`` with its modification time and content, ``DIRECTORY`` or ``ABSENT``."""
+    return f"EsRead {_quote_path(path)}"
 
 
 def kind_of(path: str) -> str:
-    """``FILE``, ``DIRECTORY`` or ``ABSENT``."""
-    return f"EsKind {_place(path, or_drive=True)}"
+    """Ask what is at a path. The answer is ``FILE``, ``DIRECTORY`` or ``ABSENT``."""
+    return f"EsKind {_quote_path(path, or_drive=True)}"
 
 
 def split(bundle: str, paths: t.Sequence[str]) -> str:
     """Write each line of a file, which is base64, to its own file, and remove it."""
-    line = f"[System.IO.File]::ReadAllLines({_place(bundle)})"
+    lines = f"[System.IO.File]::ReadAllLines({_quote_path(bundle)})"
     return _do(
         *(
-            f"[System.IO.File]::WriteAllBytes({_place(path)}, [System.Convert]::FromBase64String({line}[{number}]))"
-            for number, path in enumerate(paths)
+            f"[System.IO.File]::WriteAllBytes({_quote_path(path)}, [System.Convert]::FromBase64String({lines}[{row}]))"
+            for row, path in enumerate(paths)
         ),
-        f"[System.IO.File]::Delete({_place(bundle)})",
+        f"[System.IO.File]::Delete({_quote_path(bundle)})",
     )
 
 
@@ -151,15 +151,17 @@ def replace(files: t.Sequence[tuple[str, str, str]], *, keep: bool) -> str:
     (docs: ReplaceFileW). It is given a place for the old file, because without one it can lose it as well: "the
     replaced file no longer exists" (the same page, ERROR_UNABLE_TO_MOVE_REPLACEMENT). May be sent again after an error.
     """
-    puts = [f"EsPut {_place(new)} {_place(path)} {_place(old)}" for new, path, old in files]
-    return _do(*puts, *(() if keep else (f"[System.IO.File]::Delete({_place(old)})" for _new, _path, old in files)))
+    puts = [f"EsPut {_quote_path(new)} {_quote_path(path)} {_quote_path(old)}" for new, path, old in files]
+    return _do(
+        *puts, *(() if keep else (f"[System.IO.File]::Delete({_quote_path(old)})" for _new, _path, old in files))
+    )
 
 
 def copy(source: str, path: str) -> str:
     """Give a file the content of another one, in one step. May be sent again after an error."""
     new, old = f"{path}.es-new", f"{path}.es-old"
-    content = f"[System.IO.File]::ReadAllBytes({_place(source)})"
-    return f"[System.IO.File]::WriteAllBytes({_place(new)}, {content}); {replace([(new, path, old)], keep=False)}"
+    content = f"[System.IO.File]::ReadAllBytes({_quote_path(source)})"
+    return f"[System.IO.File]::WriteAllBytes({_quote_path(new)}, {content}); {replace([(new, path, old)], keep=False)}"
 
 
 def move(path: str, destination: str) -> str:
@@ -169,17 +171,17 @@ def move(path: str, destination: str) -> str:
 
 def remove(*paths: str) -> str:
     """Remove files, and directories with all that is in them, where they are there."""
-    return _do(*(f"EsRemove {_place(path)}" for path in paths))
+    return _do(*(f"EsRemove {_quote_path(path)}" for path in paths))
 
 
 def make_directories(*paths: str) -> str:
-    return _do(*(f"$null = [System.IO.Directory]::CreateDirectory({_place(path)})" for path in paths))
+    return _do(*(f"$null = [System.IO.Directory]::CreateDirectory({_quote_path(path)})" for path in paths))
 
 
 def make_directory_in(home: str, path: str) -> str:
     """Create a directory below ``home``, but not ``home`` itself."""
-    create = f"$null = [System.IO.Directory]::CreateDirectory({_place(path)})"
-    return _do(f"if ([System.IO.Directory]::Exists({_place(home)})) {{ {create} }}")
+    create = f"$null = [System.IO.Directory]::CreateDirectory({_quote_path(path)})"
+    return _do(f"if ([System.IO.Directory]::Exists({_quote_path(home)})) {{ {create} }}")
 
 
 def unpack(archive: str, checksum: str, directory: str) -> str:
@@ -187,11 +189,11 @@ def unpack(archive: str, checksum: str, directory: str) -> str:
 
     ``HASH`` with what its SHA-256 is, and nothing done, where it is another one.
     """
-    found = f"(Get-FileHash -LiteralPath {_place(archive)} -Algorithm 'SHA256' -ErrorAction Stop).Hash"
+    found = f"(Get-FileHash -LiteralPath {_quote_path(archive)} -Algorithm 'SHA256' -ErrorAction Stop).Hash"
     steps = _do(
-        f"Unblock-File -LiteralPath {_place(archive)} -ErrorAction Stop",
+        f"Unblock-File -LiteralPath {_quote_path(archive)} -ErrorAction Stop",
         "Add-Type -AssemblyName 'System.IO.Compression.FileSystem' -ErrorAction Stop",
-        f"[System.IO.Compression.ZipFile]::ExtractToDirectory({_place(archive)}, {_place(directory)})",
+        f"[System.IO.Compression.ZipFile]::ExtractToDirectory({_quote_path(archive)}, {_quote_path(directory)})",
     )
     is_right = f"[System.String]::Equals({found}, {literal(checksum.upper())})"
     return f"if ({is_right}) {{ {steps} }} else {{ 'ES1:HASH:' + {found} }}"
@@ -205,7 +207,7 @@ def install(unpacked: str, home: str, marker: tuple[str, str], *, left: t.Sequen
     """
     path, text = marker
     steps = f"[System.IO.File]::WriteAllText({literal(path)}, {literal(text)}); {_move(unpacked, home)}"
-    removals = "; ".join(f"EsRemove {literal(each)}" for each in left)
+    removals = "; ".join(f"EsRemove {literal(leftover)}" for leftover in left)
     return _do(
         f"if ([System.IO.Directory]::Exists({literal(unpacked)})) {{ {steps} }}",
         f"if ([System.IO.Directory]::Exists({literal(home)})) {{ {removals} }}",
@@ -213,77 +215,84 @@ def install(unpacked: str, home: str, marker: tuple[str, str], *, left: t.Sequen
 
 
 def directories(path: str) -> str:
-    """``DIRECTORIES`` in a directory, their paths; none if it is not there."""
-    where = _place(path, or_drive=True)
-    found = _ask("DIRECTORIES", _texts(f"[System.IO.Directory]::GetDirectories({where})"))
+    """List the paths of the subdirectories, as ``DIRECTORIES``; none if the directory does not exist."""
+    where = _quote_path(path, or_drive=True)
+    found = _ask("DIRECTORIES", _join_strings(f"[System.IO.Directory]::GetDirectories({where})"))
     return f"if ([System.IO.Directory]::Exists({where})) {{ {found} }} else {{ 'ES1:DIRECTORIES:' }}"
 
 
 def files_below(path: str) -> str:
-    """``FILES`` below a directory: time of the last change (UTC) and path of each; see ``texts``."""
-    found = f"(New-Object IO.DirectoryInfo({_place(path)})).GetFiles('*', 'AllDirectories')"
+    """List the modification time (UTC) and the path of each file below a directory, as ``FILES``."""
+    found = f"(New-Object IO.DirectoryInfo({_quote_path(path)})).GetFiles('*', 'AllDirectories')"
     row = "$_.LastWriteTimeUtc.ToString('s') + ' ' + $_.FullName"
-    listed = _ask("FILES", _texts(f"({found} | ForEach-Object {{ {row} }})"))
-    return f"if ([IO.Directory]::Exists({_place(path)})) {{ {listed} }} else {{ 'ES1:FILES:' }}"
+    listed = _ask("FILES", _join_strings(f"({found} | ForEach-Object {{ {row} }})"))
+    return f"if ([IO.Directory]::Exists({_quote_path(path)})) {{ {listed} }} else {{ 'ES1:FILES:' }}"
 
 
 def read_part(path: str, start: int, count: int) -> str:
-    """``PART``: at most so many bytes of a file that a node may have open, in base64."""
+    """Read at most ``count`` bytes of a file that a node may have open, as ``PART`` in base64."""
     part = _ask("PART", f"[Convert]::ToBase64String((New-Object IO.BinaryReader($file)).ReadBytes({count}))")
     return (
-        f"$file = [IO.File]::Open({_place(path)}, 'Open', 'Read', 'ReadWrite'); "
+        f"$file = [IO.File]::Open({_quote_path(path)}, 'Open', 'Read', 'ReadWrite'); "
         f"try {{ $null = $file.Seek({start}, 'Begin'); {part} }} finally {{ $file.Close() }}"
     )
 
 
 def local_time() -> str:
-    """``TIME`` on the host's clock, with its zone, as ``2026-11-23T09:51:30.0000000+01:00``."""
+    """Ask for the host's local ``TIME``, with its zone, as ``2026-11-23T09:51:30.0000000+01:00``."""
     return _ask("TIME", "[DateTime]::Now.ToString('o')")
 
 
 def programs() -> str:
-    """``PROGRAMS`` of all processes that the session may look at, and of all services, running or not."""
-    return _ask("PROGRAMS", f"{_all('Win32_Process', 'ExecutablePath')} + ',' + {_all('Win32_Service', 'PathName')}")
+    """List the ``PROGRAMS`` of all processes that the session may see, and of all services, running or not."""
+    return _ask(
+        "PROGRAMS", f"{_query_all('Win32_Process', 'ExecutablePath')} + ',' + {_query_all('Win32_Service', 'PathName')}"
+    )
 
 
 def permissions(path: str) -> str:
-    """``SDDL`` with owner and permissions of a file or a directory."""
-    return _ask("SDDL", f"(Get-Acl -LiteralPath {_place(path)} -ErrorAction Stop).Sddl")
+    """Ask for the owner and the permissions of a file or a directory, as ``SDDL``."""
+    return _ask("SDDL", f"(Get-Acl -LiteralPath {_quote_path(path)} -ErrorAction Stop).Sddl")
 
 
 def sid_of(account: str) -> str:
-    """``SID`` of an account that the host or its domain knows."""
+    """Ask for the ``SID`` of an account that the host or its domain knows."""
     name = literal(check_text(account, where="user"))
     kind = "[System.Security.Principal.SecurityIdentifier]"
     return _ask("SID", f"(New-Object System.Security.Principal.NTAccount({name})).Translate({kind}).Value")
 
 
 def addresses_of(name: str) -> str:
-    """``ADDRESSES`` of a DNS name as the host resolves it, with spaces between."""
+    """Resolve a DNS name on the host. The answer is ``ADDRESSES``, separated by spaces."""
     return _ask("ADDRESSES", f"([System.Net.Dns]::GetHostAddresses({literal(name)}) -join ' ')")
 
 
 def free_bytes(drive: str) -> str:
-    """``FREE`` with the bytes that are left on a drive, such as ``d``."""
+    """Ask for the ``FREE`` bytes of a drive, such as ``d``."""
     return _ask("FREE", f"(New-Object System.IO.DriveInfo({literal(drive)})).AvailableFreeSpace")
 
 
 def time() -> str:
-    """``TIME`` in UTC, as ``2026-11-23T08:51:30``."""
+    """Ask for the host's ``TIME`` in UTC, as ``2026-11-23T08:51:30``."""
     return _ask("TIME", "[System.DateTime]::UtcNow.ToString('s')")
 
 
 def process_of(service: str) -> str:
-    """``PROCESS``: number and start (UTC) of the process of a service; an error where none runs."""
-    found = f"Get-CimInstance -ClassName 'Win32_Service' -Filter {literal(_named(service))} -ErrorAction Stop"
+    """Ask for the pid and the start time (UTC) of a service's ``PROCESS``; the answer is an error if none runs."""
+    found = (
+        f"Get-CimInstance -ClassName 'Win32_Service' -Filter {literal(_build_name_filter(service))} -ErrorAction Stop"
+    )
     time = "$_.StartTime.ToUniversalTime().ToString('s')"
     answer = f"'ES1:PROCESS:' + $_.Id + ' ' + {time}"
     return f"Get-Process -Id ({found}).ProcessId -ErrorAction Stop | ForEach-Object {{ {answer} }}"
 
 
 def set_command_line(service: str, line: str) -> str:
-    """``CHANGED`` with the return value of Win32_Service.Change. sc.exe cannot be given the quotes of a path."""
-    query = literal(f"SELECT * FROM Win32_Service WHERE {_named(service)}")  # noqa: S608 -- the name is checked
+    """Set the command line of a service; sc.exe cannot be given the quotes of a path.
+
+    The answer is ``CHANGED`` with the return value of Win32_Service.Change.
+    """
+    query = literal(f"SELECT * FROM Win32_Service WHERE {_build_name_filter(service)}")  # noqa: S608 -- the name is checked
     arguments = f"@{{PathName = {literal(line)}}}"
     call = f"Invoke-CimMethod -Query {query} -MethodName 'Change' -Arguments {arguments} -ErrorAction Stop"
     return _ask("CHANGED", f"({call}).ReturnValue")
@@ -295,24 +304,24 @@ def register_task(name: str, xml: str) -> str:
     return _do(f"$null = Register-ScheduledTask {task} -Force -ErrorAction Stop")
 
 
-def _named(service: str) -> str:
+def _build_name_filter(service: str) -> str:
     """A condition of WQL, in which a checked name needs no escape."""
     return f"Name = '{check_service_name(service)}'"
 
 
 def processes() -> str:
-    """``PROCESSES``: number, parent's number and command line of each; see ``table``.
+    """List the pid, the parent's pid and the command line of all ``PROCESSES``.
 
     Without 0 and 4, which are Windows itself. No command line has a NUL; what a session may not see is empty.
     """
     found = "Get-CimInstance -ClassName 'Win32_Process' -Filter 'ProcessId > 4' -ErrorAction Stop"
     row = "'' + $_.ProcessId + ' ' + $_.ParentProcessId + ' ' + $_.CommandLine"
     rows = f"({found} | ForEach-Object {{ {row} }}) -join [char]0"
-    return _ask("PROCESSES", _base64(rows))
+    return _ask("PROCESSES", _encode_base64(rows))
 
 
 def _move(path: str, destination: str) -> str:
-    return f"[System.IO.Directory]::Move({_place(path)}, {_place(destination)})"
+    return f"[System.IO.Directory]::Move({_quote_path(path)}, {_quote_path(destination)})"
 
 
 def _do(*statements: str) -> str:
@@ -323,16 +332,16 @@ def _ask(kind: str, expression: str) -> str:
     return f"'ES1:{kind}:' + {expression}"
 
 
-def _all(kind: str, member: str) -> str:
-    return _texts(f"(Get-CimInstance -ClassName '{kind}' -ErrorAction Stop).{member}")
+def _query_all(kind: str, member: str) -> str:
+    return _join_strings(f"(Get-CimInstance -ClassName '{kind}' -ErrorAction Stop).{member}")
 
 
-def _texts(expression: str) -> str:
-    """Texts as ``texts`` reads them: no path has a ``|``."""
-    return _base64(f"{expression} -join '|'")
+def _join_strings(expression: str) -> str:
+    """Join strings with ``|``, which no path contains, and encode them in base64."""
+    return _encode_base64(f"{expression} -join '|'")
 
 
-def _base64(expression: str) -> str:
+def _encode_base64(expression: str) -> str:
     return f"[System.Convert]::ToBase64String([System.Text.Encoding]::UTF8.GetBytes(({expression})))"
 
 
@@ -344,16 +353,16 @@ def together(parts: t.Sequence[str]) -> str:
     text = "\n".join(f"EsPart {{ {part} }}" for part in parts)
     needed: list[str] = []
     for name in _FUNCTIONS:  # in an order in which each stands before those that it uses
-        if any(name in each for each in (text, *(_FUNCTIONS[other] for other in needed))):
+        if any(name in code for code in (text, *(_FUNCTIONS[other] for other in needed))):
             needed.append(name)
     return "\n".join([*(f"function {name}{_FUNCTIONS[name]}" for name in needed), text])
 
 
 def scripts(parts: t.Sequence[str]) -> t.Iterator[list[str]]:
-    """The parts in as few lists as Windows takes scripts of; a part that is too long for any is alone in its list."""
+    """Split the parts into as few batches as fit into a script each; a part that is too long gets its own batch."""
     batch: list[str] = []
     for part in parts:
-        if batch and _length(together([*batch, part])) > LONGEST_ENCODED:
+        if batch and _measure_encoded(together([*batch, part])) > LONGEST_ENCODED:
             yield batch
             batch = []
         batch.append(part)
@@ -361,8 +370,8 @@ def scripts(parts: t.Sequence[str]) -> t.Iterator[list[str]]:
         yield batch
 
 
-def _length(script: str) -> int:
-    """Of its base64."""
+def _measure_encoded(script: str) -> int:
+    """Return the length of a script in base64."""
     return -(-len(script.encode("utf-16-le", "surrogatepass")) // 3) * 4
 
 
@@ -371,7 +380,9 @@ def encoded(script: str) -> str:
     try:
         text = base64.b64encode(script.encode("utf-16-le")).decode()
     except UnicodeEncodeError:
-        raise HostError("a text has half a surrogate pair", hint="Nothing was changed. Write it without that") from None
+        raise HostError(
+            "a string has half a surrogate pair", hint="Nothing was changed. Remove that character"
+        ) from None
     if len(text) > LONGEST_ENCODED:
         raise HostError(
             f"the command would have {len(text)} characters, and Windows takes {LONGEST_ENCODED}",

@@ -2,7 +2,7 @@
 # Private to this collection: may change in any release.
 """Services of Windows: what the service control manager says, and the commands that change it.
 
-Only constants, numbers and names that Windows does not translate are read. ``net start`` ends with 2 for every failure
+Only constants, numbers and names that Windows does not translate are read. ``net start`` exits with 2 for every failure
 and the vendor's installer with 0 for having done nothing, so each is judged by ``sc query`` and by nothing else.
 """
 
@@ -45,8 +45,8 @@ _ACTIONS = {0: "none", 1: "restart", 2: "reboot", 3: "run a command"}
 class Settings:
     """A service as the registry has it. ``recovery``: what Windows does at the first, second, … failure, in words.
 
-    ``on_error``: whether that also holds when the service ends by itself with an error. Nothing holds for an end with
-    exit code 0, which Windows takes for a wish.
+    ``on_error``: whether that also holds when the service exits by itself with an error. Nothing holds for
+    exit code 0, which Windows treats as intended.
     """
 
     program: str = ""
@@ -74,12 +74,12 @@ def uninstall(program: str, name: str) -> list[str]:
 
 
 def create(program: str, name: str) -> list[str]:
-    """A node as a service that cannot start until it has got its settings."""
+    """Return the command that creates a node's service, disabled until it has its settings."""
     return ["sc.exe", "create", name, "start=", "disabled", "binpath=", program]
 
 
 def set_recovery(name: str) -> list[list[str]]:
-    """Restarts after a crash, and after an exit that reports an error."""
+    """Return the commands that make Windows restart a service after a crash, or an exit that reports an error."""
     restarts = "/".join(["restart/5000"] * 3)
     return [["sc.exe", "failure", name, "reset=", "0", "actions=", restarts], ["sc.exe", "failureflag", name, "1"]]
 
@@ -106,7 +106,7 @@ def set_start_mode(name: str, mode: str) -> list[str]:
 
 
 def read_state(ran: Ran, *, name: str) -> str | None:
-    """One of ``STATES``, None if there is no such service; HostError with the answer if it is unreadable."""
+    """Return one of ``STATES``, None if there is no such service; HostError if the answer is unreadable."""
     if ran.code == NOT_INSTALLED:
         return None
     found = [match[2] for match in _STATE.finditer(ran.output) if STATES[int(match[1])] == match[2]]
@@ -120,33 +120,33 @@ def read_state(ran: Ran, *, name: str) -> str | None:
 
 
 def read_settings(ran: Ran) -> Settings:
-    """What ``reg query`` printed of a service; empty where it printed nothing, for it decides nothing."""
+    """Parse the output of ``reg query`` for a service. Missing values stay empty, as nothing is decided by them."""
     values = {}
     for line in ran.output.splitlines():
         found = _VALUE.match(line)
         if found:
             values[found[1].lower()] = found[3] or ""
-    mode = _START.get(_number(values.get("start")) or 0, "")
-    if mode == "auto" and _number(values.get("delayedautostart")):
+    mode = _START.get(_parse_number(values.get("start")) or 0, "")
+    if mode == "auto" and _parse_number(values.get("delayedautostart")):
         mode = "delayed"
     return Settings(
         program=values.get("imagepath", ""),
         account=values.get("objectname", ""),
         start_mode=mode,
-        is_deleted=bool(_number(values.get("deleteflag"))),
-        recovery=_recovery(values.get("failureactions", "")),
-        on_error=bool(_number(values.get("failureactionsonnoncrashfailures"))),
+        is_deleted=bool(_parse_number(values.get("deleteflag"))),
+        recovery=_parse_recovery(values.get("failureactions", "")),
+        on_error=bool(_parse_number(values.get("failureactionsonnoncrashfailures"))),
     )
 
 
-def _number(text: str | None) -> int | None:
+def _parse_number(text: str | None) -> int | None:
     try:
         return int(text or "", 0)
     except ValueError:
         return None
 
 
-def _recovery(text: str) -> tuple[str, ...]:
+def _parse_recovery(text: str) -> tuple[str, ...]:
     """SERVICE_FAILURE_ACTIONS as the registry has it: five numbers, the fourth counts the pairs of action and delay."""
     try:
         content = bytes.fromhex(text)
@@ -158,12 +158,12 @@ def _recovery(text: str) -> tuple[str, ...]:
 
 
 def recovers(settings: Settings) -> bool:
-    """Whether Windows restarts the service after a failure, with whatever delay."""
+    """Tell whether Windows restarts the service after a failure, with whatever delay."""
     return settings.on_error and any(action.startswith("restart") for action in settings.recovery)
 
 
 def account_in(settings: Settings) -> str:
-    """LOCAL_SERVICE or LOCAL_SYSTEM, in any of their spellings; empty for another account."""
+    """Return the service's account as LOCAL_SERVICE or LOCAL_SYSTEM, however it is spelled; else empty."""
     name = settings.account.rpartition("\\")[2].replace(" ", "").lower()
     return {"localservice": LOCAL_SERVICE, "localsystem": LOCAL_SYSTEM, "system": LOCAL_SYSTEM}.get(name, "")
 

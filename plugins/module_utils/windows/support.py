@@ -22,7 +22,7 @@ INSTEAD = {
 
 
 def refusal(playbook: str, machines: t.Sequence[str]) -> Problem | None:
-    """Why a playbook does not begin with these Windows machines in its play."""
+    """Return the problem if a playbook cannot run with these Windows machines in its play."""
     if not machines or playbook not in INSTEAD:
         return None
     text = f"playbook {playbook} does not run on Windows, so nothing was changed"

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""URL reservations of http.sys: which there are, which there should be, and the commands between.
+"""Compares the URL reservations of http.sys with the wanted ones, and builds the commands that change them.
 
-Read in any language of Windows: only ``anything: URL`` and ``SDDL:`` of ``netsh http show urlacl`` count. Who
-has which rights is compared as sets of rights and SIDs, never as text.
+This works in any language of Windows: only ``anything: URL`` and ``SDDL:`` of ``netsh http show urlacl`` are read.
+Descriptors are compared as sets of permissions and SIDs, never as text.
 """
 
 from __future__ import annotations
@@ -59,12 +59,15 @@ class Url(t.NamedTuple):
 
     @property
     def key(self) -> tuple[str, str, int, str]:
-        """Equal for equal prefixes: case does not count."""
+        """The key by which prefixes are compared; it ignores case."""
         return self.scheme, self.host, self.port, self.path.lower()
 
 
 class Reservation(t.NamedTuple):
-    """``spelling``: the URL exactly as Windows stores it, which is how it has to be deleted; ``url``: None if odd."""
+    """A reservation on the host.
+
+    ``spelling``: the URL exactly as Windows stores it, which a deletion needs. ``url``: None if it cannot be parsed.
+    """
 
     spelling: str
     url: Url | None
@@ -95,7 +98,7 @@ def add_command(url: str, sddl: str) -> list[str]:
 
 def parse_url(text: str) -> Url:
     """A prefix to reserve, in its normal form; HostError if http.sys would not take it, or if no one means it."""
-    url = _parsed(text)
+    url = _parse_any_url(text)
     path = f"{url.path.rstrip('/')}/" if url else ""
     if not url or url.path.endswith("//") or not _PATH.fullmatch(path):
         raise HostError(
@@ -107,8 +110,8 @@ def parse_url(text: str) -> Url:
     return url._replace(path=path)
 
 
-def _parsed(text: str) -> Url | None:
-    """Any prefix that Windows can have; others' can have paths that are not for this collection to write."""
+def _parse_any_url(text: str) -> Url | None:
+    """Parse any prefix that Windows can have, also with a path that this collection would not write."""
     found = _URL.fullmatch(text)
     if not found or int(found[3]) > 65535:
         return None
@@ -123,7 +126,7 @@ def _parsed(text: str) -> Url | None:
     return Url(found[1].lower(), host, int(found[3]), found[4] or "/")
 
 
-# -- accounts and rights -----------------------------------------------------------------------------------------------
+# -- accounts and permissions -----------------------------------------------------------------------------------------
 
 
 def known_sid(account: str) -> str | None:
@@ -135,7 +138,7 @@ def known_sid(account: str) -> str | None:
 
 
 def to_sddl(sid: str, *, listen: bool, delegate: bool) -> str:
-    """The descriptor that gives these rights to one account; HostError if it would give none."""
+    """Return the descriptor that grants these permissions to one account; HostError if it would grant none."""
     rights = {(True, False): "GX", (False, True): "GW", (True, True): "GA"}.get((listen, delegate))
     if not _SID.fullmatch(sid):
         raise HostError(f"expected a SID such as S-1-5-19, got {sid!r}", where="user")
@@ -149,20 +152,24 @@ def to_sddl(sid: str, *, listen: bool, delegate: bool) -> str:
 
 
 def parse_sddl(text: str) -> frozenset[acl.Entry] | None:
-    """Who has which rights, in any order and spelling; None if it cannot be read."""
+    """Return the entries of a descriptor, independent of their order and spelling; None if it cannot be read."""
     entries = acl.entries(text)
-    return None if entries is None else frozenset(each._replace(flags=(), rights=_rights(each)) for each in entries)
+    return (
+        None
+        if entries is None
+        else frozenset(entry._replace(flags=(), rights=_expand_rights(entry)) for entry in entries)
+    )
 
 
-def _rights(entry: acl.Entry) -> int:
-    """Of a reservation, GENERIC_ALL is to listen and to delegate."""
+def _expand_rights(entry: acl.Entry) -> int:
+    """Return the permissions of an entry, with GENERIC_ALL expanded to listen and delegate."""
     return entry.rights & ~acl.ALL | acl.EXECUTE | acl.WRITE if entry.rights & acl.ALL else entry.rights
 
 
 def check_sddl(text: str) -> str:
-    """A descriptor to write: HostError unless it says who may listen, and nothing else."""
+    """Return a descriptor that is to be written; raise HostError unless it only says who may listen."""
     entries = parse_sddl(text)
-    is_whole = all(each.kind in ("A", "D") and each.rights and each.sid for each in entries or ())
+    is_whole = all(entry.kind in ("A", "D") and entry.rights and entry.sid for entry in entries or ())
     if not _DACL.fullmatch(text) or not entries or not is_whole:
         raise HostError(
             f"{text!r} is not the descriptor of a reservation",
@@ -174,7 +181,7 @@ def check_sddl(text: str) -> str:
 
 
 def is_equal(one: str, other: str) -> bool:
-    """Whether two descriptors give the same rights to the same accounts."""
+    """Tell whether two descriptors grant the same permissions to the same accounts."""
     entries = parse_sddl(one)
     return entries is not None and entries == parse_sddl(other)
 
@@ -194,11 +201,11 @@ def parse_show(output: str) -> list[Reservation]:
             found[-1] = (spelling, sddl[1])
         elif before.count("(") > before.count(")"):
             found[-1] = (spelling, before + line.strip())
-    return [Reservation(spelling, _parsed(spelling), sddl) for spelling, sddl in found]
+    return [Reservation(spelling, _parse_any_url(spelling), sddl) for spelling, sddl in found]
 
 
 def plan(wanted: t.Sequence[Url], sddl: str | None, existing: t.Sequence[Reservation]) -> list[Step]:
-    """What brings the prefixes to this descriptor, or with None away; nothing for those that are right."""
+    """Return the steps that give the prefixes this descriptor, or remove them if it is None."""
     stored = {entry.url.key: entry for entry in existing if entry.url}
     steps = []
     for url in wanted:
@@ -217,7 +224,7 @@ def conflicts(wanted: t.Sequence[Url], sddl: str | None, existing: t.Sequence[Re
     """
     keys = {url.key for url in wanted}
     ports = {url.port: url for url in wanted}
-    found = []
+    clashes = []
     for entry in existing:
         if entry.url is None or entry.url.key in keys or entry.url.port not in ports:
             continue
@@ -228,8 +235,8 @@ def conflicts(wanted: t.Sequence[Url], sddl: str | None, existing: t.Sequence[Re
             reason = f"stale: the same account, another prefix on the port of {url}"
         else:
             reason = f"other accounts on the port of {url}"
-        found.append({"url": entry.spelling, "sddl": entry.sddl, "reason": reason})
-    return found
+        clashes.append({"url": entry.spelling, "sddl": entry.sddl, "reason": reason})
+    return clashes
 
 
 __all__ = [

@@ -20,7 +20,7 @@ def told(version: str, options: dict[str, t.Any], running: dict[str, str]) -> di
     """Option -> the text of its problem."""
     node: t.Any = {"options": options, "config": "/etc/eventstore/node.yaml", "environment": {}}
     answer = [{"name": name, "value": value} for name, value in running.items()]
-    return {each.text.split()[2]: each.text for each in drift(planned(version, node), answer, "n1")}
+    return {problem.text.split()[2]: problem.text for problem in drift(planned(version, node), answer, "n1")}
 
 
 @pytest.mark.parametrize("version", sorted(REAL))

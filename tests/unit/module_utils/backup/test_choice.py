@@ -34,7 +34,7 @@ def cluster(*views: object) -> ClusterView:
 
 
 def words(*members: str) -> dict[str, str]:
-    return cluster_of(*(f"{each} at=1000" for each in members))
+    return cluster_of(*(f"{member} at=1000" for member in members))
 
 
 def test_one_node_is_restored_where_the_others_lead_and_go_further() -> None:

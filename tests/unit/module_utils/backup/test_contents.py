@@ -30,7 +30,7 @@ def test_checkpoints_are_read_chaser_first_and_writer_last() -> None:
         ({"chaser.chk": 5, "epoch.chk": 11, "writer.chk": 10}, "epoch.chk is at 11"),
         ({"chaser.chk": 8943906}, "empty"),
         ({"chaser.chk": 0, "writer.chk": 0}, "empty"),
-        ({"chaser.chk": 10, "truncate.chk": 5, "writer.chk": 10}, "about to cut its log at 5"),
+        ({"chaser.chk": 10, "truncate.chk": 5, "writer.chk": 10}, "about to truncate its log at 5"),
     ],
 )
 def test_positions_with_which_a_node_starts(positions: dict[str, int], problem: str | None) -> None:
@@ -92,7 +92,7 @@ def test_chunks_of_a_copy(
         with pytest.raises(FormatError, match=expected):
             contents.log(tmp_path, writer)
     else:
-        assert [each.name for each in contents.log(tmp_path, writer)] == expected
+        assert [chunk.name for chunk in contents.log(tmp_path, writer)] == expected
 
 
 @pytest.mark.parametrize("content", [b"", bytes(128), header(1, 0, SIZE), header(0, 0, 0), b"\1" + header(0, 0, 9)[1:]])

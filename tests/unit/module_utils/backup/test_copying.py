@@ -97,13 +97,13 @@ def test_a_backup_that_was_killed_at_any_moment_is_no_backup_and_leaves_nothing(
         assert sorted(path.name for path in store.path.iterdir()) == ["1-es2-database", "3-es2-database"], kills
         store.remove(store.all()[1])
     assert kills > 20
-    assert [each.time for each in store.all()] == ["1", "2"]
+    assert [entry.time for entry in store.all()] == ["1", "2"]
 
 
 def test_a_file_of_another_database_with_the_same_name_and_size_is_not_linked(tmp_path: Path, store: Store) -> None:
     one, other = Database(tmp_path / "one"), Database(tmp_path / "other")
-    for each in (one, other):
-        each.write(1500)
+    for database in (one, other):
+        database.write(1500)
     first, _copied = take(one, store, "1")
     second, _copied = take(other, store, "2", first)
     assert log(second.path / "db", 1000, 1500) == log(other.path, 1000, 1500)
@@ -142,7 +142,7 @@ def test_what_a_node_makes_from_its_log_is_left_out(source: Database, store: Sto
     for name in ("index/stream-existence/streamExistenceFilter.chk", "proposal.chk", f"index/{TABLE}.bloomfilter"):
         (source.path / name).write_bytes(bytes(8))
     made, _copied = take(source, store, "1")
-    assert {each.name for each in (made.path / "index").iterdir()} == {"indexmap", TABLE, f"{TABLE}.bloomfilter"}
+    assert {path.name for path in (made.path / "index").iterdir()} == {"indexmap", TABLE, f"{TABLE}.bloomfilter"}
     assert (made.path / "db/proposal.chk").exists()
 
 
@@ -184,7 +184,7 @@ def test_a_backup_that_is_not_whole_is_refused(
     new, _copied = take(source, store, "1")
     copying.require_whole(new)
     spoil(new.path)
-    with pytest.raises(ServiceError, match=f"not whole: .*{problem}"):
+    with pytest.raises(ServiceError, match=f"incomplete: .*{problem}"):
         copying.require_whole(new)
 
 
@@ -203,7 +203,7 @@ def test_only_finished_backups_are_listed_the_oldest_first(source: Database, sto
     kept.rename(store.path / "before the upgrade")
     (store.path / ".unfinished-4-es2-database").mkdir()
     found = store.all()
-    assert [each.time for each in found] == ["2", "3"]
+    assert [entry.time for entry in found] == ["2", "3"]
     store.remove(found[0])
     with store.begun(backup("5")):
         assert not (store.path / ".unfinished-4-es2-database").exists()

@@ -47,7 +47,7 @@ def old_data(path: Path) -> Content:
 
 
 def content(path: Path) -> Content:
-    return {str(each.relative_to(path)): each.read_bytes() for each in path.rglob("*") if each.is_file()}
+    return {str(file.relative_to(path)): file.read_bytes() for file in path.rglob("*") if file.is_file()}
 
 
 def aside(path: Path) -> Content:
@@ -189,7 +189,7 @@ def change_a_bit(path: Path) -> None:
     ("spoil", "problem"),
     [
         (change_a_bit, r"chunk-000000\.000000 is damaged"),
-        (lambda chunk: chunk.unlink(), "not whole"),
+        (lambda chunk: chunk.unlink(), "backup is incomplete"),
     ],
 )
 def test_nothing_is_changed_for_a_damaged_backup(
@@ -210,7 +210,7 @@ def test_a_link_of_the_services_account_is_not_followed(tmp_path: Path, made: Ba
     old_data(data)
     elsewhere.mkdir()
     (elsewhere / "writer.chk").touch()
-    monkeypatch.setattr(restoring.aside, "now", lambda: "now")
+    monkeypatch.setattr(restoring.move_aside, "now", lambda: "now")
     (data / f"{name}now").symlink_to(elsewhere)
     os.chown(data, 65534, 65534)
     with pytest.raises(ServiceError, match="a link that another account could have created"):

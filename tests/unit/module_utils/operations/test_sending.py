@@ -151,9 +151,9 @@ def test_a_time_that_a_night_lacks_is_found(schedule: str, day: tuple[int, int],
 @pytest.mark.parametrize(
     ("command", "problem"),
     [
-        (":", "brought no readable backup.json"),
-        ('cp -r SOURCE/2-*/. "$BACKUP"', "brought 2-es2-database instead"),
-        ('cp -r SOURCE/1-*/. "$BACKUP"; rm "$BACKUP/db/writer.chk"', "not whole"),
+        (":", "delivered no readable backup.json"),
+        ('cp -r SOURCE/2-*/. "$BACKUP"', "delivered 2-es2-database instead"),
+        ('cp -r SOURCE/1-*/. "$BACKUP"; rm "$BACKUP/db/writer.chk"', "backup is incomplete"),
         ('cp -r SOURCE/1-*/. "$BACKUP"; false; :', "exited with 1"),
     ],
 )

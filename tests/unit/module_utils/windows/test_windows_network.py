@@ -86,8 +86,8 @@ NETSTAT = """
 
 def test_what_http_sys_tells_counts_instead_of_the_process_of_windows() -> None:
     told = network.read_listeners(NETSTAT, LATER)
-    assert [each.pid for each in told if each.endpoint.port == 2112] == [815, 816]
-    rest = [each for each in told if each.endpoint.port < 2112]
+    assert [listener.pid for listener in told if listener.endpoint.port == 2112] == [815, 816]
+    rest = [listener for listener in told if listener.endpoint.port < 2112]
     assert rest == [Listener(Endpoint("0.0.0.0", 445), 4), Listener(Endpoint("192.168.1.11", 1112), 815)]
     untold = network.read_listeners(NETSTAT, "")
     assert Listener(Endpoint("0.0.0.0", 2112), network.SYSTEM) in untold
@@ -114,7 +114,7 @@ def test_the_processes_below_a_service_and_what_they_run() -> None:
         return network.Process(pid, parent, command)
 
     found = [process(3, 2), process(2, 1), process(9, 8), process(1, 3)]  # a number that came round again
-    assert [each.pid for each in network.below(found, 1)] == [1, 2, 3]
+    assert [process.pid for process in network.below(found, 1)] == [1, 2, 3]
     assert network.below(found, 0) == []
     for command, program in (
         ('"C:\\Event Store\\EventStore.WindowsManager.exe" -x', "EventStore.WindowsManager.exe"),
