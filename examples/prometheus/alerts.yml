@@ -18,7 +18,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: >-
-            {{ $value }} nodes are leader at the same time: acknowledged writes can be lost
+            {{ $value }} nodes are leader at the same time (split brain): acknowledged writes can be lost
           description: Run the playbook eventstore.cluster.status before you stop or restart a node.
       # Not by how much: a new node begins with another number than the others.
       - alert: EventStoreManyElections
@@ -28,13 +28,13 @@ groups:
         annotations:
           summary: >-
             {{ $value }} elections in an hour, each with seconds without acknowledged writes
-          description: Read why nodes end in the logs of their managers, and check the network between the machines.
+          description: Read in the managers' logs why nodes exit, and check the network between the machines.
       - alert: EventStoreNotWatched
         expr: up{job="eventstore"} == 0
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: The manager or exporter {{ $labels.instance }} does not answer. If none does, no other alert comes
+          summary: The manager or exporter {{ $labels.instance }} does not answer. If none does, no other alert fires
           description: Check the machine and the service.
       - alert: EventStoreNodeDead
         expr: max without (instance) (eventstore_cluster_node_alive) == 0
@@ -87,7 +87,7 @@ groups:
             {{ $value | humanize1024 }}B are free for {{ $labels.name }} on {{ $labels.instance }}; a chunk takes 256
             MiB
           description: >-
-            Free space there, or make the disk larger: the node ends when it begins a chunk that does not fit.
+            Free space there, or make the disk larger: the node exits when it begins a chunk that does not fit.
       # One node is backed up, with the data of all. Here and in the next two alerts, "never" counts as the time 0.
       - alert: EventStoreBackupOld
         expr: >-
@@ -145,9 +145,9 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: >-
-            The certificate of {{ $labels.name }} on {{ $labels.instance }} has {{ $value | humanize }} days left
+            The certificate of {{ $labels.name }} on {{ $labels.instance }} expires in {{ $value | humanize }} days
           description: >-
-            Run the playbook eventstore.cluster.renew_certificates. Without, clients refuse the node from that day on.
+            Run the playbook eventstore.cluster.renew_certificates. Clients refuse a node with an expired certificate.
       - alert: EventStoreNodeHeld
         expr: eventstore_machine_node_held == 1
         for: 1m
@@ -186,7 +186,7 @@ groups:
         for: 0m
         labels: {severity: warning}
         annotations:
-          summary: The node {{ $labels.name }} on {{ $labels.instance }} ends again and again
+          summary: The node {{ $labels.name }} on {{ $labels.instance }} exits again and again
           description: Read the log of its manager, which has the last output, or of the node.
       - alert: EventStoreNodeNotRunning
         expr: eventstore_machine_node_running == 0
@@ -203,7 +203,7 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: The projection {{ $labels.projection }} stands still
+          summary: The projection {{ $labels.projection }} is faulted
           description: >-
             Run the playbook eventstore.cluster.status: it says why, and enables it with -e enable_projections=true.
       - alert: EventStoreParkedMessages

@@ -31,7 +31,7 @@ class Cluster:
     def rounds(self) -> int:
         """The rounds until each manager knows all others."""
         number = 0
-        while not all(self._knows_all(each) for each in self.managers.values()):
+        while not all(self._knows_all(manager) for manager in self.managers.values()):
             number += 1
             assert number < 100
             self.now += 0.1
@@ -42,7 +42,7 @@ class Cluster:
         return number
 
     def _knows_all(self, manager: Trust) -> bool:
-        known = {key for key, each in manager.members.items() if not each.is_unresolved_seed}
+        known = {key for key, member in manager.members.items() if not member.is_unresolved_seed}
         return known == self.managers.keys()
 
 

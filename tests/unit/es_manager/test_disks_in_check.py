@@ -16,5 +16,5 @@ def test_a_full_disk_of_this_machine_is_a_problem(monkeypatch, tmp_path, free, c
     monkeypatch.setattr(shutil, "disk_usage", lambda _path: shutil._ntuple_diskusage(0, 0, free * 2**20))
     asked = contacts.Contacts([], data=(tmp_path,))
     found = check.beyond_gossip(view.ClusterView((), 3), asked, 1).problems
-    assert [each.code for each in found] == codes
-    assert all(f"the disk of {tmp_path} has {free} MiB left" in each.text for each in found)
+    assert [problem.code for problem in found] == codes
+    assert all(f"the disk of {tmp_path} has {free} MiB left" in problem.text for problem in found)

@@ -98,12 +98,12 @@ def test_without_a_log_the_manager_writes_beside_the_watchdog_file(write, tmp_pa
 def test_environment_and_command_line_are_stronger_than_the_file(write):
     arguments = write({"GossipIntervalMs": 1, "GossipTimeoutMs": 1})
     effective = load([*arguments, "--gossip-timeout-ms", "3000"], {"EVENTSTORE_GOSSIP_INTERVAL_MS": "2000"})[0]
-    assert [effective.value(f"Gossip{each}Ms") for each in ("Interval", "Timeout")] == [2000, 3000]
+    assert [effective.value(f"Gossip{kind}Ms") for kind in ("Interval", "Timeout")] == [2000, 3000]
 
 
 def test_who_may_use_the_lease_is_listed_in_the_environment(write):
     effective = load(write(), {"EVENTSTORE_LEASE_CLIENTS": "198.51.100.9,203.0.113.0/24"})[0]
-    assert [str(each) for each in options.lease_clients(effective)] == ["198.51.100.9/32", "203.0.113.0/24"]
+    assert [str(network) for network in options.lease_clients(effective)] == ["198.51.100.9/32", "203.0.113.0/24"]
 
 
 def test_the_environment_counts_for_the_node_too(write):

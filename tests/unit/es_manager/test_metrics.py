@@ -23,7 +23,7 @@ from es_manager.process import Node, Process, Running
 
 ROOT = Path(__file__).parents[3]
 RULES = ROOT / "examples/prometheus/alerts.yml"
-ALERTS = {each["alert"]: each["expr"] for each in yaml.safe_load(RULES.read_text())["groups"][0]["rules"]}
+ALERTS = {rule["alert"]: rule["expr"] for rule in yaml.safe_load(RULES.read_text())["groups"][0]["rules"]}
 PANELS = json.loads((ROOT / "examples/grafana/eventstore.json").read_text())["panels"]
 # Metrics of the servers themselves.
 SERVED = set(re.findall(r"``…_(\w+)``", (ROOT / "docs/docsite/rst/metrics.rst").read_text()))
@@ -226,8 +226,8 @@ def test_prometheus_takes_metrics_alerts_and_the_expressions_of_the_dashboard(tm
     accepted("metrics", text=text)
     accepted("rules", str(RULES))
     panels = [
-        {"record": f"panel:{index}", "expr": each["targets"][0]["expr"].replace("$cluster", ".*")}
-        for index, each in enumerate(PANELS)
+        {"record": f"panel:{index}", "expr": panel["targets"][0]["expr"].replace("$cluster", ".*")}
+        for index, panel in enumerate(PANELS)
     ]
     (tmp_path / "panels.yml").write_text(json.dumps({"groups": [{"name": "panels", "rules": panels}]}))
     accepted("rules", str(tmp_path / "panels.yml"))

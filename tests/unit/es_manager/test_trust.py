@@ -80,8 +80,8 @@ def test_a_thousand_forged_members_leave_nothing_and_are_asked_a_few_at_a_time(
         trusting.posted(ClusterInfo((*forged, a_member(ONE)), ONE), ONE.host)
         asked = trusting.due()
         assert len(asked) <= trust.AT_ONCE
-        for each in asked:
-            trusting.failed(each, "no answer")
+        for target in asked:
+            trusting.failed(target, "no answer")
         clock.now += 1
     assert listed(trusting).keys() == {ONE}
     assert len(trusting._asked) <= 5 * trust.AT_ONCE

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``es-manager --config manager.yaml``: options, log, signals, and the order in which things start and stop."""
+"""The entry point of ``es-manager``: options, log, signals, and the order in which its parts start and stop."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ def main(arguments: t.Sequence[str] | None = None) -> int:
     try:
         effective = options.load(arguments, os.environ)
         if effective.value("Help"):
-            print(_usage())
+            print(_format_usage())
             return 0
         if effective.value("Version"):
             print(f"es-manager {VERSION}, the manager built into the Ansible collection eventstore.cluster")
@@ -110,7 +110,7 @@ async def _run(effective: Effective, nodes: list[Node], warnings: list[str]) -> 
         await supervisor.start()
     try:
         watching = [supervisor.failed()] if supervisor else []
-        await until_stopped(stopped, server.failed(), *watching, *_rounds(effective, trust, nodes))
+        await until_stopped(stopped, server.failed(), *watching, *_build_background_tasks(effective, trust, nodes))
         log.info("es-manager was asked to stop")
         if supervisor:
             await supervisor.stop()
@@ -119,8 +119,10 @@ async def _run(effective: Effective, nodes: list[Node], warnings: list[str]) -> 
     log.info("es-manager stopped")
 
 
-def _rounds(effective: Effective, trust: Trust, nodes: list[Node]) -> t.Iterator[t.Coroutine[t.Any, t.Any, None]]:
-    """What runs without end, and is never a reason to end: without it the watchdog still does its work."""
+def _build_background_tasks(
+    effective: Effective, trust: Trust, nodes: list[Node]
+) -> t.Iterator[t.Coroutine[t.Any, t.Any, None]]:
+    """Yield the endless background tasks. Their errors never stop the manager: the watchdog works without them."""
     value = effective.value
     interval_s, timeout_s = value("GossipIntervalMs") / 1000, value("GossipTimeoutMs") / 1000
     yield lasting("gossip", lambda: rounds.gossip(trust, value("IntIp"), interval_s, timeout_s))
@@ -152,7 +154,7 @@ def _set_up_log(directory: str) -> None:
             root.addHandler(handler)
 
 
-def _usage() -> str:
+def _format_usage() -> str:
     lines = [
         "Usage: es-manager --config FILE [options]",
         "       es-manager check --help",

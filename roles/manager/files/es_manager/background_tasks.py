@@ -18,7 +18,7 @@ AGAIN_S = 1.0
 
 
 async def lasting(name: str, work: t.Callable[[], t.Awaitable[object]]) -> None:
-    """Do ``work`` again after every error. It may end by itself, if that is its end."""
+    """Run ``work`` again after every error, until it returns."""
     while True:
         try:
             await work()
@@ -29,7 +29,7 @@ async def lasting(name: str, work: t.Callable[[], t.Awaitable[object]]) -> None:
 
 
 def signalled() -> asyncio.Event:
-    """It is set by SIGTERM or SIGINT."""
+    """Return an event that SIGTERM or SIGINT sets."""
     stopped = asyncio.Event()
     for number in (signal.SIGTERM, signal.SIGINT):
         asyncio.get_running_loop().add_signal_handler(number, stopped.set)
@@ -37,10 +37,12 @@ def signalled() -> asyncio.Event:
 
 
 async def until_stopped(stopped: asyncio.Event, *work: t.Awaitable[object]) -> None:
-    """Work until the signal. ServiceError as soon as any work ends: the unit starts another manager, which adopts the
-    nodes."""
+    """Run the work until ``stopped`` is set.
+
+    Raise ServiceError as soon as any work ends: the unit then starts another manager, which adopts the nodes.
+    """
     asked: asyncio.Future[t.Any] = asyncio.ensure_future(stopped.wait())
-    others: list[asyncio.Future[t.Any]] = [asyncio.ensure_future(each) for each in work]
+    others: list[asyncio.Future[t.Any]] = [asyncio.ensure_future(awaitable) for awaitable in work]
     try:
         await asyncio.wait([asked, *others], return_when=asyncio.FIRST_COMPLETED)
         if asked.done():
@@ -56,7 +58,7 @@ async def until_stopped(stopped: asyncio.Event, *work: t.Awaitable[object]) -> N
 
 
 def described(error: BaseException) -> str:
-    """One line; of what no one foresaw, with the place."""
+    """Describe an error in one line; an unexpected one with its file and line."""
     if isinstance(error, (EventStoreError, OSError)):
         return str(error)
     frames = traceback.extract_tb(error.__traceback__)[-1:]

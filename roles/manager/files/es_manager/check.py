@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``es-manager check``: the health of the cluster for Nagios, Icinga and Zabbix, as the playbook ``status`` judges it.
+"""Reports the health of the cluster to Nagios, Icinga and Zabbix, as ``status`` judges it: ``es-manager check``.
 
 Output and exit codes: https://www.monitoring-plugins.org/doc/guidelines.html.
 """
@@ -42,7 +42,7 @@ class _Parser(argparse.ArgumentParser):
         self.exit(UNKNOWN, f"{message}. Run it with --help")
 
     def exit(self, status: int = UNKNOWN, message: str | None = None) -> t.NoReturn:  # noqa: ARG002 -- --help has 0
-        """Monitoring reads standard output, and takes no other code for a wrong definition of a service."""
+        """Exit with UNKNOWN and print to standard output, as monitoring expects for a wrong command line."""
         if message:
             print(f"UNKNOWN: {message.strip()}")
         raise SystemExit(UNKNOWN)
@@ -51,7 +51,7 @@ class _Parser(argparse.ArgumentParser):
 def main(arguments: t.Sequence[str]) -> int:
     """Print one line; the exit code is its first word."""
     options = _parse(arguments)
-    _limit(options.timeout)
+    _limit_time(options.timeout)
     try:
         status, text = _check(options)
     except Exception as error:  # any error: 1 would be a warning of the cluster
@@ -70,19 +70,21 @@ def _parse(arguments: t.Sequence[str]) -> argparse.Namespace:
     parser.add_argument("endpoints", nargs="*", metavar="HOST:PORT", help="HTTP address of each node")
     parser.add_argument("--config", metavar="FILE", help="in place of addresses: file of a manager or node")
     parser.add_argument("--ca", metavar="PATH", help="from 20.6 on: the CAs' certificates, a file or a folder")
-    parser.add_argument("--timeout", type=float, default=10, metavar="SECONDS", help="for all (default: 10)")
+    parser.add_argument(
+        "--timeout", type=float, default=10, metavar="SECONDS", help="for the whole check (default: 10)"
+    )
     options = parser.parse_args(arguments)
     if bool(options.config) == bool(options.endpoints):
         parser.error("expected either --config FILE or the addresses of the nodes")
     if options.config and not document.HAS_YAML:
-        parser.error(f"PyYAML is missing for {sys.executable}: install it, or give addresses in place of --config")
+        parser.error(f"PyYAML is missing for {sys.executable}: install it, or pass addresses in place of --config")
     if not 0 < options.timeout < 3600:
         parser.error(f"--timeout is {options.timeout:g}, expected seconds from 0 to 3600")
     return options
 
 
-def _limit(timeout_s: float) -> None:
-    """End in time, no matter what the program is waiting for."""
+def _limit_time(timeout_s: float) -> None:
+    """Make the program exit after ``timeout_s``, no matter what it is waiting for."""
 
     def end(*_signal: object) -> None:
         os.write(1, f"UNKNOWN: no result within {timeout_s:g} s\n".encode())
@@ -105,7 +107,7 @@ def _check(options: argparse.Namespace) -> tuple[int, str]:
 
 
 def look(asked: contacts.Contacts, timeout_s: float) -> view.ClusterView:
-    """What all servers of the cluster say now."""
+    """Query all servers of the cluster, and return their view of it."""
     known = asked.known
     with asked.sweeper() as sweeper:
         # Without it the known servers do not answer, or are a cluster of one, which does not gossip.
@@ -116,7 +118,7 @@ def look(asked: contacts.Contacts, timeout_s: float) -> view.ClusterView:
 
 
 def beyond_gossip(cluster: view.ClusterView, asked: contacts.Contacts, timeout_s: float) -> Health:
-    """Full disks, and projections that stand still: what nodes tell without a user, and the disks of this machine."""
+    """Find full disks and stalled projections, from what nodes tell without a user and from the local disks."""
     nodes = [node.target for node in cluster.asked if node.target and node.answers]
     master = cluster.master and cluster.master.answers and cluster.master.target
     requests = [sweep.Request(node.address, "/stats", node.server_name) for node in nodes]
@@ -125,10 +127,11 @@ def beyond_gossip(cluster: view.ClusterView, asked: contacts.Contacts, timeout_s
         answers = sweeper.sweep(requests, timeout_s=timeout_s) if requests else []
     health = Health()
     health.add_disks(nodes, answers)
-    for path in asked.data if not health.free else ():
-        with contextlib.suppress(OSError):  # it is mounted later, or belongs to others
-            tight = space.problem(shutil.disk_usage(path).free, str(path))
-            health.problems += [tight] if tight else []
+    if not health.free:
+        for path in asked.data:
+            with contextlib.suppress(OSError):  # it is mounted later, or belongs to others
+                tight = space.problem(shutil.disk_usage(path).free, str(path))
+                health.problems += [tight] if tight else []
     found = projections.parse(answers[-1].body) if master and not answers[-1].error else None
     health.problems += projections.problems(found) if found else []
     return health
@@ -137,9 +140,11 @@ def beyond_gossip(cluster: view.ClusterView, asked: contacts.Contacts, timeout_s
 def judge(gossip: ClusterFacts) -> tuple[int, str]:
     """The status, and the text with the performance data."""
     status = OK if gossip["healthy"] else WARNING if gossip["has_quorum"] else CRITICAL
-    said = [f"{overview.verdict(gossip)}, {overview.counts(gossip)}"]
-    said += [f"{each['code']}: {each['text']}" for each in gossip["problems"] if each["code"] not in ADVICE]
-    text = printable("; ".join(said).replace("|", "/"), MAX_TEXT)
+    parts = [f"{overview.verdict(gossip)}, {overview.counts(gossip)}"]
+    parts += [
+        f"{problem['code']}: {problem['text']}" for problem in gossip["problems"] if problem["code"] not in ADVICE
+    ]
+    text = printable("; ".join(parts).replace("|", "/"), MAX_TEXT)
     in_sync = sum(node["in_sync"] for node in gossip["members"])
     lags = [node["lag_bytes"] for node in gossip["members"] if node["lag_bytes"] is not None]
     data = [

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Why a node is not started now: it would end at once, or lose data. The watchdog asks again until there is no reason.
+"""Finds the reasons not to start a node now: it would exit at once, or lose data.
 
-A full disk ends a node, data that it may not write do, and so do too few files (measured on 3.4.0 and 4.1.4).
+The watchdog asks again until there is no reason. A node exits on a full disk, on data that it may not write, and with
+too low a limit of open files (measured on 3.4.0 and 4.1.4).
 """
 
 from __future__ import annotations
@@ -30,21 +31,21 @@ NO_FILES = ("Too many open files",)
 
 
 class End(t.NamedTuple):
-    """Why a node has ended, by its own words. ``max_files``: with so many open files it could not start."""
+    """The reason for a node's exit, according to its output. ``max_files``: the limit that was too low for a start."""
 
     disk_full: bool = False
     max_files: int = 0
 
 
 def end(said: Path, since: int, *, had_started: bool) -> End:
-    """Read why a node has ended. One that had started has lost its connections, and can open files again."""
+    """Read why a node has exited. One that had started has lost its connections, and can open files again."""
     few = not had_started and output.says(NO_FILES, {said: since})
-    return End(output.says(DISK_FULL, {said: since}), _max_files() if few else 0)
+    return End(output.says(DISK_FULL, {said: since}), _get_max_files() if few else 0)
 
 
 def obstacle(node: Node, last: End) -> str:
-    """The reason, empty if there is none. ``last``: how the node has ended."""
-    reason = _lost_data(node.command[1:])
+    """Return why the node must not be started now; empty if it may. ``last``: the reason for its last exit."""
+    reason = _explain_lost_data(node.command[1:])
     if reason:
         return reason
     for directory in node.data:
@@ -53,21 +54,21 @@ def obstacle(node: Node, last: End) -> str:
         for path in (directory, directory / WRITER):
             if path.exists() and not os.access(path, os.W_OK):
                 if os.statvfs(path).f_flag & os.ST_RDONLY:
-                    return f"{path} cannot be written: its disk is mounted read-only, look into dmesg"
+                    return f"{path} cannot be written: its disk is mounted read-only, check dmesg"
                 return f"{path} cannot be written: it belongs to another account"
         if last.disk_full and shutil.disk_usage(directory).free < CHUNK_BYTES:
             return f"its disk was full. It is started again once {directory} has {CHUNK_BYTES // MIB} MiB of free space"
-    if last.max_files >= _max_files():
+    if last.max_files >= _get_max_files():
         return f"{last.max_files} open files were too few for its start. Raise LimitNOFILE of the manager's service"
     return ""
 
 
-def _max_files() -> int:
-    """As many as this process, from which it has the limit."""
+def _get_max_files() -> int:
+    """Return the limit of open files of this process, which the nodes inherit."""
     return resource.getrlimit(resource.RLIMIT_NOFILE)[0]
 
 
-def _lost_data(arguments: t.Sequence[str]) -> str:
+def _explain_lost_data(arguments: t.Sequence[str]) -> str:
     """Say which data the node would be started without, or what else its files say against a start."""
     try:
         config = layers.config_file(option_set("database", VERSIONS[-1]), arguments)
@@ -75,12 +76,12 @@ def _lost_data(arguments: t.Sequence[str]) -> str:
         node = data.place(arguments, os.environ) if home else None
         # A look at each chunk of data that are where they were would only delay the start.
         is_home = node and os.path.realpath(node.db) == home and os.path.exists(os.path.join(home, WRITER))
-        found = data.losses(node) if node and (node.in_memory or not is_home) else []
-        if config and not found:
+        losses = data.losses(node) if node and (node.in_memory or not is_home) else []
+        if config and not losses:
             return boot.find_obstacle(config)
     except EventStoreError as error:
         return str(error)
-    return "; ".join(f"{loss.text}. {loss.hint}" for loss in found)
+    return "; ".join(f"{loss.text}. {loss.hint}" for loss in losses)
 
 
 __all__ = ["End", "end", "obstacle"]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which servers to ask about the cluster, from the configuration file of a manager or of a node on this machine."""
+"""Finds the servers to ask about the cluster, in the configuration file of a manager or a node on this machine."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ _OF_MANAGERS = ("EnableWatchdog", "WatchdogConfig")
 
 @dataclass(frozen=True)
 class Contacts:
-    """Entries of ``endpoints``, and what else is known; ``ca``: where the CAs are, "" for plain HTTP.
+    """The servers to ask, as entries of ``endpoints``. ``ca``: the path of the CAs, "" for plain HTTP.
 
     ``data``: the directories of the nodes on this machine.
     """
@@ -36,33 +36,33 @@ class Contacts:
     data: tuple[Path, ...] = ()
 
     def sweeper(self) -> sweep.Sweeper:
-        """Asks them over TLS, or over plain HTTP."""
+        """Return a sweeper that uses TLS if there is a CA, and plain HTTP otherwise."""
         return sweep.Sweeper(sweep.Access(tls.trusting(self.ca)) if self.ca else None)
 
 
 def read(path: str, timeout_s: float) -> Contacts:
-    """The server with this file, the nodes of a manager, and where they look for others. ConfigError if it is none."""
-    manager = _settings(path, "manager")
+    """Return the server with this file, a manager's nodes, and their seeds; ConfigError if the file is no server's."""
+    manager = _load_settings(path, "manager")
     if any(manager[name].source != layers.DEFAULT for name in _OF_MANAGERS):
-        nodes = [_settings(each.config or "", "database", each.arguments) for each in listed(manager)]
+        nodes = [_load_settings(server.config or "", "database", server.arguments) for server in listed(manager)]
         managers = [manager] if manager.value("IntHttpPort") else []  # else it is an exporter
     else:
-        managers, nodes = [], [_settings(path, "database")]
-    found = [entry(node, view.DATABASE) for node in nodes] + [entry(each, view.MANAGER) for each in managers]
-    found += [other for each in managers or nodes for other in _others(each, managers, timeout_s)]
-    known = {each["address"]: each for each in reversed(found)}
+        managers, nodes = [], [_load_settings(path, "database")]
+    entries = [entry(node, view.DATABASE) for node in nodes] + [entry(server, view.MANAGER) for server in managers]
+    entries += [other for server in managers or nodes for other in _find_others(server, managers, timeout_s)]
+    known = {server["address"]: server for server in reversed(entries)}
     size = max((node.value("ClusterSize") for node in nodes), default=None)
     directories = {path for node in nodes for path in data.directories(node)}
-    return Contacts(list(reversed(known.values())), size, _authorities(nodes), tuple(sorted(directories)))
+    return Contacts(list(reversed(known.values())), size, _find_ca_path(nodes), tuple(sorted(directories)))
 
 
 def listed(manager: Effective) -> list[watchdog.Entry]:
-    """The nodes of its watchdog file."""
+    """Return the nodes in a manager's watchdog file."""
     path = manager.value("WatchdogConfig")
     return watchdog.parse(options.read(path, "WatchdogConfig"), where=path) if path else []
 
 
-def _settings(path: str, kind: str, arguments: t.Sequence[str] = ()) -> Effective:
+def _load_settings(path: str, kind: str, arguments: t.Sequence[str] = ()) -> Effective:
     options.read(path, "--config")  # says why it cannot be read
     found = process_tree.settings(arguments, path, {}, kind)
     if found is None:
@@ -71,7 +71,7 @@ def _settings(path: str, kind: str, arguments: t.Sequence[str] = ()) -> Effectiv
 
 
 def entry(server: Effective, kind: str) -> machines.Entry:
-    """At its internal address, at which the others look for it too."""
+    """Return the entry of a server, with its internal address, which the other servers use too."""
     values = server.by_name
     port = addresses.http_ports(values)[0]
     name = addresses.advertised(values, port).host
@@ -80,8 +80,8 @@ def entry(server: Effective, kind: str) -> machines.Entry:
     return {"address": str(addresses.asked(values, port)), "kind": kind, "server_name": name}
 
 
-def _others(server: Effective, managers: t.Sequence[Effective], timeout_s: float) -> list[machines.Entry]:
-    """Where the server looks for others: a manager for managers."""
+def _find_others(server: Effective, managers: t.Sequence[Effective], timeout_s: float) -> list[machines.Entry]:
+    """Return the server's seeds, or the addresses of its DNS name. Those of a manager are managers."""
     if not server.value("DiscoverViaDns"):
         names = [str(seed) for seed in server.value("GossipSeed")]
     else:
@@ -98,7 +98,7 @@ def _others(server: Effective, managers: t.Sequence[Effective], timeout_s: float
     return []
 
 
-def _authorities(nodes: t.Sequence[Effective]) -> str:
+def _find_ca_path(nodes: t.Sequence[Effective]) -> str:
     over_tls = [node for node in nodes if node.options.traits.tls and not node.value("Insecure")]
     return str(over_tls[0].value("TrustedRootCertificatesPath") or "") if over_tls else ""
 

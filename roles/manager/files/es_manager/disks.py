@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the disks of the nodes on this machine say."""
+"""Reads the free space and the notes in the data directories of this machine's nodes."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ class Disk(t.NamedTuple):
 
 
 class Disks:
-    """What the disks of the nodes say. One that hangs holds a thread, and has no numbers from then on."""
+    """A reader of the nodes' disks. A disk that hangs blocks only its own thread, and has no values meanwhile."""
 
     def __init__(self, directories: t.Iterable[Path]) -> None:
         self._directories = set(directories)
@@ -33,23 +33,23 @@ class Disks:
         self._readers: dict[Path, threading.Thread] = {}
 
     def read(self) -> dict[Path, Disk]:
-        """What they say now; after a moment's wait that of the last time."""
+        """Return the current values of each disk, or the previous ones if a disk takes longer than a moment."""
         for directory in self._directories:
             if directory in self._readers and self._readers[directory].is_alive():
                 self._found.pop(directory, None)
                 continue
-            self._readers[directory] = threading.Thread(target=self._look, args=(directory,), daemon=True)
+            self._readers[directory] = threading.Thread(target=self._read_disk, args=(directory,), daemon=True)
             self._readers[directory].start()
         until = time.monotonic() + DISK_PATIENCE_S
         for reader in self._readers.values():
             reader.join(max(0.0, until - time.monotonic()))
         return dict(self._found)
 
-    def _look(self, directory: Path) -> None:
+    def _read_disk(self, directory: Path) -> None:
         try:
             usage = shutil.disk_usage(directory)
             times = {path.name: path.stat().st_mtime for path in directory.glob(f"{NOTES}*")}
-            jobs = {job: said["code"] for job, said in results.results(directory).items()}
+            jobs = {job: result["code"] for job, result in results.results(directory).items()}
             self._found[directory] = Disk(usage.free, usage.total, times, jobs)
         except OSError:  # not there before the first start
             self._found.pop(directory, None)

@@ -70,7 +70,7 @@ class Watched:
         self._told = problem
 
     def _ask(self, known: contacts.Contacts) -> None:
-        """What the nodes say of themselves; from 23.10 on only to a user, and these serve metrics themselves."""
+        """Read each node's statistics and certificate. From 23.10 on statistics need a user, and stay empty here."""
         requests = [
             (node, sweep.Request(node.endpoint, "/stats", node.server_name)) for node in self.nodes if node.endpoint
         ]
@@ -79,7 +79,7 @@ class Watched:
         for (node, _request), answer in zip(requests, answers):
             node.stats = output.stats(answer.body) if node.process else {}
             certificate = read(answer.certificate)
-            node.certificate_ends = certificate.ends if certificate else None  # also of one that has ended
+            node.certificate_ends = certificate.ends if certificate else None  # also of one that has expired
 
 
 async def run(effective: Effective) -> None:
@@ -100,7 +100,7 @@ async def run(effective: Effective) -> None:
     await server.start()
     log.info("es-manager serves metrics on http://%s/metrics, and starts no node", endpoint)
     try:
-        await until_stopped(stopped, server.failed(), lasting("the look at the cluster", look))
+        await until_stopped(stopped, server.failed(), lasting("the query of the cluster", look))
     finally:
         await server.stop()
 

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``es-manager job backup --config jobs.json``: what a timer of the machine runs, with no controller and no vault.
+"""Runs the jobs of a machine's timers, with no controller and no vault: ``es-manager job backup --config jobs.json``.
 
-Each machine runs the same job at the same time, and the cluster decides whose turn it is. A job that is refused exits
-with 1, and systemd starts it again later.
+Each machine runs the same job at the same time, and the state of the cluster decides which one does the work. A job
+that is refused exits with 1, and systemd starts it again later.
 """
 
 from __future__ import annotations
@@ -47,7 +47,7 @@ Settings = t.Mapping[str, t.Any]
 
 # A job that was started again after another node had failed leaves out what it has scavenged.
 EVERY_H = 12.0
-# Pauses while another node is scavenged. The leader asks less often, so that its turn usually comes last.
+# Pauses while another node is scavenged. The leader asks less often, so that it is usually scavenged last.
 PAUSE_S, PAUSE_OF_MASTER_S = 60.0, 600.0
 # The leader lets the followers begin: all timers start in the same second.
 HEAD_START_S = 180.0
@@ -56,7 +56,7 @@ TURN_S = 60.0
 
 
 def main(arguments: t.Sequence[str]) -> int:
-    """0: done, by this machine or another; 1: refused or failed, which is also kept next to the data of the node."""
+    """Run a job, and store its result. Return 0 if this or another machine did it, 1 if it was refused or failed."""
     parser = argparse.ArgumentParser(prog="es-manager job", allow_abbrev=False, description="Runs the job of a timer.")
     parser.add_argument("job", choices=(*units.JOBS, units.RESUME))
     parser.add_argument("--config", metavar="FILE", required=True, help="as playbook eventstore.cluster.site writes it")
@@ -84,12 +84,12 @@ def main(arguments: t.Sequence[str]) -> int:
 
 @contextlib.contextmanager
 def _noting_signals(data: str, job: str) -> t.Iterator[None]:
-    """Note it when systemd ends the job: at a shutdown, at its time limit, or for an operator."""
+    """Record it if systemd stops the job: at a shutdown, at its time limit, or for an operator."""
 
     def end(number: int, _frame: object) -> None:
         signal.signal(number, signal.SIG_DFL)
         try:
-            results.note(data, job, results.INTERRUPTED, "systemd has stopped the job before its end")
+            results.note(data, job, results.INTERRUPTED, "systemd has stopped the job before it finished")
         finally:
             signal.raise_signal(number)
 
@@ -125,7 +125,7 @@ def back_up(settings: Settings) -> str:
     peers = settings.get("peers") or sorted({member["host"] for member in gossip["members"]})
     order = [member["name"] for member in choice.rank(gossip, peers)]
     place = next((number for number, name in enumerate(order) if name in nodes_here), len(order))
-    here, others = _addresses(settings, peers)
+    here, others = _split_addresses(settings, peers)
     if place:
         print(f"waiting for the backup of {order[0]}", flush=True)
         if maker := signals.await_backup(here, place * TURN_S):
@@ -138,13 +138,18 @@ def back_up(settings: Settings) -> str:
             "no backup was made: the node of this machine is not in sync, and no other machine has signalled a backup",
             hint="Run playbook eventstore.cluster.status",
         )
-    with contextlib.closing(signals.Beacon(others, _trust(settings))) as beacon:
+    with contextlib.closing(signals.Beacon(others, _load_trust(settings))) as beacon:
         _mount(settings, own["data"])
         beacon.working()
-        task = {**settings, **own, "event": _event(settings), "cluster": _cluster(settings, "backup")}
+        task = {
+            **settings,
+            **own,
+            "event": _write_event(settings),
+            "cluster": _build_cluster_option(settings, "backup"),
+        }
         made = backup.run(task, check=False, alive=beacon.working)
         if settings["send"]:
-            _store(settings).note(Path(made["directory"]).name, store.DUE)
+            _open_store(settings).note(Path(made["directory"]).name, store.DUE)
             _start(settings, units.SEND)
         beacon.done()
     for warning in made.get("warnings", ()):
@@ -152,7 +157,7 @@ def back_up(settings: Settings) -> str:
     return f"{made['directory']}, up to position {made['position']}, in {made['seconds']:g} s"
 
 
-def _addresses(settings: Settings, peers: t.Container[str]) -> tuple[list[Endpoint], list[Endpoint]]:
+def _split_addresses(settings: Settings, peers: t.Container[str]) -> tuple[list[Endpoint], list[Endpoint]]:
     """Return the addresses of the nodes on this machine, and of those on the other machines with its backup timer."""
     names = {node["name"] for node in settings["nodes"]}
     here, others = [], []
@@ -168,7 +173,7 @@ def _addresses(settings: Settings, peers: t.Container[str]) -> tuple[list[Endpoi
 
 def _mount(settings: Settings, data: str) -> None:
     """Let systemd mount the disk of the backups. RequiresMountsFor= would fail without a note and without a retry."""
-    for point in mounts.find_missing(str(_store(settings).path), data):
+    for point in mounts.find_missing(str(_open_store(settings).path), data):
         _systemctl("start", point)
 
 
@@ -190,7 +195,7 @@ def _scavenge(settings: Settings, node: Settings) -> str:
     while True:
         master = (_look(settings)["master"] or {}).get("name")
         try:
-            cluster = _cluster(settings, "scavenge")
+            cluster = _build_cluster_option(settings, "scavenge")
             task = {**settings, **node, "state": "scavenged", "every": EVERY_H, "cluster": cluster}
             done = scavenge.run(task, check=False)
             return str(done.get("outcome") or done["notes"][0])
@@ -210,7 +215,7 @@ def load_certificates(settings: Settings) -> str:
     return "; ".join(done)
 
 
-def _store(settings: Settings) -> store.Store:
+def _open_store(settings: Settings) -> store.Store:
     return store.Store(settings["path"], settings["cluster"]["name"])
 
 
@@ -218,7 +223,7 @@ def _start(settings: Settings, job: str) -> None:
     _systemctl("start", "--no-block", f"{settings['units']}-{job}.service")
 
 
-def _trust(settings: Settings) -> ssl.SSLContext | None:
+def _load_trust(settings: Settings) -> ssl.SSLContext | None:
     return tls.trusting(settings["cluster"]["tls"]["ca"]) if settings["cluster"]["tls"] else None
 
 
@@ -231,7 +236,7 @@ def _look(settings: Settings) -> t.Any:
     return facts.gather({**facts.DEFAULTS, **cluster, "await_election": True})
 
 
-def _cluster(settings: Settings, work: str) -> dict[str, t.Any]:
+def _build_cluster_option(settings: Settings, work: str) -> dict[str, t.Any]:
     """The option ``cluster`` of a module."""
     cluster = dict(settings["cluster"])
     if cluster["tls"]:
@@ -239,9 +244,9 @@ def _cluster(settings: Settings, work: str) -> dict[str, t.Any]:
     return {**cluster, "owner": f"{work} by the timer of {socket.gethostname()}:{os.getpid()}"}
 
 
-def _event(settings: Settings) -> str:
-    """A new event that will be in the backup, for its proof; empty where nodes take none over HTTP."""
-    trust = _trust(settings)
+def _write_event(settings: Settings) -> str:
+    """Write an event by which the backup can be verified, and return it; empty if nodes take none over HTTP."""
+    trust = _load_trust(settings)
     user = settings["user"] if settings["password"] else ""
     try:
         there = nodes.living(settings["cluster"]["endpoints"], trust)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What this manager has lent: to one owner at a time, and only as long as it asks again."""
+"""Grants the lease on stopping nodes: to one owner at a time, and only as long as the owner renews it."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ MAX_TOKEN = 64
 
 
 class LeaseTable:
-    """What one manager has lent."""
+    """The state of the lease at one manager."""
 
     def __init__(self, *, clock: t.Callable[[], float]) -> None:
         self._clock = clock
@@ -29,7 +29,7 @@ class LeaseTable:
         return Lease(self._owner, now - self._since, self._until - now)
 
     def ask(self, request: Request) -> bool:
-        """Do what is asked for; False if another one has the lease, or no one who could renew it."""
+        """Grant, renew or release the lease. Return False if another owner has it, or if there is none to renew."""
         holder = self.holder()
         is_owner = holder.owner == request.owner and (request.breaks or self._is_token(request.token))
         if not (is_owner or (not holder.owner and not request.renew)):

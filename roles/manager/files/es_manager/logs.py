@@ -19,7 +19,7 @@ LINES_A_MINUTE = 120
 
 
 class Plain(logging.Formatter):
-    """The time in UTC; what cannot be printed is not: a message may quote what came over the network."""
+    """A formatter with the time in UTC. It replaces unprintable characters: a message may quote network input."""
 
     converter = staticmethod(time.gmtime)  # type: ignore[assignment]
 
@@ -41,7 +41,7 @@ class Bounded(logging.Filter):
         self._lines = 0
 
     def filter(self, record: logging.LogRecord) -> bool:
-        """Several handlers ask, and get the same answer."""
+        """Tell whether a record is logged. It is counted once, although several handlers ask."""
         if not hasattr(record, "let_through"):
             record.__dict__["let_through"] = record.name == ALWAYS or self._count(record)
         return bool(record.__dict__["let_through"])
@@ -59,7 +59,7 @@ class Bounded(logging.Filter):
 
 
 class File(logging.handlers.RotatingFileHandler):
-    """The log's file. That it cannot be written, as on a full disk, is said once on standard error."""
+    """The log file. A failure to write it, as on a full disk, is reported once on standard error."""
 
     _failed = False
 

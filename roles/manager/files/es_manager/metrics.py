@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a manager or an exporter tells Prometheus: one table of metrics, each with the way to its value.
+"""Serves the Prometheus metrics of a manager or an exporter, from one table that says how each value is read.
 
 No other server is asked for an answer to ``GET /metrics``, and no disk delays it.
 
@@ -43,7 +43,7 @@ class Facts:
 
     @property
     def cluster_size(self) -> int | None:
-        """None where it is not known, or the node is alone."""
+        """The ClusterSize of this machine's nodes; None if it is unknown, or 1."""
         size = max((own.cluster_size for own in self.own_nodes), default=1)
         return size if size > 1 else None
 
@@ -109,7 +109,7 @@ def _own_by(
     kind: str = GAUGE,
     servers: str = ALL,
 ) -> Metric:
-    """Several values for each node of this machine, by those of more labels than its name."""
+    """Define a metric with several values for each node of this machine, told apart by ``labels``."""
     return Metric(
         name,
         text,
@@ -121,38 +121,38 @@ def _own_by(
 
 
 def _disk(name: str, text: str, read: t.Callable[[Disk], Value]) -> Metric:
-    """Of the fullest disk of a node that has a value."""
+    """Define a metric of a node's disks; the fullest disk that has a value supplies it."""
     return _own(name, text, lambda own: next((found for found in map(read, own.disks) if found is not None), None))
 
 
 def _stat(name: str, text: str, path: str, kind: str = GAUGE, unit: float = 1) -> Metric:
-    """Of the node's own numbers, under the name of the exporters that there are."""
-    return _own(name, text, lambda own: _number(own.stats, path, unit), kind, OPEN_STATS)
+    """Define a metric from the node's own statistics, under the name that existing exporters use."""
+    return _own(name, text, lambda own: _read_number(own.stats, path, unit), kind, OPEN_STATS)
 
 
 def _queue(name: str, text: str, key: str, kind: str = GAUGE) -> Metric:
     def read(own: Node) -> dict[tuple[str, ...], Value]:
-        queues = _at(own.stats, "es/queue")
+        queues = _look_up(own.stats, "es/queue")
         found = islice(queues.values(), MAX_QUEUES) if isinstance(queues, dict) else ()
-        return {(str(_at(each, "queueName")),): _number(each, key) for each in found}
+        return {(str(_look_up(queue, "queueName")),): _read_number(queue, key) for queue in found}
 
     return _own_by(name, ("queue",), text, read, kind, OPEN_STATS)
 
 
-def _at(value: t.Any, path: str) -> t.Any:
+def _look_up(value: t.Any, path: str) -> t.Any:
     for key in path.split("/"):
         value = value.get(key) if isinstance(value, dict) else None
     return value
 
 
-def _number(stats: t.Any, path: str, unit: float = 1) -> Value:
-    """A node says -1 where it has not counted yet."""
-    value = _at(stats, path)
+def _read_number(stats: t.Any, path: str, unit: float = 1) -> Value:
+    """Return the number at a path in a node's statistics; None for -1, which means not counted yet."""
+    value = _look_up(stats, path)
     return value * unit if isinstance(value, (int, float)) and value >= 0 else None
 
 
-def _files(pid: int | None) -> tuple[int | None, int | None]:
-    """How many files a process has open, and how many it may open; not of another account."""
+def _count_files(pid: int | None) -> tuple[int | None, int | None]:
+    """Return the number of open files of a process, and its limit; None for a process of another account."""
     with contextlib.suppress(OSError):
         if pid:
             return len(os.listdir(procfs.PROC / str(pid) / "fd")), resource.prlimit(pid, resource.RLIMIT_NOFILE)[0]
@@ -167,7 +167,7 @@ METRICS = (
     ),
     _one(
         "eventstore_cluster_has_quorum",
-        "1 if one leader and enough followers are alive to acknowledge writes. Missing if the cluster size is.",
+        "1 if one leader and enough followers are alive to acknowledge writes. Missing if the cluster size is missing.",
         lambda facts: facts.has_quorum,
     ),
     _one("eventstore_cluster_masters", "Nodes that are alive and leader.", lambda facts: facts.masters),
@@ -203,13 +203,13 @@ METRICS = (
     _own("eventstore_machine_node_running", "1 if the process of the node runs.", lambda own: own.pid is not None),
     _own(
         "eventstore_machine_node_restarts_total",
-        "Restarts of the node after it had ended by itself, since this program started.",
+        "Restarts of the node after it had exited by itself, since this program started.",
         lambda own: own.restarts,
         COUNTER,
     ),
     _own(
         "eventstore_machine_node_last_exit_code",
-        "Exit code with which the node last ended by itself; -9: killed by signal 9.",
+        "Exit code of the node's last unrequested exit; -9: killed by signal 9.",
         lambda own: own.exit_code,
         servers=WITH_MANAGERS,
     ),
@@ -219,8 +219,12 @@ METRICS = (
         lambda own: own.is_held,
         servers=WITH_MANAGERS,
     ),
-    _own("eventstore_machine_node_open_fds", "Open files of the node.", lambda own: _files(own.pid)[0]),
-    _own("eventstore_machine_node_max_fds", "Most files that the node may open.", lambda own: _files(own.pid)[1]),
+    _own("eventstore_machine_node_open_fds", "Open files of the node.", lambda own: _count_files(own.pid)[0]),
+    _own(
+        "eventstore_machine_node_max_fds",
+        "Maximum number of files that the node may open.",
+        lambda own: _count_files(own.pid)[1],
+    ),
     _disk(
         "eventstore_machine_data_free_bytes",
         "Free space for the data of the node, on the fullest of its disks.",
@@ -234,7 +238,7 @@ METRICS = (
     ),
     _disk(
         "eventstore_machine_last_sent_timestamp_seconds",
-        "Unix time at which eventstore_backup_send last took a backup away. Missing if it never did.",
+        "Unix time at which eventstore_backup_send last sent a backup. Missing if it never did.",
         lambda disk: disk.times.get(results.LAST_SENT),
     ),
     _disk(
@@ -256,7 +260,7 @@ METRICS = (
     ),
     _own(
         "eventstore_machine_certificate_end_timestamp_seconds",
-        "Unix time at which the certificate ends that the node serves. Missing without TLS.",
+        "Unix time at which the certificate that the node serves expires. Missing without TLS.",
         lambda own: own.certificate_ends,
     ),
     _stat("eventstore_process_memory_bytes", "Memory of the node.", "proc/mem"),
@@ -280,7 +284,7 @@ METRICS = (
         "eventstore_gc_collections_total",
         ("generation",),
         "Garbage collections. Always 0 in 3.4.0 on Linux.",
-        lambda own: {(str(each),): _number(own.stats, f"proc/gc/gen{each}ItemsCount") for each in range(3)},
+        lambda own: {(str(age),): _read_number(own.stats, f"proc/gc/gen{age}ItemsCount") for age in range(3)},
         COUNTER,
         OPEN_STATS,
     ),
@@ -300,8 +304,8 @@ METRICS = (
         ("cache",),
         "Records read, from the cache or from the disk.",
         lambda own: {
-            ("hit",): _number(own.stats, "es/readIndex/cachedRecord"),
-            ("miss",): _number(own.stats, "es/readIndex/notCachedRecord"),
+            ("hit",): _read_number(own.stats, "es/readIndex/cachedRecord"),
+            ("miss",): _read_number(own.stats, "es/readIndex/notCachedRecord"),
         },
         COUNTER,
         OPEN_STATS,
@@ -325,8 +329,8 @@ METRICS = (
         "Memory of this program.",
         lambda _: int((procfs.PROC / "self/statm").read_text().split()[1]) * resource.getpagesize(),
     ),
-    _one("process_open_fds", "Open files of this program.", lambda _: _files(os.getpid())[0]),
-    _one("process_max_fds", "Most files that this program may open.", lambda _: _files(os.getpid())[1]),
+    _one("process_open_fds", "Open files of this program.", lambda _: _count_files(os.getpid())[0]),
+    _one("process_max_fds", "Maximum number of open files of this program.", lambda _: _count_files(os.getpid())[1]),
 )
 
 
@@ -346,24 +350,24 @@ class Metrics:
 
 
 def render(facts: Facts) -> str:
-    """Give the text that Prometheus reads."""
-    return "".join(line for metric in METRICS for line in _lines(metric, facts))
+    """Return the text that Prometheus reads."""
+    return "".join(line for metric in METRICS for line in _render_metric(metric, facts))
 
 
-def _lines(metric: Metric, facts: Facts) -> t.Iterator[str]:
-    yield f"# HELP {metric.name} {_escaped(metric.help)}\n# TYPE {metric.name} {metric.kind}\n"
+def _render_metric(metric: Metric, facts: Facts) -> t.Iterator[str]:
+    yield f"# HELP {metric.name} {_escape(metric.help)}\n# TYPE {metric.name} {metric.kind}\n"
     for values, value in metric.read(facts):
         if value is not None:
-            pairs = ",".join(f'{label}="{_quoted(text)}"' for label, text in zip(metric.labels, values))
+            pairs = ",".join(f'{label}="{_escape_label(text)}"' for label, text in zip(metric.labels, values))
             yield f"{metric.name}{f'{{{pairs}}}' if pairs else ''} {value + 0!r}\n"  # + 0: True is 1
 
 
-def _escaped(text: str) -> str:
+def _escape(text: str) -> str:
     return text.replace("\\", r"\\").replace("\n", r"\n")
 
 
-def _quoted(text: str) -> str:
-    return _escaped(text).replace('"', r"\"")
+def _escape_label(text: str) -> str:
+    return _escape(text).replace('"', r"\"")
 
 
 __all__ = ["CONTENT_TYPE", "METRICS", "Facts", "Metrics", "render"]

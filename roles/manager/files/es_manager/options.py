@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the manager is to do, from its options; everything is checked before anything is started."""
+"""Reads the manager's options, and checks all of them before anything is started."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ _LEAST = {
     "GossipIntervalMs": (1, "Write a number of milliseconds from 1"),
     "GossipTimeoutMs": (1, "Write a number of milliseconds from 1"),
     "LogDays": (0, "Write 30, or 0 to keep all logs"),
-    "WatchdogSilenceLimit": (0, "Write 60, or 0 to end no node"),
+    "WatchdogSilenceLimit": (0, "Write 60, or 0 to never kill a node"),
 }
 
 
@@ -41,7 +41,7 @@ def load(arguments: t.Sequence[str], environment: t.Mapping[str, str]) -> layers
 
 
 def check(effective: layers.Effective) -> None:
-    """ConfigError for what cannot work."""
+    """Raise ConfigError for options with which the manager cannot work."""
     value = effective.value
     for name in ("IntIp", "ExtIp"):
         if value(name) in ANY_IPS:
@@ -71,7 +71,7 @@ def lease_clients(effective: layers.Effective) -> list[Network]:
 
 
 def directory(effective: layers.Effective) -> Path:
-    """Where the manager writes: next to its log, which it has to write anyway, else next to the watchdog file."""
+    """Return the directory in which the manager writes: that of its log, or else that of the watchdog file."""
     return Path(effective.value("Log") or Path(effective.value("WatchdogConfig")).parent)
 
 
@@ -99,17 +99,17 @@ def nodes(effective: layers.Effective, environment: t.Mapping[str, str]) -> tupl
             "is not a program with an absolute path",
             "Set the path of the database node's program",
         )
-    found: list[Node] = []
+    listed_nodes: list[Node] = []
     for entry in entries:
         where = f"{name}, line {entry.line}"
         text = read(entry.config, f"{where}, --config") if entry.config else None
         label = Path(entry.config).stem if entry.config else "node"
-        if label in (node.name for node in found):
+        if label in (node.name for node in listed_nodes):
             label = f"{label}-{entry.line}"
         node = Node(label, (executable, *entry.arguments), directory(effective) / f"{label}.out")
         node.silence_limit_s = value("WatchdogSilenceLimit")
         try:
-            _see_from_outside(node, entry, text, environment)
+            _read_node_options(node, entry, text, environment)
         except ConfigError as error:
             warnings.append(f"the node of {where}, will probably not start: {error}")
         if node.endpoint in endpoints(effective):
@@ -119,12 +119,15 @@ def nodes(effective: layers.Effective, environment: t.Mapping[str, str]) -> tupl
                 f"clashes with the node of {where}, at {node.endpoint}",
                 "Set another port for one of them",
             )
-        found.append(node)
-    return found, warnings
+        listed_nodes.append(node)
+    return listed_nodes, warnings
 
 
-def _see_from_outside(node: Node, entry: watchdog.Entry, text: str | None, environment: t.Mapping[str, str]) -> None:
-    """Enter what its options say to others. Its HTTP answers at the external port in a cluster of one, too."""
+def _read_node_options(node: Node, entry: watchdog.Entry, text: str | None, environment: t.Mapping[str, str]) -> None:
+    """Set a node's endpoint, directories and cluster size from its options.
+
+    Its HTTP answers at the external port, also in a cluster of one.
+    """
     effective = layers.effective(
         option_set("database", VERSION),
         file=text,

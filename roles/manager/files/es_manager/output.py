@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a node says: its output, which the manager catches, and its own log, where it says why it ended."""
+"""Reads a node's output, which the manager captures, and the node's own log, which says why it exited."""
 
 from __future__ import annotations
 
@@ -32,14 +32,14 @@ def size(path: Path) -> int:
 def last_lines(path: Path, count: int = 5, *, since: int = 0) -> str:
     """The last lines of a node's output from the byte ``since`` on, as one line: of an exception its message."""
     try:
-        lines = exit_reasons.last_words("\n".join(_tail(path, since)), count)
+        lines = exit_reasons.last_words("\n".join(_read_tail(path, since)), count)
     except OSError as error:
         return f"not readable ({error})"
     return " | ".join(line[:MAX_LINE] for line in lines) or "none"
 
 
 def stats(body: bytes) -> dict[str, t.Any]:
-    """What a node answers to ``GET /stats``. Empty if it is something else, as the answer of one that wants a user."""
+    """Parse a node's answer to ``GET /stats``; empty if it is something else, such as a request for a user."""
     try:
         found = parse_json(body)
     except FormatError:
@@ -48,7 +48,7 @@ def stats(body: bytes) -> dict[str, t.Any]:
 
 
 def marks(log: Path | None) -> dict[Path, int]:
-    """How far a node's own logs go now; what comes later is the word of the process that starts."""
+    """Return the current size of each log file of a node; later lines are those of the process that starts now."""
     try:
         return {path: size(path) for pattern in LOGS for path in log.glob(pattern)} if log else {}
     except OSError:
@@ -56,15 +56,15 @@ def marks(log: Path | None) -> dict[Path, int]:
 
 
 def says(words: t.Collection[str], files: t.Mapping[Path, int]) -> bool:
-    """Whether a node has said one of them, in the last lines of these files, each from a byte on."""
+    """Tell whether the last lines of these files, each from its offset on, contain one of the ``words``."""
     try:
-        return any(word in line for path, since in files.items() for line in _tail(path, since) for word in words)
+        return any(word in line for path, since in files.items() for line in _read_tail(path, since) for word in words)
     except OSError:
         return False
 
 
 async def given_up(path: Path, since: int) -> str:
-    """Wait until the node says that it exits; returns its words. Only what comes after the byte ``since`` counts."""
+    """Wait until the node prints that it exits, after the byte ``since``, and return its last lines."""
     while True:
         await asyncio.sleep(LOOK_S)
         end = size(path)
@@ -75,7 +75,7 @@ async def given_up(path: Path, since: int) -> str:
         since = max(since, end - len(SAYS_IT_EXITS))
 
 
-def _tail(path: Path, since: int = 0) -> list[str]:
+def _read_tail(path: Path, since: int = 0) -> list[str]:
     with path.open("rb") as file:
         file.seek(max(since, size(path) - TAIL_BYTES))
         lines = file.read(TAIL_BYTES).decode("utf-8", "replace").split("\n")

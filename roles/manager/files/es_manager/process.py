@@ -30,11 +30,11 @@ MAX_OUTPUT_BYTES = 10 * 1024 * 1024
 class Node:
     """A database node: its command (the executable first), where its output goes, where its HTTP should answer.
 
-    ``log``: the directory of its log files; ``data``: those of its database and index, none in memory; ``server_name``:
+    ``log``: the directory of its log files. ``data``: those of its database and index, none in memory. ``server_name``:
     the name in its certificate, if that is not its address. ``silence_limit_s``: after so long without an answer it is
-    ended, if it has answered before; 0: never.
+    killed, if it has answered before; 0: never.
 
-    From ``process`` on, what is known of it now, by who watches it. None: not known.
+    The fields from ``process`` on are its current state, set by the watchdog or the exporter; None is unknown.
     """
 
     name: str
@@ -47,7 +47,7 @@ class Node:
     server_name: str = ""
     silence_limit_s: float = 0.0
     process: Process | None = None
-    restarts: int = 0  # after it had ended by itself, since this program started
+    restarts: int = 0  # after it had exited by itself, since this program started
     exit_code: int | None = None
     is_held: bool = False  # it is not started until a condition has gone
     certificate_ends: float | None = None
@@ -79,21 +79,21 @@ def find_running(command: t.Sequence[str]) -> Running | None:
     """
     exact = procfs.find(command)
     config = process_tree.chosen_file(command)
-    found = []
+    candidates = []
     for pid in {*exact, *(process_tree.with_config([config]) if config else ())}:
         started = procfs.start_time(pid)
         with contextlib.suppress(FileNotFoundError):
             if started is not None and (procfs.PROC / str(pid)).stat().st_uid == os.geteuid():
-                found.append(Running(pid, started, tuple(command)))
-    return min(found, key=lambda running: (running.pid not in exact, running.started, running.pid), default=None)
+                candidates.append(Running(pid, started, tuple(command)))
+    return min(candidates, key=lambda running: (running.pid not in exact, running.started, running.pid), default=None)
 
 
 class AddressHeldError(ServiceError):
-    """Something else is where a node would be: that is for an operator to end, and no new manager changes it."""
+    """Another process listens on a node's address. An operator has to stop it; a new manager would not help."""
 
 
 def look_for(node: Node) -> Running | None:
-    """The running node; AddressHeldError where something else holds its address, for two on one database destroy it."""
+    """Return the running node. Raise AddressHeldError if another process has its address: it may use the database."""
     running = find_running(node.command)
     holder = procfs.holder(node.endpoint) if node.endpoint and not running else None
     if holder is not None:
@@ -133,53 +133,53 @@ class Process:
                 stderr=subprocess.STDOUT,
                 start_new_session=True,
             )
-        # A child that has ended already has no start time; 0 then is no one's. It runs, so nothing may fail here.
+        # A child that has exited already has no start time; 0 then is no one's. It runs, so nothing may fail here.
         started = None
         with contextlib.suppress(ServiceError):
             started = procfs.start_time(child.pid)
         return cls(Running(child.pid, started or 0, node.command, said), child)
 
     def send(self, number: signal.Signals) -> None:
-        """Signal the node; what it started itself is ended once the node has."""
-        if self._runs():
+        """Send a signal to the node. Its own children are stopped after it has exited."""
+        if self._is_running():
             with contextlib.suppress(ProcessLookupError):
                 os.kill(self.running.pid, number)
 
-    def _runs(self) -> bool:
+    def _is_running(self) -> bool:
         if self._child is not None:
             return self._child.poll() is None
         return procfs.is_running(self.running.pid, self.running.started)
 
     async def wait(self) -> str:
-        """Wait until the node and all processes it started have ended; says how it ended."""
-        await self._wait_for_end()
+        """Wait until the node and all processes that it started have exited; describe its exit code or signal."""
+        await self._wait_for_exit()
         if self._child is None:
             how = "its exit code is not known, because an earlier manager started it"
         else:
             self.exit_code = code = self._child.wait()
             how = f"exit code {code}" if code >= 0 else f"signal {-code}, {signal.strsignal(-code)}"
-        await self._end_group()
+        await self._stop_group()
         return how
 
-    async def _wait_for_end(self) -> None:
+    async def _wait_for_exit(self) -> None:
         try:
             descriptor = os.pidfd_open(self.running.pid)
         except (AttributeError, OSError):  # Linux before 5.3, already gone, or no descriptor left
-            while self._runs():
+            while self._is_running():
                 await asyncio.sleep(POLL_S)
             return
         loop = asyncio.get_running_loop()
         ended = asyncio.Event()
         loop.add_reader(descriptor, ended.set)
         try:
-            if self._runs():
+            if self._is_running():
                 await ended.wait()
         finally:
             loop.remove_reader(descriptor)
             os.close(descriptor)
 
-    async def _end_group(self) -> None:
-        """End what outlived a wrapper such as run-node.sh: it would hold the Db directory."""
+    async def _stop_group(self) -> None:
+        """Stop the processes that outlived a wrapper such as run-node.sh: they would hold the Db directory."""
         group = self.running.pid
         with contextlib.suppress(ProcessLookupError, PermissionError):
             os.killpg(group, signal.SIGTERM)

@@ -20,7 +20,7 @@ _DAY = re.compile(r"\d{4}-\d\d-\d\d", re.ASCII)
 
 
 async def keep(directories: t.Collection[Path], days: int) -> None:
-    """Look each hour, without end."""
+    """Remove the logs that are older than ``days``, once an hour and without end."""
     while True:
         today = datetime.datetime.now(datetime.timezone.utc).date()  # as the nodes name their directories
         await asyncio.to_thread(remove, directories, today - datetime.timedelta(days=days))

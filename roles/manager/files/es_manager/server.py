@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the manager answers over HTTP: gossip to anyone who asks, and on the internal port to anyone who gossips.
+"""The manager's HTTP server: it shows gossip on both ports, and accepts gossip on the internal one.
 
 Routes, headers and status codes are those of a 3.4.0 database node (measured); it answers in JSON only. The internal
 port also grants the lease on stopping nodes, and the external one has metrics for Prometheus, which no server has.
@@ -61,7 +61,7 @@ class GossipServer:
             **both,
             ("POST", "/gossip"): self._receive,
             ("GET", lease.PATH): lambda _: Response.of_json(self._leases.holder().to_wire()),
-            ("POST", lease.PATH): self._lend,
+            ("POST", lease.PATH): self._handle_lease,
         }
         served = {"Content-Type": metrics.CONTENT_TYPE}
         self._on_external: Routes = {
@@ -82,7 +82,7 @@ class GossipServer:
                 await server.start()
             except OSError as error:  # noqa: PERF203 -- two servers
                 await self.stop()
-                raise _not_available(prefix, server.endpoint, error) from None
+                raise _explain_listen_error(prefix, server.endpoint, error) from None
 
     async def failed(self) -> None:
         """Wait until one of the servers cannot listen any more; OSError says why."""
@@ -92,12 +92,12 @@ class GossipServer:
         for server in self._servers.values():
             await server.stop()
 
-    def _routes(self, request: Request) -> Routes:
+    def _get_routes(self, request: Request) -> Routes:
         return self._on_internal if request.local == self._internal else self._on_external
 
-    def _refusal(self, request: Request) -> Response | None:
-        """The answer to what is not for this port, this peer or this server, and to a browser that asks first."""
-        allowed = [method for method, path in self._routes(request) if path == request.path]
+    def _find_refusal(self, request: Request) -> Response | None:
+        """Return the response to a request with a wrong path, method, peer or content type, or to OPTIONS."""
+        allowed = [method for method, path in self._get_routes(request) if path == request.path]
         if not allowed:
             return Response.of_text("Not found", 404)
         allowed.append("OPTIONS")
@@ -107,17 +107,17 @@ class GossipServer:
             refusal = Response.of_text(f"{request.method} is not allowed here", 405)
             return Response(405, {**refusal.headers, "Allow": ", ".join(allowed)}, refusal.body)
         if request.path == lease.PATH and not self._trust.is_machine(request.peer.host):
-            return Response.of_text(_no_lease(request.peer.host), 403)
+            return Response.of_text(_explain_no_lease(request.peer.host), 403)
         kind = request.headers.get("content-type", "").partition(";")[0].strip().lower()
         if request.method == "POST" and kind != "application/json":
             return Response.of_text("What is posted here must be application/json", 415)
         return None
 
     def _wants_body(self, request: Request) -> bool:
-        return request.method == "POST" and self._refusal(request) is None
+        return request.method == "POST" and self._find_refusal(request) is None
 
     async def _answer(self, request: Request) -> Response:
-        answer = self._refusal(request) or self._routes(request)[request.method, request.path](request)
+        answer = self._find_refusal(request) or self._get_routes(request)[request.method, request.path](request)
         return Response(answer.status, {**answer.headers, **HEADERS}, answer.body)
 
     def _show(self, _request: Request) -> Response:
@@ -131,7 +131,7 @@ class GossipServer:
             return Response.of_text(str(error), 400)
         return self._show(request)
 
-    def _lend(self, request: Request) -> Response:
+    def _handle_lease(self, request: Request) -> Response:
         try:
             asked = leases.parse(request.body)
         except ValueError as error:
@@ -143,7 +143,7 @@ class GossipServer:
         return Response.of_json(self._leases.holder().to_wire(), 200 if granted else 409)
 
 
-def _no_lease(ip: str) -> str:
+def _explain_no_lease(ip: str) -> str:
     return (
         f"{ip} is not permitted to use the lease on stopping nodes: it is not this machine, a seed or an address of "
         f"the DNS name of this manager, or in its option LeaseClients. If {ip} is a machine of the cluster, add it: "
@@ -151,8 +151,8 @@ def _no_lease(ip: str) -> str:
     )
 
 
-def _not_available(prefix: str, endpoint: Endpoint, error: OSError) -> ServiceError:
-    """Why a manager cannot listen there; the prefix is that of the options, ``Int`` or ``Ext``."""
+def _explain_listen_error(prefix: str, endpoint: Endpoint, error: OSError) -> ServiceError:
+    """Return the error for an endpoint on which the manager cannot listen. ``prefix``: ``Int`` or ``Ext``."""
     if error.errno == errno.EADDRINUSE:
         pid = procfs.holder(endpoint)
         by = f"process {pid} ({' '.join(procfs.shown(pid))})" if pid else "another process"

@@ -37,7 +37,7 @@ class State:
         try:
             descriptor = os.open(path, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o644)
         except OSError as error:
-            raise _not_accessible(path, "opened", error) from None
+            raise _explain_access_error(path, "opened", error) from None
         give_up = time.monotonic() + LOCK_PATIENCE_S
         while True:
             try:
@@ -77,7 +77,7 @@ class State:
         except FileNotFoundError:
             return []
         except OSError as error:
-            raise _not_accessible(self._path, "read", error) from None
+            raise _explain_access_error(self._path, "read", error) from None
         except (ValueError, KeyError, TypeError, AttributeError) as error:
             log.warning("%s is damaged (%s); the manager finds nodes by their command line", self._path, error)
             return []
@@ -90,10 +90,10 @@ class State:
             # Not durable: after a crash of the machine its boot's number makes it worthless.
             atomic.write(self._path, f"{json.dumps(content, indent=2)}\n".encode(), mode=0o640, durable=False)
         except OSError as error:
-            log.error("%s cannot be written: %s; tried again when a node starts or ends", self._path, error)
+            log.error("%s cannot be written: %s; tried again when a node starts or exits", self._path, error)
 
 
-def _not_accessible(path: Path, what: str, error: OSError) -> ServiceError:
+def _explain_access_error(path: Path, what: str, error: OSError) -> ServiceError:
     return ServiceError(
         f"the state file cannot be {what}: {error.strerror}",
         where=str(path),

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The watchdog: starts database nodes, starts them again after every end, adopts those that outlived their manager.
+"""The watchdog: starts database nodes, restarts them after every exit, and adopts those that outlived their manager.
 
 The server does not refuse a second process on its Db directory: both run and write (measured on 3.4.0). So before
 a start it is made sure that the node does not run already, regardless of what happened to the manager before:
@@ -35,7 +35,7 @@ if t.TYPE_CHECKING:
 
 log = logging.getLogger("es-manager")
 
-# The pauses before the first, second, … start after ends in quick succession; the last one for all further.
+# The pauses before the first, second, … start after exits in quick succession; the last one for all further.
 PAUSES_S = (0.0, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0, 30.0)
 RAN_WELL_S = 60.0
 PING_INTERVAL_S = 10.0
@@ -49,10 +49,10 @@ EXIT_GRACE_S = 5.0
 
 
 class Restarts:
-    """When a node that ended is started again: after a growing pause, or never once the failure budget is used up.
+    """The restart policy of a node: a growing pause after each exit, and no restart once the failure budget is spent.
 
-    Every end that was not asked for counts, exit code 0 too: that is how the server ends after truncating its
-    database, but also after a wrong option (measured on 3.4.0).
+    Every exit that was not asked for counts, exit code 0 too: the server exits with it after truncating its database,
+    but also after a wrong option (measured on 3.4.0).
     """
 
     def __init__(self, *, failure_count: int, time_window_s: int) -> None:
@@ -62,7 +62,7 @@ class Restarts:
         self._quick_ends = 0
 
     def ended(self, *, started: float, now: float) -> float | None:
-        """The pause in seconds before the next start, None to give the node up."""
+        """Record an exit, and return the pause in seconds before the next start; None to give the node up."""
         self._failures.append(now)
         while self._failures[0] < now - max(self._time_window_s, 0):
             self._failures.popleft()
@@ -106,10 +106,10 @@ class Supervisor:
 
     async def start(self) -> None:
         """Adopt or start every node; returns when each had its first start."""
-        recorded = {each.command: each for each in reversed(self._state.load())}
+        recorded = {running.command: running for running in reversed(self._state.load())}
         known = [recorded.pop(node.command, None) for node in self.nodes]
         await asyncio.gather(*map(self._stop_unnamed, recorded.values()))
-        self._tasks = [asyncio.create_task(self._keep_running(*each)) for each in zip(self.nodes, known)]
+        self._tasks = [asyncio.create_task(self._keep_running(node, record)) for node, record in zip(self.nodes, known)]
         await asyncio.sleep(0)
 
     async def failed(self) -> None:
@@ -121,7 +121,7 @@ class Supervisor:
         await asyncio.Event().wait()
 
     async def stop(self) -> None:
-        """Stop every node: politely, and by force when the grace is over."""
+        """Stop every node with SIGTERM, and kill those that still run after the grace period."""
         self._stopping.set()
         for node in self.nodes:
             if node.process:
@@ -150,7 +150,7 @@ class Supervisor:
             await process.wait()
 
     async def _keep_running(self, node: Node, recorded: Running | None) -> None:
-        """An error while a node is watched does not end the watch: without it, the node would stay down unseen."""
+        """Start the node again after each exit. An error does not end this: the node would stay down unnoticed."""
         restarts = Restarts(failure_count=self._failure_count, time_window_s=self._time_window_s)
         last = conditions.End()
         failures = 0
@@ -159,12 +159,12 @@ class Supervisor:
             started = time.monotonic()
             try:
                 if not recorded and not node.process:
-                    is_new |= await self._waited_until_possible(node, last)  # it may have been started by hand
+                    is_new |= await self._wait_until_possible(node, last)  # it may have been started by hand
                     if self._stopping.is_set():
                         return
                 # A start at once has no time to look for one that someone else started; in a pause there was.
-                process = node.process or self._begin(node, recorded, look=is_new)
-                how = await self._stay(node, process)
+                process = node.process or self._adopt_or_start(node, recorded, look=is_new)
+                how = await self._watch_until_exit(node, process)
             except Exception as error:  # no descriptor, no memory, a full disk, or what no one foresaw
                 pause_s = restarts.not_started()
                 doing = "watched" if node.process else "started"
@@ -182,7 +182,7 @@ class Supervisor:
                     return
                 now = time.monotonic()
                 pause = restarts.ended(started=started, now=now)
-                self._report_end(node, process, how, now - started, pause)
+                self._report_exit(node, process, how, now - started, pause)
                 node.exit_code = process.exit_code
                 had_started = now - started >= RAN_WELL_S
                 last = conditions.end(node.output, max(process.running.said, 0), had_started=had_started)
@@ -191,14 +191,14 @@ class Supervisor:
                 node.restarts += 1
                 pause_s, is_new = pause, pause > 0
             recorded = None
-            await self._stopped_within(pause_s)
+            await self._pause_unless_stopped(pause_s)
 
-    async def _stopped_within(self, pause_s: float) -> None:
+    async def _pause_unless_stopped(self, pause_s: float) -> None:
         with contextlib.suppress(asyncio.TimeoutError):
             await asyncio.wait_for(self._stopping.wait(), pause_s)
 
-    async def _waited_until_possible(self, node: Node, last: conditions.End) -> bool:
-        """Whether it took time until nothing was in the way of a start, as for a disk that comes late or was full."""
+    async def _wait_until_possible(self, node: Node, last: conditions.End) -> bool:
+        """Wait until nothing prevents a start, such as a full or unmounted disk. Return whether there was a wait."""
         told = ""
         while not self._stopping.is_set():
             problem = conditions.obstacle(node, last)
@@ -208,13 +208,13 @@ class Supervisor:
                 log.error("node %s is not started: %s", node.name, problem)
             told = problem
             node.is_held = True
-            await self._stopped_within(DATA_INTERVAL_S)
+            await self._pause_unless_stopped(DATA_INTERVAL_S)
         node.is_held = False
         if told and not self._stopping.is_set():
             log.info("node %s can be started: nothing is in its way any more", node.name)
         return bool(told)
 
-    def _begin(self, node: Node, recorded: Running | None, *, look: bool) -> Process:
+    def _adopt_or_start(self, node: Node, recorded: Running | None, *, look: bool) -> Process:
         """Adopt the node or start it."""
         running = recorded or (look_for(node) if look else None)
         node.process = process = Process(running) if running else Process.start(node)
@@ -229,9 +229,9 @@ class Supervisor:
         self._save()
         return process
 
-    async def _stay(self, node: Node, process: Process) -> str:
-        """Stay with a node to its end; says how it ended."""
-        work = {"check": self._listen, **({"ping": self._watch_answers} if node.endpoint else {})}
+    async def _watch_until_exit(self, node: Node, process: Process) -> str:
+        """Watch a node until it exits, and return its exit code or signal in words."""
+        work = {"check": self._stop_if_given_up, **({"ping": self._watch_answers} if node.endpoint else {})}
         watching = [
             asyncio.create_task(lasting(f"the {name} of node {node.name}", functools.partial(watch, node, process)))
             for name, watch in work.items()
@@ -246,7 +246,7 @@ class Supervisor:
         self._on_change()
         return how
 
-    def _report_end(self, node: Node, process: Process, how: str, ran_s: float, pause_s: float | None) -> None:
+    def _report_exit(self, node: Node, process: Process, how: str, ran_s: float, pause_s: float | None) -> None:
         since = max(process.running.said, 0)
         if pause_s is None:
             log.error(
@@ -275,8 +275,8 @@ class Supervisor:
     def _save(self) -> None:
         self._state.save(node.process.running for node in self.nodes if node.process)
 
-    async def _listen(self, node: Node, process: Process) -> None:
-        """End a node that says that it exits and lives on: it never comes back by itself (measured on 3.4.0)."""
+    async def _stop_if_given_up(self, node: Node, process: Process) -> None:
+        """Stop a node that prints that it exits, but keeps running: it never recovers (measured on 3.4.0)."""
         said = process.running.said
         if said < 0:  # adopted, and no one knows which of the lines are its own
             said = output.size(node.output)
@@ -287,16 +287,16 @@ class Supervisor:
             node.name,
             process.running.pid,
             process.gave_up,
-            _way_out(node),
+            _advise_on_port(node),
         )
         process.send(signal.SIGTERM)
-        await asyncio.sleep(STOP_GRACE_S)  # its end ends this task
+        await asyncio.sleep(STOP_GRACE_S)  # its exit cancels this task
         process.send(signal.SIGKILL)
 
     async def _watch_answers(self, node: Node, process: Process) -> None:
-        """Warn once of a node that does not answer: a server that cannot listen lives on (measured on 3.4.0).
+        """Warn once about a node that does not answer: a server that cannot listen keeps running (measured on 3.4.0).
 
-        End it where the operator wants that: a leader that hangs stays leader (for 58 s and more, on 5.0.11).
+        Kill it if the operator wants that: a leader that hangs stays leader (for 58 s and more, on 5.0.11).
         """
         endpoint = t.cast("Endpoint", node.endpoint)
         answered = time.monotonic()
@@ -310,13 +310,13 @@ class Supervisor:
                 silent_s = time.monotonic() - answered
                 if has_answered and 0 < node.silence_limit_s <= silent_s:
                     log.error(
-                        "node %s has not answered for %.0f s (%s): the manager ends it, as WatchdogSilenceLimit says",
+                        "node %s has not answered for %.0f s (%s): the manager kills it, as WatchdogSilenceLimit says",
                         node.name,
                         silent_s,
                         error,
                     )
                     process.send(signal.SIGKILL)  # what hangs hears nothing else
-                    await asyncio.sleep(STOP_GRACE_S)  # its end ends this task
+                    await asyncio.sleep(STOP_GRACE_S)  # its exit cancels this task
                 elif not warned and silent_s >= SILENT_AFTER_S:
                     warned = True
                     log.warning(
@@ -334,8 +334,8 @@ class Supervisor:
                 node.stats = output.stats(answer.body)
 
 
-def _way_out(node: Node) -> str:
-    """Who holds the node's port, as far as this user may see it."""
+def _advise_on_port(node: Node) -> str:
+    """Return a hint that names the process on the node's port, if this user may see it."""
     pid = procfs.holder(node.endpoint) if node.endpoint else None
     if pid is None:
         return "Check which process uses its ports (ss -ltnp), and that its addresses are on this machine (ip addr)"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which members a manager lists. Gossip has no authentication, so what comes in is a claim.
+"""Decides which members a manager lists. Gossip has no authentication, so what comes in is a claim.
 
 * A member is listed once it has answered at its own address, or is a seed. What is merely claimed is asked, not listed:
   what does not exist is never passed on, and does not come back after a restart.
@@ -39,7 +39,7 @@ MAX_STRANGERS = 32
 
 
 class Trust:
-    """The members by internal HTTP endpoint, whose word changes them, and whom to ask next."""
+    """The members, by internal HTTP endpoint. It decides whose gossip may change them, and whom to ask next."""
 
     def __init__(
         self,
@@ -64,27 +64,29 @@ class Trust:
     # -- who is who --------------------------------------------------------------------------------------------------
 
     def is_machine(self, ip: str) -> bool:
-        """Whether the address belongs to a machine of the cluster, or the operator says so."""
+        """Tell whether the address belongs to a machine of the cluster, or the operator says so."""
         seeds = (self.members[seed] for seed in self._seeds if seed in self.members)
-        if ip in self._here or ip in {seed.host for seed in self._seeds} | {each.external_http.host for each in seeds}:
+        if ip in self._here or ip in {seed.host for seed in self._seeds} | {
+            member.external_http.host for member in seeds
+        }:
             return True
         address = ipaddress.ip_address(ip.partition("%")[0]) if is_ip(ip) else None
         return address is not None and (address.is_loopback or any(address in network for network in self._listed))
 
     def _is_known(self, ip: str) -> bool:
-        return self.is_machine(ip) or any(ip in each.hosts for each in self.members.values())
+        return self.is_machine(ip) or any(ip in member.hosts for member in self.members.values())
 
     def _has_room(self, key: Endpoint) -> bool:
         return (
             key in self.members
             or self.is_machine(key.host)
-            or sum(not self.is_machine(each.host) for each in self.members) < MAX_STRANGERS
+            or sum(not self.is_machine(listed.host) for listed in self.members) < MAX_STRANGERS
         )
 
     # -- what comes in -----------------------------------------------------------------------------------------------
 
     def info(self) -> ClusterInfo:
-        """What is sent and answered; the own entry is as of now."""
+        """Return the gossip to send, with the current time in this manager's own entry."""
         self.members[self._own.key] = dataclasses.replace(self._own, time_stamp=self._now())
         return ClusterInfo(tuple(self.members.values()), self._own.key)
 
@@ -95,7 +97,7 @@ class Trust:
         return max(ahead) - min(ahead)
 
     def found(self, seeds: t.Iterable[Endpoint]) -> None:
-        """Take the cluster's addresses as they are configured or in the DNS now, and those of this machine."""
+        """Set the seeds to the addresses that are configured or in the DNS now, and read those of this machine."""
         self._seeds = set(seeds)
         self._here |= _addresses_here()
         new = {
@@ -105,7 +107,7 @@ class Trust:
         self._change(new, "found by discovery")
 
     def posted(self, info: ClusterInfo, peer: str) -> None:
-        """Something came in from an address; GossipError if it cannot be passed on."""
+        """Take in gossip that the address ``peer`` has posted; GossipError if it cannot be passed on."""
         membership.require_relayable(info)
         if self._is_known(peer):
             known = self.members.get(info.server)
@@ -115,48 +117,50 @@ class Trust:
             self._ask(info.server, STRANGER_AGAIN_S)
 
     def answered(self, target: Endpoint, info: ClusterInfo) -> None:
-        """A server answered at its address."""
+        """Take in the gossip with which a server has answered at its own address."""
         if info.server != target and target not in self._seeds:
             self.failed(target, f"it calls itself {info.server}")
             return
-        sound = [each for each in info.members if not membership.fault_of(each)]
+        sound = [member for member in info.members if not membership.fault_of(member)]
         self._merge(sound, info.server, is_own_word=self._has_room(info.server))
 
     def _merge(self, said: t.Iterable[Member], speaker: Endpoint, *, is_own_word: bool) -> None:
-        others = {each.key: each for each in said if each.key != self._own.key}
+        others = {member.key: member for member in said if member.key != self._own.key}
         own = others.pop(speaker, None) if is_own_word else None
-        changed = self._heard(others.values())
+        changed = self._sift_second_hand(others.values())
         if own:
             changed[speaker] = own
             self._ahead_s[speaker] = seconds(own.time_stamp) - seconds(self._now())
         self._change(changed, f"says {speaker}")
 
     def failed(self, target: Endpoint, why: str) -> None:
-        """A server did not answer."""
+        """Mark a member that did not answer as dead."""
         member = self.members.get(target)
         if member and member.is_alive:
             self._change({target: dataclasses.replace(member, is_alive=False, time_stamp=self._now())}, why)
 
-    def _heard(self, said: t.Iterable[Member]) -> dict[Endpoint, Member]:
-        """What others say of members: taken where only times and positions are new, else a reason to ask."""
+    def _sift_second_hand(self, said: t.Iterable[Member]) -> dict[Endpoint, Member]:
+        """Return the second-hand entries in which only times and positions are new; ask the other members directly."""
         taken, latest = {}, seconds(self._now()) + FAR_AHEAD_S
-        for each in said:
-            known = self.members.get(each.key)
-            is_later = known is not None and seconds(known.time_stamp) < seconds(each.time_stamp) < latest
+        for member in said:
+            known = self.members.get(member.key)
+            is_later = known is not None and seconds(known.time_stamp) < seconds(member.time_stamp) < latest
             if known is None:
-                self._ask(each.key, MACHINE_AGAIN_S if self.is_machine(each.key.host) else STRANGER_AGAIN_S)
-            elif _role(each) == _role(known):
+                self._ask(member.key, MACHINE_AGAIN_S if self.is_machine(member.key.host) else STRANGER_AGAIN_S)
+            elif _get_role(member) == _get_role(known):
                 if is_later:
-                    taken[each.key] = each
-            elif (is_later or each.epoch_number > known.epoch_number) and (each.is_alive or known.is_alive):
-                self._ask(each.key, MEMBER_AGAIN_S)
+                    taken[member.key] = member
+            elif (is_later or member.epoch_number > known.epoch_number) and (member.is_alive or known.is_alive):
+                self._ask(member.key, MEMBER_AGAIN_S)
         return taken
 
     def _change(self, changed: t.Mapping[Endpoint, Member], why: str) -> None:
-        """No one else changes the own entry."""
+        """Apply changed entries, except to this manager's own; drop members that are long dead, and log the changes."""
         oldest = seconds(self._now()) - membership.DEAD_MEMBER_REMOVAL_S
         before, after = self.members, {**self.members, **changed, self._own.key: self._own}
-        self.members = {key: each for key, each in after.items() if each.is_alive or seconds(each.time_stamp) > oldest}
+        self.members = {
+            key: member for key, member in after.items() if member.is_alive or seconds(member.time_stamp) > oldest
+        }
         self._ahead_s = {key: ahead for key, ahead in self._ahead_s.items() if key in self.members}
         for line in membership.changes(before, self.members, why):
             log.info("%s", line)
@@ -165,7 +169,7 @@ class Trust:
     # -- what is asked next ------------------------------------------------------------------------------------------
 
     def stir(self) -> None:
-        """Something happens: have quick rounds for a moment."""
+        """Make the rounds of gossip quick for a moment, because something has changed."""
         self._stirred_until = self._clock() + STIRRED_S
 
     @property
@@ -190,26 +194,26 @@ class Trust:
         return chosen
 
 
-def _role(member: Member) -> tuple[object, ...]:
-    """What only a member itself says: all but its positions and the time."""
+def _get_role(member: Member) -> tuple[object, ...]:
+    """Return the fields that only a member itself may change: all but its positions and the time."""
     addresses = (member.internal_tcp, member.external_tcp, member.external_http)
     return (member.state, member.is_alive, member.instance_id, member.epoch_number, *addresses)
 
 
 def _addresses_here() -> set[str]:
     """The addresses of this machine. A bind would tell too, but not where ip_nonlocal_bind is on."""
-    found: set[str] = set()
+    addresses: set[str] = set()
     try:
         before = ""
         for line in Path("/proc/net/fib_trie").read_text().splitlines():
             if "host LOCAL" in line:
-                found.add(before)
+                addresses.add(before)
             before = line.split()[-1]
         for line in Path("/proc/net/if_inet6").read_text().splitlines():
-            found.add(str(ipaddress.IPv6Address(int(line.split()[0], 16))))
+            addresses.add(str(ipaddress.IPv6Address(int(line.split()[0], 16))))
     except OSError:  # without IPv6, or not to be seen in a container: then the other rules decide
         pass
-    return found
+    return addresses
 
 
 __all__ = ["Network", "Trust"]
