@@ -1,24 +1,40 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 sections:
-  - title: Guides
+  - title: Setting up
     toctree:
       - guide_deploy
-      - guide_jump_host
       - guide_modern
+      - guide_take_over
+      - guide_jump_host
       - guide_certificates
-      - guide_restart_and_upgrade
-      - guide_year
-      - guide_operations
-      - guide_monitoring
-      - guide_backup
-      - guide_recovery
       - guide_several_clusters
-      - guide_running_cluster
       - guide_windows
       - guide_awx
+  - title: Operating
+    toctree:
+      - guide_options
+      - guide_restart
+      - guide_upgrade
+      - guide_patch
+      - guide_hooks
+      - guide_operations
+      - guide_scale
+      - guide_move_data
+      - guide_scavenge
+      - guide_inventory
+  - title: Watching and recovering
+    toctree:
+      - guide_monitoring
+      - guide_logs
+      - guide_backup
+      - guide_restore
+      - guide_recovery
   - title: Reference
     toctree:
-      - metrics
+      - porting_guide
+      - modules
       - problems
+      - metrics
+      - testing
       - glossary
