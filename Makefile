@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# ARGS goes to ansible-playbook, T names single checks:  make lab ARGS=--check    make test T="unit mypy"
+# ARGS goes to ansible-playbook, T names single checks:  make lab ARGS=--check    make test T="unit types"
 .POSIX:
 .PHONY: help lab stop clean fuzz test test-plays test-slow test-matrix rolling molecule soak bench requirements
 
@@ -7,7 +7,7 @@ help: # This text
 	@sed -n 's/^\([a-z-]*\): # \(.*\)/\1|\2/p' Makefile | \
 	  while IFS='|' read -r target what; do printf '  make %-13s %s\n' "$$target" "$$what"; done
 
-lab: # Deploy three machines on this computer and prove that they have quorum; FAMILY=24.10 or ARCHIVE=FILE: see lab/README.md
+lab: # Deploy three machines on this computer and verify that they have quorum; FAMILY=24.10 or ARCHIVE=FILE: see lab/README.md
 	@scripts/lab site.yml $(ARGS)
 
 stop: # Stop the lab; its data stay
@@ -32,7 +32,7 @@ test-slow: # The tests that both leave out, as they take minutes and rarely brea
 test-matrix: # Unit and integration tests on every supported ansible-core
 	@scripts/test-matrix
 
-rolling: # Every way to lose a quorum with a play, against the guard; takes many minutes
+rolling: # Try every way to lose a quorum with a play, which es_service must refuse; takes many minutes
 	@scripts/venv dev
 	@.venv/bin/python -m pytest tests/rolling -n 3 --dist load
 
@@ -45,7 +45,7 @@ soak: # Playbooks, timers and faults in the order that SEED gives, on such machi
 	@tests/doubles/hosts/install
 	@.venv/bin/python -m tests.soak --seed "$${SEED:-1}" $(ARGS)
 
-bench: # Measure what tests/bench measures
+bench: # Run the benchmarks in tests/bench
 	@scripts/venv dev
 	@for bench in tests/bench/*.py; do \
 	  case $$bench in *_server.py) continue ;; esac; \
