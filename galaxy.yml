@@ -2,11 +2,11 @@
 ---
 namespace: eventstore
 name: cluster
-version: 2.1.0-dev # until the release, so that builds can be told apart from 2.0.0
+version: 2.1.0
 readme: README.md
 authors:
-  - The eventstore.cluster founders (@eventstore-cluster)
-description: Deploy and operate Event Store clusters with or without manager nodes.
+  - The eventstore.cluster founders
+description: Deploy and operate clusters of Event Store, EventStoreDB and KurrentDB.
 license:
   - GPL-3.0-or-later
 tags:
@@ -17,10 +17,7 @@ tags:
   - linux
   - windows
 dependencies: {}
-repository: https://eventstore-cluster.example/repository
-documentation: https://eventstore-cluster.example/documentation
-homepage: https://eventstore-cluster.example
-issues: https://eventstore-cluster.example/issues
+repository: not published # Galaxy's importer requires a value
 # The collection consists of meta, plugins, roles and playbooks with their texts; lab and tests are in the repository only.
 build_ignore:
   - .*
