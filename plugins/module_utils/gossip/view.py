@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""What many answers together say of a cluster: who is leader, who is in sync, is there quorum.
+"""The state of a cluster according to the answers of all its servers: leader, nodes in sync, and quorum.
 
 No single answer is believed. A dead leader stays listed next to the new one, a frozen leader looks alive in the gossip
-of the others, a seed that was never reached looks like a live manager, and a node that was given ClusterSize 1 is a
-its own leader that shows in no one's gossip (all measured on 3.4.0). So each node has to speak for itself, and the
+of the others, a seed that was never reached looks like a live manager, and a node that was given ClusterSize 1 is
+its own leader and shows in no one's gossip (all measured on 3.4.0). So each node has to speak for itself, and the
 others have to agree.
 """
 
@@ -28,7 +28,7 @@ DATABASE, MANAGER = "database", "manager"
 NOT_GOSSIP = "not_gossip"  # next to the client's kinds of failure
 # The answers of one sweep are some milliseconds apart, in which a busy leader writes some megabytes.
 ALLOWED_LAG_BYTES = 16 * 1024 * 1024
-# A node that ended so long ago is not about to come back: of surplus nodes that a supervisor starts again, the slowest
+# A node that exited so long ago is not about to come back: of surplus nodes that a supervisor starts again, the slowest
 # was seen every 13 s (24.10.4).
 JUST_ENDED_S = 120.0
 
@@ -59,17 +59,17 @@ class Target:
 
     @property
     def title(self) -> str:
-        """Its name, else its address."""
+        """The target's name, or else its address."""
         return self.name or str(self.address)
 
     @property
     def place(self) -> str:
-        """Its machine."""
+        """The machine on which the target runs."""
         return self.host or self.address.host
 
     @property
     def label(self) -> str:
-        """Name, host and address, each once."""
+        """The target's name, host and address, without repeating any."""
         if not self.name:
             return f"{self.host} ({self.address})" if self.host else str(self.address)
         host = f" on {self.host}" if self.host and self.host not in self.name else ""
@@ -78,7 +78,7 @@ class Target:
 
 @dataclass(frozen=True, eq=False)
 class View:
-    """What one target answered: its gossip, or why there is none, and what ``GET /info`` says of it."""
+    """The answer of one target: its gossip, or the reason why there is none, and its state in ``GET /info``."""
 
     target: Target
     answer: Result
@@ -91,7 +91,7 @@ class View:
 
     @property
     def own(self) -> Member | None:
-        """How the target describes itself."""
+        """The target's own entry in its gossip."""
         return self.gossip.own if self.gossip else None
 
     @property
@@ -160,12 +160,12 @@ class ServerView:
 
     @property
     def place(self) -> str:
-        """Its machine."""
+        """The machine on which the server runs."""
         return (self.target.host if self.target else "") or self.key.host
 
     @property
     def member(self) -> Member | None:
-        """Its own description, else the latest of the others."""
+        """The server's own gossip entry, or else the latest entry that another server has for it."""
         if self.own or not self.seen:
             return self.own
         return max((member for _view, member in self.seen), key=lambda member: members.seconds(member.time_stamp))
@@ -180,14 +180,14 @@ class ServerView:
 
     @property
     def addresses(self) -> frozenset[Endpoint]:
-        """All its addresses that are known."""
+        """All known HTTP addresses of the server."""
         member = self.member
         asked = {self.target.address} if self.target else set()
         return frozenset({self.key, *asked, *((member.internal_http, member.external_http) if member else ())})
 
     @property
     def is_alive(self) -> bool:
-        """It answers, or another server lists it as alive."""
+        """Tell whether the server answers, or another server lists it as alive."""
         return self.answers or self.is_seen_alive
 
     @property
@@ -203,12 +203,22 @@ class ServerView:
         return bool(self.own and self.own.is_master) or bool(self.view and self.view.state in members.MASTERS)
 
 
+class _Servers(t.NamedTuple):
+    nodes: list[ServerView]
+    managers: list[ServerView]
+
+
+class _Identified(t.NamedTuple):
+    server: ServerView
+    is_manager: bool
+
+
 class ClusterView:
-    """Master, quorum, agreement and lag of a cluster, from the views of all its servers."""
+    """Leader, quorum, agreement and lag of a cluster, from the views of all its servers."""
 
     def __init__(self, views: t.Sequence[View], cluster_size: int | None = None) -> None:
         self.views = tuple(views)
-        self.impostors = tuple(_impostors(views))
+        self.impostors = tuple(_find_impostors(views))
         self.trusted = tuple(view for view in views if view.gossip and view not in self.impostors)
         self.is_modern = any(view.gossip and view.gossip.is_modern for view in self.trusted)
         self.nodes, self.managers = self._sort_members()
@@ -216,24 +226,19 @@ class ClusterView:
         self._by_key = {node.key: node for node in reversed(self.servers)}
         self.seeds = self._find_seeds()
         self.asked = [node for node in self.nodes if node.target]
-        voting = sum(1 for node in self.nodes if not node.member or node.member.is_voting)
         self.size_is_given = cluster_size is not None
-        self.cluster_size = cluster_size or max(1, voting)
+        self.cluster_size = cluster_size or max(1, self.count_voters())
         self.quorum_size = quorum(self.cluster_size)
         self.claimants = [node for node in self.nodes if node.claims_master]
         self.master = self._find_master()
         self.in_sync = [node for node in self.nodes if self._is_in_sync(node)]
-        self.has_quorum = (
-            self.master is not None
-            and len(self.claimants) == 1
-            and self.quorum_size <= len(self.in_sync) <= self.cluster_size
-        )
+        self.has_quorum = self._has_quorum()
         self.can_lose = len(self.in_sync) - self.quorum_size if self.has_quorum else 0
         self.agreed = self._all_agree()
 
     @property
     def single(self) -> bool:
-        """A cluster of one never gossips: the ports for it are not even open. It is asked by /info alone."""
+        """Tell whether the cluster has one node. That never gossips, nor opens ports for it, so only /info counts."""
         return self.cluster_size == 1
 
     @property
@@ -242,8 +247,12 @@ class ClusterView:
         offsets = [view.clock_offset_s for view in self.trusted if view.clock_offset_s is not None]
         return max(offsets) - min(offsets) if offsets else 0.0
 
+    def count_voters(self) -> int:
+        """Count the known nodes that have a vote. A node that no gossip describes is taken to have one."""
+        return sum(1 for node in self.nodes if not node.member or node.member.is_voting)
+
     def lag_bytes(self, node: ServerView) -> int | None:
-        """Bytes of the log that the leader has written and the node has not; None if unknown."""
+        """Return how many bytes of the log the leader has written and the node has not; None if unknown."""
         master = self.master.own if self.master else None
         if master is None or node.member is None or node.member.writer_checkpoint < 0:
             return None
@@ -257,72 +266,78 @@ class ClusterView:
         return node.name if node else str(key)
 
     def is_recent(self, member: Member) -> bool:
-        """Whether a member is alive, or was a moment ago."""
-        now = max(members.seconds(each.time_stamp) for view in self.trusted for each in view.listed)
+        """Tell whether a member is alive, or was a moment ago."""
+        now = max(members.seconds(entry.time_stamp) for view in self.trusted for entry in view.listed)
         return member.is_alive or now - members.seconds(member.time_stamp) < JUST_ENDED_S
 
     @property
     def never_formed(self) -> bool:
-        """Several nodes answer, and each lists no other database node."""
+        """Tell whether several nodes answer, and none of them lists another database node."""
         own = [node.view for node in self.nodes if node.own and node.view]
         return len(own) > 1 and all(sum(not member.is_manager for member in view.listed) == 1 for view in own)
 
     def is_spare(self, seed: Endpoint) -> bool:
-        """Whether no server of this cluster can be at a seed: no machine has its address, and no node is missing.
+        """Tell whether no server of this cluster can be at a seed: no machine has its address, no node is missing.
 
-        Those that restart while a cluster grows know the machines whose nodes start later.
+        Nodes that restart while a cluster grows know the machines whose nodes start later.
         """
-        return self.is_modern or (len(self.in_sync) >= self.cluster_size and seed.host not in self._known_hosts())
+        return self.is_modern or (len(self.in_sync) >= self.cluster_size and seed.host not in self._list_known_hosts())
 
     def _find_seeds(self) -> list[Endpoint]:
-        """Seeds that are listed as such. From 20.x on those at a known machine stay listed, and are no news."""
+        """Find the unresolved seeds. From 20.x on, those at a known machine stay listed for good, and are left out."""
         seeds = {member.key for view in self.trusted for member in view.listed if member.is_unresolved_seed}
-        known = self._known_hosts() if self.is_modern else frozenset()
+        known = self._list_known_hosts() if self.is_modern else frozenset()
         return sorted(seed for seed in seeds if seed.host not in known)
 
-    def _known_hosts(self) -> frozenset[str]:
-        """Addresses and names of all machines, those asked and those of members."""
+    def _list_known_hosts(self) -> frozenset[str]:
+        """List the addresses and names of all machines, from the targets and from the members."""
         hosts = {endpoint.host for node in self.servers for endpoint in node.addresses}
         hosts |= {view.target.internal.host for view in self.views if view.target.internal}
-        hosts |= {host for member in self._listed_nodes() for host in member.hosts}
+        hosts |= {host for member in self._list_members() for host in member.hosts}
         return frozenset(hosts)
 
-    def _listed_nodes(self) -> list[Member]:
+    def _list_members(self) -> list[Member]:
         return [member for view in self.trusted for member in view.listed if not member.is_unresolved_seed]
 
-    def _sort_members(self) -> tuple[list[ServerView], list[ServerView]]:
-        """Bring targets and members together by key: (database nodes, managers)."""
+    def _sort_members(self) -> _Servers:
+        """Match targets and gossip members by key, in the order of the targets; members that were not asked follow."""
         nodes: dict[Endpoint, ServerView] = {}
         managers: dict[Endpoint, ServerView] = {}
         for view in self.views:
-            target, own = view.target, view.own if view in self.trusted else None
-            # A server's own answer decides its kind; the gossip of others is enough to find its key.
-            known = own or self._listed_at(target)
-            key = target.internal or (known.key if known else target.address)
-            if known and (own or self.is_modern):
-                key = known.key
-            is_manager = known.is_manager if known and (own or not target.kind) else target.kind == MANAGER
-            room = managers if is_manager else nodes
-            if key not in room:
-                room[key] = ServerView(key, target, None if view in self.impostors else view, own)
+            server, is_manager = self._identify(view)
+            same_kind = managers if is_manager else nodes
+            same_kind.setdefault(server.key, server)
         for view in self.trusted:
             own = view.own
             for member in view.listed:
                 if not member.is_unresolved_seed and member is not own:
-                    room = managers if member.is_manager else nodes
-                    room.setdefault(member.key, ServerView(member.key)).seen.append((view, member))
+                    same_kind = managers if member.is_manager else nodes
+                    same_kind.setdefault(member.key, ServerView(member.key)).seen.append((view, member))
         order = {view.target: number for number, view in enumerate(self.views)}
 
-        def by_target(node: ServerView) -> tuple[int, Endpoint]:
+        def rank(node: ServerView) -> tuple[int, Endpoint]:
             return (order[node.target] if node.target else len(order), node.key)
 
-        return sorted(nodes.values(), key=by_target), sorted(managers.values(), key=by_target)
+        return _Servers(sorted(nodes.values(), key=rank), sorted(managers.values(), key=rank))
 
-    def _listed_at(self, target: Target) -> Member | None:
-        """How others list a target that does not answer with gossip."""
+    def _identify(self, view: View) -> _Identified:
+        """Find the key and the kind of the server that a view has asked."""
+        target = view.target
+        own = view.own if view in self.trusted else None
+        # A server's own answer decides its kind; the gossip of others is enough to find its key.
+        known = own or self._find_listed(target)
+        if known and (own or self.is_modern or not target.internal):
+            key = known.key
+        else:
+            key = target.internal or target.address
+        is_manager = known.is_manager if known and (own or not target.kind) else target.kind == MANAGER
+        return _Identified(ServerView(key, target, None if view in self.impostors else view, own), is_manager)
+
+    def _find_listed(self, target: Target) -> Member | None:
+        """Find the entry that other servers have for a target that does not answer with gossip."""
         addresses = [target.address, *([target.internal] if self.is_modern and target.internal else [])]
         for address in addresses:
-            for member in self._listed_nodes():
+            for member in self._list_members():
                 # A node that advertises a name shows the address of its machine for TCP alone.
                 if address in (member.external_http, member.internal_http) or (
                     self.is_modern and address.port == member.external_http.port and address.host in member.hosts
@@ -331,7 +346,7 @@ class ClusterView:
         return None
 
     def _find_master(self) -> ServerView | None:
-        """The only node that claims it in its own /gossip, if its own /info agrees."""
+        """Find the only node that claims to be leader in its own /gossip, if its own /info agrees."""
         claimants = [
             node
             for node in self.claimants
@@ -341,11 +356,14 @@ class ClusterView:
         return claimants[0] if len(claimants) == 1 else None
 
     def _may_be_single(self, node: ServerView) -> bool:
-        """A node that was asked alone may have gossip switched off; one with ClusterSize 1 lets /gossip hang."""
+        """Tell whether a node may be a cluster of one.
+
+        A node that was asked alone may have gossip switched off; one with ClusterSize 1 lets /gossip hang.
+        """
         return self.size_is_given or bool(node.view and lets_gossip_hang(node.view))
 
     def _is_in_sync(self, node: ServerView) -> bool:
-        """It claims it in its own gossip, lists this leader and no other, and the leader lists it in sync."""
+        """Tell whether a node calls itself in sync, lists only this leader, and is in sync in the leader's gossip."""
         if self.master is None or node is self.master:
             return node is self.master
         if not (
@@ -357,8 +375,17 @@ class ClusterView:
             and _info_fits(node)
         ):
             return False
-        word = next((member for view, member in node.seen if view is self.master.view), None)
-        return bool(node.view.masters == {self.master.key} and word and word.is_alive and word.is_in_sync)
+        by_leader = next((member for view, member in node.seen if view is self.master.view), None)
+        return bool(
+            node.view.masters == {self.master.key} and by_leader and by_leader.is_alive and by_leader.is_in_sync
+        )
+
+    def _has_quorum(self) -> bool:
+        return (
+            self.master is not None
+            and len(self.claimants) == 1
+            and self.quorum_size <= len(self.in_sync) <= self.cluster_size
+        )
 
     def _all_agree(self) -> bool:
         if len(self.claimants) != 1 or not all(_info_fits(node) for node in self.nodes):
@@ -369,24 +396,24 @@ class ClusterView:
 
 
 def lets_gossip_hang(view: View) -> bool:
-    """What ClusterSize 1 and seeds not yet resolved look like: 408 after 10 s, or our own deadline before it."""
+    """Tell whether /gossip hangs, as with ClusterSize 1 or unresolved seeds: 408 after 10 s, or our own deadline."""
     return view.answer.status == 408 or (view.error == sweep.TIMEOUT and bool(view.state))
 
 
 def live_states(view: View) -> frozenset[tuple[Endpoint, str]]:
-    """The live database nodes in a view, with their states; the dead are dropped by each node in its own time."""
+    """Return the live database nodes in a view, with their states; each node drops the dead in its own time."""
     return frozenset((member.key, member.state) for member in view.listed if member.is_alive and not member.is_manager)
 
 
 def _info_fits(node: ServerView) -> bool:
-    """/info is only some ms ahead of gossip; while they differ the node is between two states."""
+    """Tell whether /info and gossip show the same state. /info is some ms ahead while the node changes its state."""
     return not (node.own and node.view and node.view.state) or node.own.state == node.view.state
 
 
-def _impostors(views: t.Sequence[View]) -> t.Iterator[View]:
-    """Views of a server that is not the target's: they are no one's word, and are not counted.
+def _find_impostors(views: t.Sequence[View]) -> t.Iterator[View]:
+    """Yield the views in which another server than the target answered; they are not counted.
 
-    Behind address translation a node may well give an address that was not asked; but not another target's.
+    Behind NAT a node may well give an address that was not asked; but not another target's.
     """
     owners: dict[Endpoint, Target] = {}
     for view in views:
@@ -400,9 +427,9 @@ def _impostors(views: t.Sequence[View]) -> t.Iterator[View]:
         if own is None and target.kind != MANAGER:
             yield view
             continue
-        said = {view.gossip.server, *((own.internal_http, own.external_http) if own else ())}
-        others = {owners[endpoint] for endpoint in said if endpoint in owners} - {target}
-        is_asked = target.address in said or target.internal in said
+        advertised = {view.gossip.server, *((own.internal_http, own.external_http) if own else ())}
+        others = {owners[endpoint] for endpoint in advertised if endpoint in owners} - {target}
+        is_asked = target.address in advertised or target.internal in advertised
         # From 20.x on a node may advertise a name, which is no address of anybody's.
         is_named = view.gossip.is_modern and not is_ip(view.gossip.server.host)
         is_translated = not others and (is_named or not target.internal)
