@@ -44,22 +44,41 @@ def problems(
     and forgotten data count. ``sizes_change``: the size changes in steps that keep it safe.
     """
     looks = {host: look for host, look in looks.items() if "problems" in look}
-    found = [problem for look in looks.values() for problem in _own_problems(look)]
-    # A machine that was not checked need not be reached by the others: with --limit it may be switched off.
-    found += (peer for look in looks.values() for peer in look.get("unreached_peers", []) if peer["host"] in looks)
-    if other_version:  # an upgrade restarts each machine, and a node with a full disk may not come back
-        found += (problem for look in looks.values() for problem in look.get("full_disks", []))
+    found = _collect_problems(looks, is_upgrade=other_version)
     if other_version or last_version == plan["version"]:
         found = [problem for problem in found if problem["code"] != versions.OTHER_VERSION]
     if only_version:
         found = [problem for problem in found if problem["code"] in BEFORE_A_START]
     if not other_version:
-        found += [*version_problems(gossip, plan), *(each.facts() for each in encryption.problems(plan, looks))]
-    if not sizes_change:  # else steps keep it safe
-        nodes, answering = seen(looks), {member["name"] for member in gossip["members"] if member["answers"]}
-        refused = [*sizes.start_problems(plan, nodes, answering)]
-        found += (each.facts() for each in refused or ([] if only_version else sizes.change_problems(plan, nodes)))
+        found += version_problems(gossip, plan)
+        found += (problem.facts() for problem in encryption.problems(plan, looks))
+    if not sizes_change:
+        found += (problem.facts() for problem in _check_sizes(gossip, plan, looks, writes_files=not only_version))
     return found
+
+
+def _collect_problems(looks: t.Mapping[str, Facts], *, is_upgrade: bool) -> Problems:
+    """Return the problems that es_preflight has found on the machines."""
+    found: Problems = []
+    for look in looks.values():
+        found += _own_problems(look)
+    for look in looks.values():
+        # A machine that was not checked need not be reached by the others: with --limit it may be switched off.
+        found += (peer for peer in look.get("unreached_peers", []) if peer["host"] in looks)
+    if is_upgrade:  # it restarts each machine, and a node with a full disk may not come back
+        for look in looks.values():
+            found += look.get("full_disks", [])
+    return found
+
+
+def _check_sizes(gossip: Facts, plan: Plan, looks: t.Mapping[str, Facts], *, writes_files: bool) -> list[Problem]:
+    """Refuse a start that makes two leaders possible, or else files with another ClusterSize than the nodes run."""
+    nodes = seen(looks)
+    answering = {member["name"] for member in gossip["members"] if member["answers"]}
+    refused = list(sizes.start_problems(plan, nodes, answering))
+    if refused or not writes_files:
+        return refused
+    return list(sizes.change_problems(plan, nodes))
 
 
 def _own_problems(look: Facts) -> Problems:

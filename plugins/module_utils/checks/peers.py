@@ -32,13 +32,22 @@ UNPRIVILEGED = Path("/proc/sys/net/ipv4/ip_unprivileged_port_start")
 def listening_problems(machine: InspectedMachine) -> t.Iterator[Problem]:
     endpoints = [Endpoint.parse(text) for service in servers(machine) for text in service["listen"]]
     refusals = {endpoint: procfs.refusal(endpoint) for endpoint in endpoints}
-    for ip in dict.fromkeys(each.host for each, error in refusals.items() if error == errno.EADDRNOTAVAIL):
+    yield from _check_addresses(refusals)
+    yield from _check_permissions(machine, refusals)
+    yield from _check_taken_ports(machine, refusals)
+
+
+def _check_addresses(refusals: t.Mapping[Endpoint, int]) -> t.Iterator[Problem]:
+    for ip in dict.fromkeys(endpoint.host for endpoint, error in refusals.items() if error == errno.EADDRNOTAVAIL):
         own = programs.said("hostname", "-I").split()
         yield Problem(
             "address-absent",
             f"{ip} is not an address of this machine, which has {', '.join(own) or 'others'}",
             "Fix eventstore_int_ip or eventstore_ext_ip, or enable the interface",
         )
+
+
+def _check_permissions(machine: InspectedMachine, refusals: t.Mapping[Endpoint, int]) -> t.Iterator[Problem]:
     lowest = int(UNPRIVILEGED.read_text())
     for endpoint, error in refusals.items():
         is_privileged = machine["user"] and endpoint.port < lowest
@@ -48,6 +57,9 @@ def listening_problems(machine: InspectedMachine) -> t.Iterator[Problem]:
                 f"the account {machine['user'] or accounts.own().pw_name} is not permitted to listen on {endpoint}",
                 f"Use a port above {lowest - 1}",
             )
+
+
+def _check_taken_ports(machine: InspectedMachine, refusals: t.Mapping[Endpoint, int]) -> t.Iterator[Problem]:
     taken = [endpoint for endpoint, error in refusals.items() if error == errno.EADDRINUSE]
     held = grouped((_holder(machine, pid), str(endpoint)) for endpoint, pid in zip(taken, procfs.holders(taken)))
     for (holder, hint), ports in held.items():

@@ -27,64 +27,85 @@ Found = t.Mapping[str, t.Sequence[RunningServer]]
 _DEFAULTS: Values = {name.partition("_")[2]: said.get("default") for name, said in VARIABLES.items()}
 DEFAULT_USER = "eventstore"  # of systemd's services where the inventory names no account
 NAMESERVERS = "EVENTSTORE_NAMESERVERS"
-_MANAGER_PORTS = {"IntHttpPort": "manager_int_http_port", "ExtHttpPort": "manager_ext_http_port"}
+_MANAGER_VARIABLES = {
+    "IntHttpPort": "manager_int_http_port",
+    "ExtHttpPort": "manager_ext_http_port",
+    "Log": "manager_log_dir",
+}
 
 
 def adopt(running: Found, name: str = "", own: t.Mapping[str, str] | None = None) -> tuple[Values, list[str]]:
-    """(inventory, what it cannot tell). ``running``: host -> its servers.
+    """Return an inventory for the running servers (host -> its servers), and lines about what it cannot express.
 
     ``name``: for a cluster that others have deployed, which has none. ``own``: the addresses of the machines of
     ``unplaced``, where they are known.
     """
-    found = {
-        host: packaged.as_deployed(servers, name or _DEFAULTS["cluster_name"]) for host, servers in running.items()
-    }
-    unknown = [
-        f"{host}: no server was found here, and the inventory leaves the machine out"
-        for host in found
-        if not found[host]
-    ]
-    machines = {host: servers for host, servers in found.items() if servers}
+    machines = {}
+    unknown = []
+    for host, servers in running.items():
+        if servers:
+            machines[host] = packaged.as_deployed(servers, name or _DEFAULTS["cluster_name"])
+        else:
+            unknown.append(f"{host}: no server was found here, and the inventory leaves the machine out")
     if not machines:
         return {"eventstore": {"hosts": {}}}, unknown
     hosts = {host: _variables(servers) for host, servers in machines.items()}
     for host, address in (own or {}).items():
         if host in hosts and server_traits.is_supported(str(hosts[host]["eventstore_version"])):
             _advertise(hosts[host], machines[host][0]["options"], address)
+    unknown += _add_free_options(hosts, machines)
+    for host in machines:
+        for server in running[host]:
+            unknown += [f"{host}: {text}" for text in packaged.left_behind(server)]
+    unknown += _list_unknown_variables(hosts, machines)
+    return {"eventstore": _build_group(hosts)}, unknown
+
+
+def _add_free_options(hosts: t.Mapping[str, Values], machines: Found) -> list[str]:
+    """Add to the variables of each host the options that only its files have. Return lines about what still differs."""
     planned = plan(hosts)
-    unknown += [
-        f"the plan of this inventory: {': '.join(filter(None, (problem['where'], problem['text'])))}"
-        for problem in planned["problems"]
-    ]
-    for host, server in ((host, server) for host, servers in machines.items() for server in servers):
-        place, key = _free_options(hosts[host], server)
-        if host in planned["hosts"]:
-            free, more = _compared(server, planned["hosts"][host])
-            place |= {key: {**place.get(key, {}), **free}} if free else {}
-            unknown += [f"{host}: {text}" for text in more]
-        if server["secrets"]:
-            whose = f" of {server['name']} in eventstore_nodes" if place is not hosts[host] else ""
-            unknown.append(
-                f"{host}: {server['config']}: the value of {', '.join(server['secrets'])}. Write it into {key}{whose}, "
-                "encrypted by ansible-vault encrypt_string"
-            )
-    unknown += [
-        f"{host}: {text}" for host in machines for server in running[host] for text in packaged.left_behind(server)
-    ]
-    is_others = any(packaged.is_others(server) for servers in machines.values() for server in servers)
-    unknown.append(
-        "eventstore_archive and its checksum: not needed to take the cluster over, but for the next upgrade"
-        if is_others
-        else "eventstore_archive and its checksum: without them site installs no software, and an upgrade needs them"
-    )
-    if not is_others and any("eventstore_tls" not in values and _has_tls(values) for values in hosts.values()):
-        unknown.append("eventstore_certificates: where this computer has the CA and the machines' certificates")
+    unknown = []
+    for problem in planned["problems"]:
+        where = f"{problem['where']}: " if problem["where"] else ""
+        unknown.append(f"the plan of this inventory: {where}{problem['text']}")
+    for host, servers in machines.items():
+        for server in servers:
+            place, key = _free_options(hosts[host], server)
+            if host in planned["hosts"]:
+                free, differences = _compared(server, planned["hosts"][host])
+                if free:
+                    place[key] = {**place.get(key, {}), **free}
+                unknown += [f"{host}: {text}" for text in differences]
+            if server["secrets"]:
+                whose = f" of {server['name']} in eventstore_nodes" if place is not hosts[host] else ""
+                unknown.append(
+                    f"{host}: {server['config']}: the value of {', '.join(server['secrets'])}. Write it into "
+                    f"{key}{whose}, encrypted by ansible-vault encrypt_string"
+                )
+    return unknown
+
+
+def _list_unknown_variables(hosts: t.Mapping[str, Values], machines: Found) -> t.Iterator[str]:
+    """Yield a line for each variable that cannot be read from running servers."""
+    if any(any(map(packaged.is_others, servers)) for servers in machines.values()):
+        yield "eventstore_archive and its checksum: not needed to take the cluster over, but for the next upgrade"
+    else:
+        yield "eventstore_archive and its checksum: without them site installs no software, and an upgrade needs them"
+        if any("eventstore_tls" not in values and _has_tls(values) for values in hosts.values()):
+            yield "eventstore_certificates: where this computer has the CA and the machines' certificates"
     processes = [values for values in hosts.values() if values.get("eventstore_service_provider") == "process"]
     if any("eventstore_run_dir" not in values for values in processes):
-        unknown.append("eventstore_run_dir: where the services, which are plain processes, have their pid files")
-    shared = {name: value for name, value in common(hosts.values()).items() if name != "eventstore_int_ip"}
-    rest = {host: {name: value for name, value in own.items() if name not in shared} for host, own in hosts.items()}
-    return {"eventstore": {"vars": shared, "hosts": rest}}, unknown
+        yield "eventstore_run_dir: where the services, which are plain processes, have their pid files"
+
+
+def _build_group(hosts: t.Mapping[str, Values]) -> Values:
+    """Return the inventory group, with the variables that all hosts share as its ``vars``."""
+    shared = common(hosts.values())
+    shared.pop("eventstore_int_ip", None)
+    rest = {}
+    for host, values in hosts.items():
+        rest[host] = {name: value for name, value in values.items() if name not in shared}
+    return {"vars": shared, "hosts": rest}
 
 
 def unplaced(running: Found) -> list[str]:
@@ -151,36 +172,43 @@ def common(machines: t.Iterable[Values]) -> Values:
 
 
 def _variables(servers: t.Sequence[RunningServer]) -> Values:
-    """The variables of one machine, without those that are the defaults."""
-    managers = [each for each in servers if each["kind"] == "manager"]
-    nodes = [each for each in servers if each["kind"] == "database"]
+    """Return the variables of one machine, without those that have their default value."""
+    managers = [server for server in servers if server["kind"] == "manager"]
+    nodes = [server for server in servers if server["kind"] == "database"]
     first = (managers or nodes)[0]
-    options = first["options"]
-    software = _software(first)
-    values = {
-        "cluster_mode": "managers" if managers else "nodes",
-        **_addresses(options),
-        "config_dir": posixpath.dirname(first["config"]),
-        "service_provider": "auto" if first["unit"] else "process",
-        "discovery": "dns" if options.get("DiscoverViaDns", True) else "seeds",
-        **({"cluster_dns": options["ClusterDns"]} if "ClusterDns" in options else {}),
-        **software,
-        "environment": {name: text for name, text in first["environment"].items() if name != NAMESERVERS},
-        "nameservers": [*filter(None, first["environment"].get(NAMESERVERS, "").split(","))],
-    }
-    if first["unit"] and (first["user"], first["group"]) != (DEFAULT_USER, DEFAULT_USER):
-        values |= {"user": first["user"], "group": None if first["group"] == first["user"] else first["group"]}
+    values = {"cluster_mode": "managers" if managers else "nodes", **_read_service(first)}
     if managers:
-        values |= {name: options[option] for option, name in _MANAGER_PORTS.items() if option in options}
-        values |= {"manager_log_dir": options["Log"]} if "Log" in options else {}
+        values |= _read_manager(first["options"])
     order = first["watchdog"]
     nodes.sort(key=lambda node: order.index(node["config"]) if node["config"] in order else len(order))
     values |= _nodes(nodes)
     if values["ext_ip"] == values["int_ip"]:
         del values["ext_ip"]
-    defaults = {**_DEFAULTS, **_defaults(str(software["version"]))}
+    defaults = {**_DEFAULTS, **_defaults(str(values["version"]))}
     changed = (name for name, value in values.items() if value != defaults[name] or name == "version")
     return {f"eventstore_{name}": values[name] for name in changed}
+
+
+def _read_service(server: RunningServer) -> Values:
+    """Return the variables that hold for a whole machine, as one of its servers shows them."""
+    options, environment = server["options"], server["environment"]
+    values = {
+        **_addresses(options),
+        "config_dir": posixpath.dirname(server["config"]),
+        "service_provider": "auto" if server["unit"] else "process",
+        "discovery": "dns" if options.get("DiscoverViaDns", True) else "seeds",
+        **({"cluster_dns": options["ClusterDns"]} if "ClusterDns" in options else {}),
+        **_software(server),
+        "environment": {name: text for name, text in environment.items() if name != NAMESERVERS},
+        "nameservers": [*filter(None, environment.get(NAMESERVERS, "").split(","))],
+    }
+    if server["unit"] and (server["user"], server["group"]) != (DEFAULT_USER, DEFAULT_USER):
+        values |= {"user": server["user"], "group": None if server["group"] == server["user"] else server["group"]}
+    return values
+
+
+def _read_manager(options: Values) -> Values:
+    return {variable: options[option] for option, variable in _MANAGER_VARIABLES.items() if option in options}
 
 
 def _defaults(version: str) -> Values:

@@ -176,22 +176,36 @@ def _addresses(plan: Plan, inventory: t.Sequence[HostVariables]) -> Problems:
             )
 
 
+class _Listener(t.NamedTuple):
+    """One use of a port. ``is_own``: the address belongs to the server's own machine."""
+
+    computer: str
+    ip: str
+    is_own: bool
+    label: str
+
+    def clashes_with(self, other: _Listener) -> bool:
+        if self.computer == other.computer:
+            return self.ip == other.ip or is_any(self.ip) or is_any(other.ip)
+        return self.ip == other.ip and not (self.is_own and other.is_own)
+
+
 def _port_clashes(plan: Plan, inventory: t.Sequence[HostVariables]) -> Problems:
     """Two servers on one socket. The later one does not refuse it: it hangs, half started (3.4.0; #1585)."""
     local = {variables.host for variables in inventory if variables.local}
-    used: dict[int, list[tuple[str, str, bool, str]]] = {}
+    used: dict[int, list[_Listener]] = {}
     for server in _servers(plan):
         for option, ip, port in addresses.listeners(server.options):
-            computer, user = "" if server.host in local else server.host, f"{option} of {server.label}"
+            computer = "" if server.host in local else server.host
             # A prefix can have the address of another machine. Where all have one address, another rule says so.
             own = is_any(ip) or server.is_translated(option) or ip == server.options[addresses.LISTENERS[option]]
-            for other_computer, other_ip, other_own, other in used.setdefault(port, []):
-                same = ip == other_ip and not (own and other_own)
-                if same or (computer == other_computer and (ip == other_ip or is_any(ip) or is_any(other_ip))):
-                    text = f"{ip}:{port} is planned twice, as {other} and as {user}"
+            listener = _Listener(computer, ip, own, f"{option} of {server.label}")
+            for other in used.setdefault(port, []):
+                if listener.clashes_with(other):
+                    text = f"{ip}:{port} is planned twice, as {other.label} and as {listener.label}"
                     hint = "Set another port for one of them; set the ports of several nodes in eventstore_nodes"
                     yield Problem("port-clash", text, hint, server.host)
-            used[port].append((computer, ip, own, user))
+            used[port].append(listener)
 
 
 def _prefixes(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:

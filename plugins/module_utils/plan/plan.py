@@ -23,12 +23,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server imp
     tls,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
+    Dns,
     MachinePlan,
     ManagerPlan,
     NodePlan,
     Options,
     Plan,
     PlannedEndpoint,
+    Software,
     servers,
     units,
 )
@@ -92,27 +94,40 @@ def plan(machines: t.Mapping[str, t.Mapping[str, t.Any]], *, with_leaving: bool 
 def _fill(made: Plan, inventory: list[HostVariables], problems: list[Problem], with_leaving: bool) -> None:
     """Add what depends on all machines: discovery, endpoints and peers."""
     planned = {variables.host: _servers(variables, problems) for variables in inventory}
-    staying = [each for variables in inventory if not variables["leaving"] for each in planned[variables.host]]
-    made["cluster_size"] = sum(each.kind == "database" and each.role == "voting" for each in staying)
+    staying: list[PlannedServer] = []
+    for variables in inventory:
+        if not variables["leaving"]:
+            staying += planned[variables.host]
+    made["cluster_size"] = sum(server.kind == "database" and server.role == "voting" for server in staying)
     made["quorum_size"] = quorum(made["cluster_size"])
     # The servers that the others discover: the managers, or without them the database nodes.
-    known = [each for each in staying if each.kind == ("manager" if made["mode"] == "managers" else "database")]
-    cluster = inventory[0]
-    if cluster["discovery"] == "dns":
-        made["dns"] = {
-            "name": cluster["cluster_dns"],
-            "port": known[0].seed.port,
-            # Later servers ask those of the system alone.
-            "nameservers": cluster["nameservers"] if server_traits.traits(made["version"]).managers else [],
-            "addresses": list(dict.fromkeys(server.record for server in known)),
-        }
+    discovered_kind = "manager" if made["mode"] == "managers" else "database"
+    known = [server for server in staying if server.kind == discovered_kind]
+    made["dns"] = _plan_dns(inventory[0], known)
     for variables in inventory:
         running = planned[variables.host] if with_leaving or not variables["leaving"] else []
         made["hosts"][variables.host] = _machine(made, variables, running, known)
         made["endpoints"] += (_endpoint(made, server) for server in running)
     made["cluster"]["endpoints"], made["cluster"]["cluster_size"] = made["endpoints"], made["cluster_size"]
-    inside = {host: _inside(machine) for host, machine in made["hosts"].items()}
-    for host, machine in made["hosts"].items():
+    _add_peers(made["hosts"])
+
+
+def _plan_dns(cluster: HostVariables, known: list[PlannedServer]) -> Dns | None:
+    """Return the DNS name by which the ``known`` servers are discovered; None with seeds."""
+    if cluster["discovery"] != "dns":
+        return None
+    return {
+        "name": cluster["cluster_dns"],
+        "port": known[0].seed.port,
+        # Later versions ask only the nameservers of the system.
+        "nameservers": cluster["nameservers"] if server_traits.traits(cluster["version"]).managers else [],
+        "addresses": list(dict.fromkeys(server.record for server in known)),
+    }
+
+
+def _add_peers(hosts: t.Mapping[str, MachinePlan]) -> None:
+    inside = {host: _inside(machine) for host, machine in hosts.items()}
+    for host, machine in hosts.items():
         machine["peers"] = {other: reached for other, reached in inside.items() if other != host}
 
 
@@ -150,35 +165,24 @@ def _machine(
 ) -> MachinePlan:
     manager = next((server for server in running if server.kind == "manager"), None)
     nodes = [server for server in running if server is not manager]
-    environment = dict(variables["environment"])
-    if variables["nameservers"] and server_traits.traits(made["version"]).managers and not variables.windows:
-        environment["EVENTSTORE_NAMESERVERS"] = ",".join(variables["nameservers"])
+    environment = _build_environment(variables)
     planned = []
     for node in nodes:
-        found = (
-            {"DiscoverViaDns": False, "GossipSeed": [str(manager.seed)]} if manager else _discovery(made, node, known)
-        )
-        planned.append(_node_plan(variables, node, {**found, "ClusterSize": made["cluster_size"]}, environment))
-    package = variables["archive"] == PACKAGE and server_traits.traits(variables["version"]).package
-    first = nodes[0].options if nodes else {}
+        if manager:
+            discovery = {"DiscoverViaDns": False, "GossipSeed": [str(manager.seed)]}
+        else:
+            discovery = _discovery(made, node, known)
+        planned.append(_node_plan(variables, node, {**discovery, "ClusterSize": made["cluster_size"]}, environment))
     machine: MachinePlan = {
         "platform": "windows" if variables.windows else "linux",
-        "int_ip": first.get("IntIp") or first.get("ReplicationIp") or variables["int_ip"],
-        "ext_ip": first.get("ExtIp") or first.get("NodeIp") or variables["ext_ip"],
+        "int_ip": _get_first_set(nodes, "IntIp", "ReplicationIp") or variables["int_ip"],
+        "ext_ip": _get_first_set(nodes, "ExtIp", "NodeIp") or variables["ext_ip"],
         "user": variables["user"],
         "group": variables["group"],
         "config_dir": variables["config_dir"],
         "run_dir": "" if variables.windows else variables["run_dir"],
         "timeout": variables["service_timeout"],
-        "software": {
-            "root": variables["root"],
-            "home": join(variables["root"], variables["version"]),
-            "archive": None if package else variables["archive"],
-            "package": f"{package}={variables['version']}" if package else None,
-            "checksum": variables["archive_checksum"],
-            "executable": variables["executable"],
-            "keep_versions": variables["keep_versions"],
-        },
+        "software": _plan_software(variables),
         "directories": [],
         "notes": [*variables.notes, *(f"{node.name}: {note}" for node in running for note in node.notes)],
         "peers": {},
@@ -196,6 +200,32 @@ def _machine(
         machine["exporter"] = _exporter_plan(variables, planned)
     machine["directories"] = _unique(*(unit["directories"] for unit in units(machine)))
     return machine
+
+
+def _get_first_set(nodes: list[PlannedServer], old_name: str, new_name: str) -> t.Any:
+    """Return an option of the machine's first node by either of its names; None if there is no such node or option."""
+    options = nodes[0].options if nodes else {}
+    return options.get(old_name) or options.get(new_name)
+
+
+def _build_environment(variables: HostVariables) -> dict[str, str]:
+    environment = dict(variables["environment"])
+    if variables["nameservers"] and server_traits.traits(variables["version"]).managers and not variables.windows:
+        environment["EVENTSTORE_NAMESERVERS"] = ",".join(variables["nameservers"])
+    return environment
+
+
+def _plan_software(variables: HostVariables) -> Software:
+    package = variables["archive"] == PACKAGE and server_traits.traits(variables["version"]).package
+    return {
+        "root": variables["root"],
+        "home": join(variables["root"], variables["version"]),
+        "archive": None if package else variables["archive"],
+        "package": f"{package}={variables['version']}" if package else None,
+        "checksum": variables["archive_checksum"],
+        "executable": variables["executable"],
+        "keep_versions": variables["keep_versions"],
+    }
 
 
 def _node_plan(

@@ -65,14 +65,24 @@ class Step:
     after: tuple[Voter, ...]
 
 
+class Candidate(t.NamedTuple):
+    """A possible step. ``cost``: its effect on writes, an index of ``_WRITES``. ``rank`` orders steps of equal cost."""
+
+    step: Step
+    cost: int
+    rank: int = 0
+
+
 def safest_step(voters: t.Sequence[Voter], *, resigns: bool) -> Step | None:
     """The next step; None if there is none, because all is as planned, or because no safe one is left.
 
     ``resigns``: the nodes are of 20.6 or later: a leader can hand over, and ends each voting node for which its own
     ClusterSize has no place. Up to 5.x such a node stays a clone.
     """
-    steps = [step for step in _steps(tuple(voters), resigns) if _is_safe(voters, step[1])]
-    return min(steps, key=lambda step: step[0])[1] if steps else None
+    safe = [candidate for candidate in _list_candidates(tuple(voters), resigns) if _is_safe(voters, candidate.step)]
+    if not safe:
+        return None
+    return min(safe, key=lambda candidate: (candidate.cost, candidate.rank)).step
 
 
 def impossible(voters: t.Sequence[Voter]) -> Problem | None:
@@ -101,33 +111,51 @@ def _common(voters: t.Iterable[Voter]) -> int:
     return common_nodes(voter.size for voter in voters if voter.size)
 
 
-def _steps(voters: tuple[Voter, ...], resigns: bool) -> t.Iterator[tuple[tuple[int, int], Step]]:
-    """All steps, each with what it costs, and then the order among equal ones."""
+def _list_candidates(voters: tuple[Voter, ...], resigns: bool) -> t.Iterator[Candidate]:
+    """Yield all possible steps, safe or not."""
     running = [voter for voter in voters if voter.size]
-    master = next((voter for voter in running if voter.is_master), None)
-    if master is None:
+    leader = next((voter for voter in running if voter.is_master), None)
+    if leader is None:
         return  # nothing is changed in a cluster without a leader
     for voter in voters:
         if voter.size == voter.planned:
             continue
-        after = tuple(replace(each, size=each.planned) if each is voter else each for each in voters)
-        if voter is master:  # any other node can win the election; what is left then is chosen from who has won it
-            heir = next((each for each in running if each is not master), None)
-            after = tuple(replace(each, is_master=bool(heir and each.name == heir.name)) for each in after)
-        if not voter.size:
-            if not resigns or master.size > len(running):
-                yield (_NOTHING, 0), _step(START, voter, _NOTHING, after)
-        else:
-            cost = _without(voter, master, running)
-            if not voter.planned and len(running) - 1 <= quorum(master.size):
-                cost = max(cost, _NO_SPARE)
-            yield (cost, 1 + voter.is_master), _step(RESTART if voter.planned else STOP, voter, cost, after)
-    # A leader of a smaller size would end the nodes for which it has no place.
-    heirs = [voter for voter in running if voter.size == voter.planned and voter.size >= len(running)]
-    if resigns and heirs and master.size != master.planned:
-        after = tuple(replace(each, is_master=each is heirs[0]) for each in voters)
-        names = tuple(heir.name for heir in heirs)
-        yield (_ELECTION, 0), Step(HAND_OVER, names, _WRITES[_ELECTION], after)
+        after = _apply_planned_size(voters, voter, leader)
+        if voter.size:
+            yield _propose_stop(voter, leader, running, after)
+        elif not resigns or leader.size > len(running):
+            yield Candidate(_step(START, voter, _NOTHING, after), _NOTHING)
+    if resigns and leader.size != leader.planned:
+        yield from _propose_switchover(voters, running)
+
+
+def _apply_planned_size(voters: tuple[Voter, ...], changed: Voter, leader: Voter) -> tuple[Voter, ...]:
+    """Return the voters as they are after one of them was started, restarted or stopped as planned."""
+    after = tuple(replace(voter, size=voter.planned) if voter is changed else voter for voter in voters)
+    if changed is not leader:
+        return after
+    # Any other node can win the election; the remaining steps are chosen again when the winner is known.
+    successor = next((voter.name for voter in voters if voter.size and voter is not leader), None)
+    return tuple(replace(voter, is_master=voter.name == successor) for voter in after)
+
+
+def _propose_stop(voter: Voter, leader: Voter, running: t.Sequence[Voter], after: tuple[Voter, ...]) -> Candidate:
+    """Return the restart of a running node, or its stop if it leaves. At equal cost, the leader comes last."""
+    cost = _without(voter, leader, running)
+    if not voter.planned and len(running) - 1 <= quorum(leader.size):
+        cost = max(cost, _NO_SPARE)
+    step = _step(RESTART if voter.planned else STOP, voter, cost, after)
+    return Candidate(step, cost, rank=2 if voter.is_master else 1)
+
+
+def _propose_switchover(voters: tuple[Voter, ...], running: t.Sequence[Voter]) -> t.Iterator[Candidate]:
+    """Yield a switchover to the nodes that have their planned size, if one of them can lead all running nodes."""
+    # A leader with a smaller size would make the nodes exit for which it has no place.
+    eligible = [voter for voter in running if voter.size == voter.planned and voter.size >= len(running)]
+    if eligible:
+        after = tuple(replace(voter, is_master=voter is eligible[0]) for voter in voters)
+        names = tuple(voter.name for voter in eligible)
+        yield Candidate(Step(HAND_OVER, names, _WRITES[_ELECTION], after), _ELECTION)
 
 
 def _step(action: str, voter: Voter, cost: int, after: tuple[Voter, ...]) -> Step:
@@ -159,16 +187,22 @@ def problems(plan: Plan, gossip: GossipFacts, nodes: Nodes, *, lost: str = "", c
     refusal = impossible(voters) or _together(plan, voters)
     if refusal:
         return [refusal]
-    away = [voter.name for voter in voters if voter.size and voter.name not in _following(gossip, voters)]
-    # With a file of the former ClusterSize, a node that is down is no new one.
-    sizes = {voter.name: nodes[voter.name]["cluster_size"] for voter in voters if voter.planned and not voter.size}
-    away += [name for name, size in sizes.items() if size not in (None, plan["cluster_size"])]
+    away = _find_out_of_sync(plan, gossip, nodes, voters)
     if away or not gossip["agreed"] or not gossip["master"]:
         what = f"{', '.join(sorted(away))} not in sync" if away else "the nodes do not agree on one leader"
         text = f"the size of a cluster changes only while all its nodes follow one leader: {what}"
         return [Problem("not-healthy", text, "Run playbook status, correct what it shows, and run this playbook again")]
     way = list(_way(plan, voters))
     return [*_confirmation(plan, voters, way, confirmed), *_returning(plan, gossip, way, lost.split(","))]
+
+
+def _find_out_of_sync(plan: Plan, gossip: GossipFacts, nodes: Nodes, voters: t.Sequence[Voter]) -> list[str]:
+    """Return the nodes that should follow the leader now, and do not."""
+    following = _following(gossip, voters)
+    away = [voter.name for voter in voters if voter.size and voter.name not in following]
+    # A node that is down and has a file with the former ClusterSize is not a new one.
+    sizes = {voter.name: nodes[voter.name]["cluster_size"] for voter in voters if voter.planned and not voter.size}
+    return away + [name for name, size in sizes.items() if size not in (None, plan["cluster_size"])]
 
 
 def _together(plan: Plan, voters: t.Sequence[Voter]) -> Problem | None:

@@ -65,23 +65,31 @@ def check(plan: Plan, known: t.Sequence[Problem], inventory: t.Sequence[HostVari
             notes += filter(None, [client_doubt(server.options) if server.kind == "database" else ""])
         else:
             problems += _plugins(service, server.label, notes, is_scavenged=server.host in scavenged)
-            problems += _for_one_node(effective, server.label) if len(plan["endpoints"]) > 1 else []
+            if len(plan["endpoints"]) > 1:
+                problems += _for_one_node(effective, server.label)
             problems += _unlicensed(plan["version"], service, server.label)
             problems += _users_without_tls(effective, server.label)
-            notes += effective.ignored
-            if effective.value("DisableAdminUi"):
-                notes.append("DisableAdminUi takes away what playbooks scavenge, move_leader and scale ask a node for")
+            notes += _note_options(effective)
         plan["hosts"][server.host]["notes"] += [f"{server.name}: {told}" for told in notes]
     if not places and not problems:  # all addresses can be read
         _note_shared_client_addresses(plan)
     return problems
 
 
+def _note_options(effective: layers.Effective) -> t.Iterator[str]:
+    """Yield notes about options that a node from 20.6 on ignores, or that keep playbooks from working."""
+    yield from effective.ignored
+    if effective.value("DisableAdminUi"):
+        yield "DisableAdminUi takes away what playbooks scavenge, move_leader and scale ask a node for"
+
+
 def _note_shared_client_addresses(plan: Plan) -> None:
     """A follower sends a client to the leader's address, where a load balancer may give it a follower again."""
     nodes = [server for server, _service in planned_servers(plan["hosts"]) if server.kind == "database"]
     for address, sharing in grouped((addresses.for_clients(node.options), node) for node in nodes).items():
-        for node in sharing if len(sharing) > 1 else ():
+        if len(sharing) == 1:
+            continue
+        for node in sharing:
             plan["hosts"][node.host]["notes"].append(
                 f"{node.name}: {len(sharing)} nodes tell clients the same address, {address}, so a client that is sent "
                 "to the leader can reach a follower again. Give each node its own name or port for clients"
@@ -143,8 +151,10 @@ def _users_without_tls(effective: layers.Effective, label: str) -> t.Iterator[Pr
 
 def acting(variables: HostVariables, node: PlannedServer) -> t.Iterator[Problem]:
     """What is to be off in a copy of another cluster, and is on: it would act on the systems of that cluster."""
+    if not variables["clone_of"]:
+        return
     environment = {re.sub("_", "", name).lower(): value for name, value in variables["environment"].items()}
-    for section in isolated.quiet(variables["version"]) if variables["clone_of"] else ():
+    for section in isolated.quiet(variables["version"]):
         given = [licence.setting(node.options, f"{section}.Enabled")]
         given += [value for name, value in environment.items() if name.endswith(f"{section.lower()}enabled")]
         if any(str(value).lower() != "false" for value in given):

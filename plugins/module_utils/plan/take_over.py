@@ -9,15 +9,15 @@ other nodes of them.
 from __future__ import annotations
 
 import typing as t
+from dataclasses import dataclass
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits, versions
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret import is_secret_variable, parted
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.values import plain
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan import packaged
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ProblemFacts
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan import packaged, starts
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import variables_of
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.starts import planned as started
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import MachinePlan, NodePlan, Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import grouped
 
@@ -31,75 +31,132 @@ OPTIONS, ENVIRONMENT = "eventstore_database_options", "eventstore_environment"
 DONE, RUNS, INTERRUPTED, ABSENT = "done", "runs", "interrupted", "absent"
 
 
+@dataclass(frozen=True)
+class NodeMatch:
+    """A planned node, the server that runs it now, and the ``state`` of its take-over.
+
+    ``name``: the node's name in gossip. ``other_service``: the service that runs or ran it before the take-over.
+    """
+
+    name: str
+    node: NodePlan
+    server: Facts | None
+    state: str
+    other_service: str
+
+
+class Difference(t.NamedTuple):
+    """An option or an environment variable that would change, and the inventory ``variable`` that sets it."""
+
+    name: str
+    running: t.Any
+    planned: t.Any
+    variable: str
+
+
+class MachineChange(t.TypedDict):
+    """The work on one machine: which service ``replaces`` which, and the folder of the software to copy."""
+
+    replaces: dict[str, str]
+    copy_of: str
+
+
 def take_over(
     plan: Plan, machines: t.Mapping[str, Facts], gossip: Facts, *, changes: str = "", stop: str = "", back: str = ""
 ) -> dict[str, t.Any]:
-    """``turns`` of the machines in their ``order``, ``problems`` that keep all from beginning, and ``lines`` to show.
+    """Plan a take-over: the work on each machine (``turns``), their ``order``, ``problems``, and ``lines`` to show.
 
-    ``machines``: host -> ``servers`` of es_servers and ``look`` of es_preflight. ``changes``, ``stop``, ``back``: the
-    cluster's name, typed to accept other options, to stop the only node, and to give the nodes back.
+    With any problem, no machine may begin. ``machines``: host -> ``servers`` of es_servers and ``look`` of
+    es_preflight. ``changes``, ``stop``, ``back``: the cluster's name, typed to accept other options, to stop the only
+    node, and to roll back.
     """
-    name = plan["cluster_name"]
-    problems = [
-        Problem("wrong-name", f"{option} is {typed!r}, and the cluster is {name!r}", "Type the cluster's name")
-        for option, typed in (("take_over_changes", changes), ("take_over_back", back))
-        if typed not in ("", name)
-    ]
-    turns: dict[str, dict[str, t.Any]] = {}
-    stopped: dict[str, set[str]] = {}  # the nodes that an interrupted run has left so, by their names in gossip
-    with_others = set()  # their nodes tell their version; units of an earlier take-over tell an outdated one
-    lines = []
     leader = gossip["master"] or {}
+    problems = list(_check_typed_names(plan["cluster_name"], changes=changes, back=back))
+    matches: dict[str, list[NodeMatch]] = {}
     for host, facts in machines.items():
         planned = plan["hosts"][host]
         if planned["manager"] or not planned["nodes"]:
             text = "the plan has a manager here, or no node, and only nodes that are services can be taken over"
             problems.append(Problem("has-manager", text, "Set eventstore_cluster_mode: nodes", host))
             continue
-        found = [(f"{host}/{node['name']}", node, *_find(node, planned, facts)) for node in planned["nodes"]]
-        stopped[host] = {name for name, _node, _server, state in found if state == INTERRUPTED}
-        if all(state == RUNS for *_rest, state in found):
-            with_others.add(host)
-        turn = turns[host] = {"replaces": {}, "copy_of": ""}
-        # As the machines: those that are stopped first, the leader last.
-        found.sort(key=lambda each: (each[3] != INTERRUPTED, each[0] == leader.get("name")))
-        for name, node, server, state in found:
-            other = str(server["unit"]).removesuffix(".service") if server and packaged.is_others(server) else ""
-            other = other or str(facts["look"].get("others", {}).get(node["name"], ""))
-            if server and state == RUNS:
-                problems += [] if back else _problems(plan, name, planned, node, server, accepted=bool(changes))
-                lines += _lines(host, node, server)
-            if state == ABSENT or (back and state != RUNS and not other):
-                problems.append(_missing(name, other, back=bool(back)))
-            if state != (RUNS if back else DONE):
-                turn["replaces"][node["service"]] = other
-                turn["copy_of"] = turn["copy_of"] or str((server or {}).get("folder", ""))
-    left = [host for host, turn in turns.items() if turn["replaces"]]
-    if left:
-        problems += _cluster_problems(plan, gossip, {name for host in left for name in stopped[host]}, stop)
-    mixed = _mixed(machines)
-    if mixed:  # what each node says of its version would contradict that of the others
-        problems = [mixed, *(problem for problem in problems if problem.code != versions.OTHER_VERSION)]
-    problems += (problem for host, facts in machines.items() for problem in _twins(host, facts, turns.get(host, {})))
-    seen = [
-        problem
-        for host, facts in machines.items()
-        for problem in facts["look"].get("problems", [])
-        if problem["code"] != versions.OTHER_VERSION or host not in with_others
-    ]
+        matches[host] = _match_nodes(host, planned, facts, leader.get("name"))
+        for match in matches[host]:
+            problems += _check_match(plan, planned, match, accepted=bool(changes), back=bool(back))
+    work = {host: _plan_change(matches[host], back=bool(back)) for host in matches}
+    stopped = {host: _list_interrupted(matches[host]) for host in work if work[host]["replaces"]}
+    if stopped:  # it has a key for each machine with work left
+        problems += _check_cluster(plan, gossip, set().union(*stopped.values()), stop)
+    problems = _put_mixed_versions_first(machines, problems)
+    for host, facts in machines.items():
+        problems += _check_shared_databases(host, facts, work.get(host))
     return {
-        "problems": [
-            *(problem.facts() for problem in problems),
-            *(problem for problem in seen if problem["code"] not in EXPECTED),
-        ],
-        "order": sorted(left, key=lambda host: (not stopped[host], host == leader.get("host"))),
-        "turns": turns,
-        "lines": lines,
+        "problems": [*(problem.facts() for problem in problems), *_select_preflight_problems(machines, matches)],
+        "order": sorted(stopped, key=lambda host: (not stopped[host], host == leader.get("host"))),
+        "turns": work,
+        "lines": list(_describe_changes(matches)),
     }
 
 
-def _find(node: NodePlan, planned: MachinePlan, facts: Facts) -> tuple[dict[str, t.Any] | None, str]:
-    """The running server that is the planned node, and how far it has come."""
+def _check_typed_names(cluster_name: str, *, changes: str, back: str) -> t.Iterator[Problem]:
+    for option, typed in (("take_over_changes", changes), ("take_over_back", back)):
+        if typed not in ("", cluster_name):
+            text = f"{option} is {typed!r}, and the cluster is {cluster_name!r}"
+            yield Problem("wrong-name", text, "Type the cluster's name")
+
+
+def _match_nodes(host: str, planned: MachinePlan, facts: Facts, leader_name: str | None) -> list[NodeMatch]:
+    """Match the planned nodes of a machine with its servers. Stopped nodes come first, and the leader last."""
+    matches = []
+    for node in planned["nodes"]:
+        server, state = _find_server(node, planned, facts)
+        other = str(server["unit"]).removesuffix(".service") if server and packaged.is_others(server) else ""
+        other = other or str(facts["look"].get("others", {}).get(node["name"], ""))
+        matches.append(NodeMatch(f"{host}/{node['name']}", node, server, state, other))
+    return sorted(matches, key=lambda match: (match.state != INTERRUPTED, match.name == leader_name))
+
+
+def _list_interrupted(matches: t.Iterable[NodeMatch]) -> list[str]:
+    """Return the names of the nodes that an interrupted run has left stopped."""
+    return [match.name for match in matches if match.state == INTERRUPTED]
+
+
+def _plan_change(matches: t.Iterable[NodeMatch], *, back: bool) -> MachineChange:
+    """Return the work that is left on a machine; ``replaces`` is empty if there is none."""
+    change: MachineChange = {"replaces": {}, "copy_of": ""}
+    finished = RUNS if back else DONE
+    for match in matches:
+        if match.state != finished:
+            change["replaces"][match.node["service"]] = match.other_service
+            if match.server and not change["copy_of"]:
+                change["copy_of"] = str(match.server.get("folder", ""))
+    return change
+
+
+def _check_match(
+    plan: Plan, planned: MachinePlan, match: NodeMatch, *, accepted: bool, back: bool
+) -> t.Iterator[Problem]:
+    """Yield the reasons why one node cannot be taken over, or with ``back``, be rolled back."""
+    if match.server and match.state == RUNS:
+        if not back:
+            yield from _check_running_node(plan, match.name, planned, match.node, match.server, accepted=accepted)
+    elif match.state == ABSENT or (back and not match.other_service):
+        yield _report_missing_service(match.name, match.other_service, back=back)
+
+
+def _select_preflight_problems(
+    machines: t.Mapping[str, Facts], matches: t.Mapping[str, t.Sequence[NodeMatch]]
+) -> t.Iterator[ProblemFacts]:
+    """Yield the problems of es_preflight that also forbid a take-over."""
+    for host, facts in machines.items():
+        ignored = set(EXPECTED)
+        if host in matches and all(match.state == RUNS for match in matches[host]):
+            # The nodes report their version; the units of an earlier take-over report an outdated one.
+            ignored.add(versions.OTHER_VERSION)
+        yield from (problem for problem in facts["look"].get("problems", []) if problem["code"] not in ignored)
+
+
+def _find_server(node: NodePlan, planned: MachinePlan, facts: Facts) -> tuple[Facts | None, str]:
+    """Return the running server that is the planned node, and the state of its take-over."""
     servers = facts["servers"]
     for server in servers:
         if server["config"] == node["config"]:
@@ -110,8 +167,8 @@ def _find(node: NodePlan, planned: MachinePlan, facts: Facts) -> tuple[dict[str,
         same = others
     if same:
         return same[0], RUNS
-    written = [each for each in facts["look"].get("nodes", []) if each["name"] == node["name"] and each["cluster_size"]]
-    return None, INTERRUPTED if written else ABSENT
+    is_written = any(seen["name"] == node["name"] and seen["cluster_size"] for seen in facts["look"].get("nodes", []))
+    return None, INTERRUPTED if is_written else ABSENT
 
 
 def _has_data_of(node: NodePlan, server: Facts) -> bool:
@@ -122,16 +179,29 @@ def _has_data_of(node: NodePlan, server: Facts) -> bool:
     )
 
 
-def _problems(
+def _check_running_node(
     plan: Plan, where: str, planned: MachinePlan, node: NodePlan, server: Facts, *, accepted: bool
 ) -> t.Iterator[Problem]:
-    """Why this node would be another one after its turn."""
-    said = packaged.version(server)
-    if said != plan["version"]:
-        text = f"it runs {said}, and eventstore_version is {plan['version']}"
-        hint = f"Set eventstore_version: {said}. Upgrade when the cluster is taken over"
+    """Yield what the take-over would change in a running node. ``accepted``: options and environment may change."""
+    version = packaged.version(server)
+    if version != plan["version"]:
+        text = f"it runs {version}, and eventstore_version is {plan['version']}"
+        hint = f"Set eventstore_version: {version}. Upgrade when the cluster is taken over"
         yield Problem(versions.OTHER_VERSION, text, hint, where)
         return
+    yield from _check_service(where, planned, node, server)
+    accept = f"or accept all such changes: -e take_over_changes={plan['cluster_name']}"
+    options, planned_secrets = parted(_compute_planned_options(node, version), None)
+    for difference in _find_differences(node, options, server, version):
+        if not accepted or difference.variable not in (OPTIONS, ENVIRONMENT):
+            yield _report_difference(where, difference, accept)
+    if not accepted:
+        yield from _check_secrets(where, server, planned_secrets, accept)
+        yield from _check_variables(where, node, server, accept)
+
+
+def _check_service(where: str, planned: MachinePlan, node: NodePlan, server: Facts) -> t.Iterator[Problem]:
+    """Refuse another account, another data directory, and units that systemd would stop with the old service."""
     if server["user"] != planned["user"]:
         text = f"it runs as {server['user']}, and eventstore_user is {planned['user']}"
         yield Problem("other-account", text, f"Set eventstore_user: {server['user']}", where)
@@ -145,69 +215,85 @@ def _problems(
             "daemon-reload"
         )
         yield Problem("has-dependants", text, hint, where)
-    accept = f"or accept all such changes: -e take_over_changes={plan['cluster_name']}"
-    options, held = parted(_planned_options(node, said), None)
-    for name, runs, wanted, variable in _differences(node, options, server, said):
-        if accepted and variable in (OPTIONS, ENVIRONMENT):
-            continue
-        hint = f"Set {variable}: {runs}"
-        if name == "ClusterSize":
-            hint = "Put all machines of the cluster into the inventory, and no other"
-        elif name == "Insecure":
-            hint = f"Set eventstore_tls: {'insecure' if runs else 'certificates'}"
-        elif variable in (OPTIONS, ENVIRONMENT):
-            hint = f"Set {variable}: {{{name}: {runs}}}" if runs is not None else f"Remove {name} from {variable}"
-            hint += f"; {accept}"
-        text = f"it runs with {name} {_shown(runs)}, and the plan has {_shown(wanted)}"
-        yield Problem("other-option", text, hint, where)
-    for name in sorted({*packaged.secrets(server, said)} ^ held.keys()) if not accepted else ():
-        # Those that can only be variables are the first passwords of a new database.
-        if not name.startswith(server_traits.traits(said).prefixes):
-            text = f"{name} is a secret that only {'the plan' if name in held else 'the running node'} has"
+
+
+def _report_difference(where: str, difference: Difference, accept: str) -> Problem:
+    name, running, planned, variable = difference
+    if name == "ClusterSize":
+        hint = "Put all machines of the cluster into the inventory, and no other"
+    elif name == "Insecure":
+        hint = f"Set eventstore_tls: {'insecure' if running else 'certificates'}"
+    elif variable not in (OPTIONS, ENVIRONMENT):
+        hint = f"Set {variable}: {running}"
+    elif running is None:
+        hint = f"Remove {name} from {variable}; {accept}"
+    else:
+        hint = f"Set {variable}: {{{name}: {running}}}; {accept}"
+    text = f"it runs with {name} {_format_value(running)}, and the plan has {_format_value(planned)}"
+    return Problem("other-option", text, hint, where)
+
+
+def _check_secrets(where: str, server: Facts, planned_secrets: t.Collection[str], accept: str) -> t.Iterator[Problem]:
+    """Refuse secret options that only the running node has, or only the plan."""
+    version = packaged.version(server)
+    running_secrets = set(packaged.secrets(server, version))
+    for name in sorted(running_secrets.symmetric_difference(planned_secrets)):
+        # Secrets that can only be environment variables are the first passwords of a new database.
+        if not name.startswith(server_traits.traits(version).prefixes):
+            text = f"{name} is a secret that only {'the plan' if name in planned_secrets else 'the running node'} has"
             hint = f"Let {OPTIONS} have what the node has, encrypted by ansible-vault encrypt_string; {accept}"
             yield Problem("secret-missing", text, hint, where)
+
+
+def _check_variables(where: str, node: NodePlan, server: Facts, accept: str) -> t.Iterator[Problem]:
+    """Refuse a plan that lacks environment variables of the running node."""
     missing = [name for name in server.get("variables", []) if name not in node["environment"]]
-    if missing and not accepted:
+    if missing:
         text = f"it runs with {', '.join(missing)} in its environment, and the plan does not"
         hint = f"Let {ENVIRONMENT} have what the node has, secrets encrypted by ansible-vault encrypt_string; {accept}"
         yield Problem("variable-missing", text, hint, where)
 
 
-def _planned_options(node: NodePlan, said: str) -> dict[str, t.Any]:
-    """All options that can be in a file, and the sections of plugins, with which the planned node would run."""
-    sections = {name: value for name, value in node["options"].items() if isinstance(value, dict)}
-    settings = {name: each for name, each in started(said, node).items() if name != "Config"}
-    return sections | {name: plain(each.value) for name, each in settings.items() if not each.option.environment_only}
+def _compute_planned_options(node: NodePlan, version: str) -> dict[str, t.Any]:
+    """Return the plugin sections, and all options that a file can hold, with which the planned node would run."""
+    options = {name: value for name, value in node["options"].items() if isinstance(value, dict)}
+    for name, setting in starts.planned(version, node).items():
+        if name != "Config" and not setting.option.environment_only:
+            options[name] = plain(setting.value)
+    return options
 
 
-def _differences(
-    node: NodePlan, wanted: t.Mapping[str, t.Any], server: Facts, said: str
-) -> t.Iterator[tuple[str, t.Any, t.Any, str]]:
-    """What would change: its name, as it runs, as planned, and the variable of the inventory that sets it."""
-    known = option_set("database", said)
-    # Where one of these differs, it would be another node.
+def _find_differences(
+    node: NodePlan, wanted: t.Mapping[str, t.Any], server: Facts, version: str
+) -> t.Iterator[Difference]:
+    """Yield the options and environment variables that differ between the running node and the plan."""
+    known = option_set("database", version)
+    # If one of these differs, it would be another node.
     variables = {name: f"eventstore_{variable}" for name, variable in variables_of(node["options"]).items()}
     variables |= {"Insecure": "eventstore_tls", "ClusterSize": ""}
     for name in {**wanted, **server["options"]}:
         option = known.find(name)
-        if option and known.find(option.renamed):  # its value is that of the new one, too
+        if option and known.find(option.renamed):  # the new name has the same value
             continue
         default = plain(t.cast("t.Any", option.default)) if option else None
-        one, other = server["options"].get(name, default), wanted.get(name)
-        if name not in server["secrets"] and str(one) != str(other) and packaged.differ(name, one, other, server):
-            yield name, one, other, variables.get(name, OPTIONS)
-    now, then = (packaged.parted_environment(each["environment"], said)[0] for each in (server, node))
+        running, planned = server["options"].get(name, default), wanted.get(name)
+        if name in server["secrets"] or str(running) == str(planned):
+            continue
+        if packaged.differ(name, running, planned, server):
+            yield Difference(name, running, planned, variables.get(name, OPTIONS))
+    now = packaged.parted_environment(server["environment"], version)[0]
+    then = packaged.parted_environment(node["environment"], version)[0]
     # A variable of the runtime that only the plan has is none of the node's options: the operator has added it.
     for name in sorted({*now, *(name for name in then if name.startswith(known.traits.prefixes))}):
         if now.get(name) != then.get(name) and not is_secret_variable(name):
-            yield name, now.get(name), then.get(name), ENVIRONMENT
+            yield Difference(name, now.get(name), then.get(name), ENVIRONMENT)
 
 
-def _shown(value: t.Any) -> str:
+def _format_value(value: t.Any) -> str:
     return "none" if value in (None, "", ()) else str(value)
 
 
-def _missing(where: str, other: str, *, back: bool) -> Problem:
+def _report_missing_service(where: str, other: str, *, back: bool) -> Problem:
     if back:
         text = "no other service has run this node, or its package was removed"
         return Problem("no-way-back", text, "Install the package of the version that runs, and run it again", where)
@@ -215,45 +301,56 @@ def _missing(where: str, other: str, *, back: bool) -> Problem:
     return Problem("not-running", "no service of systemd runs this node", start, where)
 
 
-def _cluster_problems(plan: Plan, gossip: Facts, stopped: t.Container[str], stop: str) -> t.Iterator[Problem]:
+def _check_cluster(plan: Plan, gossip: Facts, stopped: t.Container[str], stop: str) -> t.Iterator[Problem]:
     """Why no turn may begin. A node that an interrupted run has left stopped comes first."""
     if plan["cluster_size"] == 1:
         if stop != plan["cluster_name"]:
             hint = f"Type the cluster's name: -e stop_cluster={plan['cluster_name']}"
             yield Problem("would-stop", "the cluster has one node, which is stopped for some seconds", hint)
         return
-    away = [each["name"] for each in gossip["members"] if not each["in_sync"] and each["name"] not in stopped]
+    away = [member["name"] for member in gossip["members"] if not member["in_sync"] and member["name"] not in stopped]
     if away or not gossip["has_quorum"]:
         text = f"not in sync: {', '.join(away)}" if away else "it has no quorum"
         hint = "Run playbook eventstore.cluster.status, and follow its advice"
         yield Problem("not-healthy", text, hint, plan["cluster_name"])
 
 
-def _lines(host: str, node: NodePlan, server: Facts) -> list[str]:
-    """What happens to the node, and what does not come along."""
-    found = [f"{host}: {server['service']} -> {node['service']}, data stay in {server['data'] or node['data'][0]}"]
-    found += [f"{host}: {line} of {server['unit']} does not come along" for line in server.get("directives", [])]
+def _describe_changes(matches: t.Mapping[str, t.Sequence[NodeMatch]]) -> t.Iterator[str]:
+    for host, of_host in matches.items():
+        for match in of_host:
+            if match.server and match.state == RUNS:
+                yield from _describe_change(host, match.node, match.server)
+
+
+def _describe_change(host: str, node: NodePlan, server: Facts) -> t.Iterator[str]:
+    """Yield lines that say which service replaces which, and what is not carried over."""
+    yield f"{host}: {server['service']} -> {node['service']}, data stay in {server['data'] or node['data'][0]}"
+    for directive in server.get("directives", []):
+        yield f"{host}: {directive} of {server['unit']} does not come along"
     if server.get("directives"):
-        found.append(f"{host}: put what you need of these into /etc/systemd/system/{node['service']}.service.d")
+        yield f"{host}: put what you need of these into /etc/systemd/system/{node['service']}.service.d"
     for other in server.get("followers", []):
-        found.append(f"{host}: {other} starts {server['unit']} or waits for it; let it name {node['service']}.service")
+        yield f"{host}: {other} starts {server['unit']} or waits for it; let it name {node['service']}.service"
     if server.get("changed"):
         names = ", ".join(server["changed"][:5])
-        found.append(f"{host}: changed or added in {server['folder']}, and lost with the next upgrade: {names}")
-    return found
+        yield f"{host}: changed or added in {server['folder']}, and lost with the next upgrade: {names}"
 
 
-def _mixed(machines: t.Mapping[str, Facts]) -> Problem | None:
-    others = [(host, each) for host, facts in machines.items() for each in facts["servers"] if packaged.is_others(each)]
-    running = {f"{host}/{server['name']}": packaged.version(server) for host, server in others}
+def _put_mixed_versions_first(machines: t.Mapping[str, Facts], problems: list[Problem]) -> list[Problem]:
+    """If the nodes run several versions, report that first, and drop the hints of single nodes, which contradict."""
+    running = {}
+    for host, facts in machines.items():
+        for server in filter(packaged.is_others, facts["servers"]):
+            running[f"{host}/{server['name']}"] = packaged.version(server)
     if len(set(running.values())) < 2:
-        return None
-    text = f"the nodes run several versions: {', '.join(f'{name} {said}' for name, said in running.items())}"
+        return problems
+    text = f"the nodes run several versions: {', '.join(f'{name} {version}' for name, version in running.items())}"
     hint = "Finish the upgrade in the way in which it was begun, and set eventstore_version to the new version"
-    return Problem("versions-differ", text, hint)
+    others = [problem for problem in problems if problem.code != versions.OTHER_VERSION]
+    return [Problem("versions-differ", text, hint), *others]
 
 
-def _twins(host: str, facts: Facts, turn: Facts) -> t.Iterator[Problem]:
+def _check_shared_databases(host: str, facts: Facts, change: MachineChange | None) -> t.Iterator[Problem]:
     """Services that have, or would have, the database of another one."""
     running = grouped((server["data"], str(server["unit"])) for server in facts["servers"] if server.get("data"))
     for directory, units in running.items():
@@ -261,10 +358,11 @@ def _twins(host: str, facts: Facts, turn: Facts) -> t.Iterator[Problem]:
             text = f"{' and '.join(units)} run with one database, {directory}"
             hint = "Stop and disable the one that the cluster does not know (curl its /gossip)"
             yield Problem("two-services", text, hint, host)
+    replaced = list(change["replaces"].values()) if change else []
     for problem in facts["look"].get("problems", []):
         unit = problem["text"].partition(".service")[0]
         # A run that was interrupted has left the node's own service like this.
-        if problem["code"] == SECOND and unit not in turn.get("replaces", {}).values():
+        if problem["code"] == SECOND and unit not in replaced:
             yield Problem(SECOND, problem["text"], f"Run systemctl disable {unit} on {host}, and run it again", host)
 
 

@@ -325,32 +325,42 @@ def _unknown(prefix: str, given: t.Iterable[str], known: t.Collection[str]) -> t
             yield Problem("unknown-variable", f"{prefix}{name} is not a variable of this collection", hint)
 
 
-def _read(name: str, said: Spec, value: t.Any, windows: bool, problems: list[Problem], place: str) -> t.Any:
-    """The value as its type; if it cannot be read, the default and a problem."""
-    kind, kind_name = _PYTHON_TYPES[said.get("type", "str")]
-    item_kind, item_kind_name = _PYTHON_TYPES[said.get("elements", "str")]
-    if kind is int and isinstance(value, str) and re.fullmatch(r" *[0-9]{1,9} *", value):
-        value = int(value)  # a template gives a text up to ansible-core 2.18
-    if kind in (dict, list) and isinstance(value, str):
-        with contextlib.suppress(ValueError):  # an inventory in INI form reads Python, and people write JSON
-            value = json.loads(value)
-    if kind is bool and str(value).lower() in ("true", "false"):  # an inventory in INI form gives a text
-        value = str(value).lower() == "true"
-    problem = ""
-    if not isinstance(value, kind) or isinstance(value, bool) != (kind is bool):
-        # What was to be a mapping of options or variables may hold a password.
-        is_hidden = said.get("no_log") or kind is dict or isinstance(value, (list, dict))
-        problem = f"is {f'a {type(value).__name__}' if is_hidden else repr(value)}, not {kind_name}"
-    elif kind is list and isinstance(value, list) and not all(isinstance(item, item_kind) for item in value):
-        problem = f"has an item that is not {item_kind_name}"
-    elif value not in said.get("choices", [value]):
-        problem = f"is {value!r}, not one of {', '.join(said['choices'])}"
+def _read(name: str, spec: Spec, value: t.Any, windows: bool, problems: list[Problem], place: str) -> t.Any:
+    """Return the value as its type. If it cannot be read, add a problem and return the default."""
+    value = _convert(value, _PYTHON_TYPES[spec.get("type", "str")][0])
     check = _CHECKS.get(name.removeprefix(PREFIX))
-    problem = problem or (check(value, windows) if check else "")
+    problem = _check_type(spec, value) or (check(value, windows) if check else "")
     if not problem:
         return value
-    problems.append(Problem("wrong-value", f"{place} {problem}", _advice(said, value, is_path=check is _path)))
-    return said.get("default")
+    problems.append(Problem("wrong-value", f"{place} {problem}", _advice(spec, value, is_path=check is _path)))
+    return spec.get("default")
+
+
+def _convert(value: t.Any, kind: type) -> t.Any:
+    """Convert a string to the type that it stands for; return any other value unchanged."""
+    if kind is int and isinstance(value, str) and re.fullmatch(r" *[0-9]{1,9} *", value):
+        return int(value)  # a template gives a string up to ansible-core 2.18
+    if kind in (dict, list) and isinstance(value, str):
+        with contextlib.suppress(ValueError):  # an inventory in INI form reads Python, and people write JSON
+            return json.loads(value)
+    if kind is bool and str(value).lower() in ("true", "false"):  # an inventory in INI form gives a string
+        return str(value).lower() == "true"
+    return value
+
+
+def _check_type(spec: Spec, value: t.Any) -> str:
+    """Return how a value violates the type or the choices of its variable; "" if it does not."""
+    kind, kind_name = _PYTHON_TYPES[spec.get("type", "str")]
+    item_kind, item_kind_name = _PYTHON_TYPES[spec.get("elements", "str")]
+    if not isinstance(value, kind) or isinstance(value, bool) != (kind is bool):
+        # A value that was meant as a mapping of options or variables may hold a password.
+        is_hidden = spec.get("no_log") or kind is dict or isinstance(value, (list, dict))
+        return f"is {f'a {type(value).__name__}' if is_hidden else repr(value)}, not {kind_name}"
+    if kind is list and isinstance(value, list) and not all(isinstance(item, item_kind) for item in value):
+        return f"has an item that is not {item_kind_name}"
+    if value not in spec.get("choices", [value]):
+        return f"is {value!r}, not one of {', '.join(spec['choices'])}"
+    return ""
 
 
 def _advice(said: Spec, value: t.Any, *, is_path: bool = False) -> str:

@@ -43,6 +43,26 @@ class Position:
         return self.writer > 0
 
 
+@dataclass(frozen=True)
+class Survey:
+    """The nodes of a cluster by their files.
+
+    ``ranked``: the voting nodes, the most advanced first. ``missing``: the voting nodes of unreachable machines.
+    """
+
+    ranked: list[Position]
+    replicas: list[Position]
+    missing: list[str]
+
+    @property
+    def with_data(self) -> list[Position]:
+        return [position for position in self.ranked if position.has_data]
+
+    @property
+    def empty(self) -> list[Position]:
+        return [position for position in self.ranked if not position.has_data]
+
+
 def new_nodes(gossip: t.Mapping[str, t.Any], plan: Plan, looks: Looks) -> Problem | None:
     """Why the new nodes of a plan must not be started; None if they may be."""
     nodes = identity.seen(looks)
@@ -64,45 +84,61 @@ def recover(gossip: ClusterFacts, plan: Plan, checkpoints: Checkpoints) -> dict[
     answer: dict[str, t.Any] = {"lines": [], "order": [], "last": [], "problems": []}
     if gossip["has_quorum"]:
         return {**answer, "lines": [f"{name} has quorum; there is nothing to recover"]}
-    planned, size = voters(plan), max(plan["cluster_size"], gossip["cluster_size"])
+    size = max(plan["cluster_size"], gossip["cluster_size"])
     needed = quorum(size)
-    every = []
-    for host, nodes in checkpoints.items():
-        every += [_read_position(host, node, files) for node, files in nodes.items()]
-    ranked = sorted(
-        (each for each in every if each.name in planned), key=lambda each: (-each.epoch, -each.writer, each.name)
-    )
-    full, empty = [each for each in ranked if each.has_data], [each for each in ranked if not each.has_data]
-    missing = [node for node in planned if node not in {each.name for each in ranked}]
+    survey = _survey_nodes(plan, checkpoints)
+    full = survey.with_data
     states = {member["name"]: member["state"] for member in gossip["members"] if member["answers"]}
     lines = [
         f"{name} {'may have' if is_hidden(gossip) else 'has'} no quorum: {needed} of {size} nodes must be in sync",
-        *(_line(each, states, ranked[0]) for each in ranked),
-        *(f"{node}: MISSING, its machine is unreachable" for node in missing),
+        *(_line(position, states, survey.ranked[0]) for position in survey.ranked),
+        *(f"{node}: MISSING, its machine is unreachable" for node in survey.missing),
     ]
     if len(full) < needed:
-        others = [*(f"{node} (machine unreachable)" for node in missing), *(f"{each.name} (no data)" for each in empty)]
-        problem = Problem(
-            "writes-at-risk",
-            f"nothing was started: {len(full)} of {size} nodes have data, but a majority is needed, because the other "
-            f"nodes alone may have acknowledged a write: {', '.join(others)}",
-            _way_on(plan, full, missing, size),
-        )
-        return {**answer, "lines": lines, "problems": [problem.facts()]}
-    hosts = list(dict.fromkeys(each.host for each in full))
-    # Replicas have no part in the quorum.
-    last = list(dict.fromkeys(each.host for each in [*empty, *(each for each in every if each.name not in planned)]))
+        return {**answer, "lines": lines, "problems": [_report_writes_at_risk(plan, survey, size).facts()]}
+    hosts = _list_hosts(full)
+    last = _list_hosts([*survey.empty, *survey.replicas])  # replicas have no part in the quorum
     lines.append(
         f"{len(full)} nodes have data, so one of them has every acknowledged write. Order: {', '.join(hosts)}"
         + (f"; with quorum: {', '.join(last)}" if last else "")
     )
-    running = [each for each in full if each.name in states]
+    running = [position for position in full if position.name in states]
     if len(running) >= needed:
         lines.append(
             f"{len(running)} of them run and do not find each other; a start does not fix this. Run playbook "
             "eventstore.cluster.status"
         )
     return {**answer, "lines": lines, "order": hosts, "last": last}
+
+
+def _survey_nodes(plan: Plan, checkpoints: Checkpoints) -> Survey:
+    voting = voters(plan)
+    positions: list[Position] = []
+    for host, nodes in checkpoints.items():
+        positions += [_read_position(host, node, files) for node, files in nodes.items()]
+    ranked = [position for position in positions if position.name in voting]
+    ranked.sort(key=lambda position: (-position.epoch, -position.writer, position.name))
+    reached = {position.name for position in ranked}
+    return Survey(
+        ranked=ranked,
+        replicas=[position for position in positions if position.name not in voting],
+        missing=[name for name in voting if name not in reached],
+    )
+
+
+def _list_hosts(positions: t.Iterable[Position]) -> list[str]:
+    return list(dict.fromkeys(position.host for position in positions))
+
+
+def _report_writes_at_risk(plan: Plan, survey: Survey, size: int) -> Problem:
+    others = [f"{name} (machine unreachable)" for name in survey.missing]
+    others += [f"{position.name} (no data)" for position in survey.empty]
+    return Problem(
+        "writes-at-risk",
+        f"nothing was started: {len(survey.with_data)} of {size} nodes have data, but a majority is needed, because "
+        f"the other nodes alone may have acknowledged a write: {', '.join(others)}",
+        _way_on(plan, survey.with_data, survey.missing, size),
+    )
 
 
 def _read_position(host: str, node: str, files: t.Mapping[str, str]) -> Position:
@@ -132,9 +168,10 @@ def _way_on(plan: Plan, full: t.Sequence[Position], missing: t.Sequence[str], si
     if not full:
         return back if missing else f"Restore a backup on all machines. To start a new cluster, run {site}"
     # As many nodes as a majority has: each election needs all of them, so it is won by the one that has most.
-    hosts = list(dict.fromkeys(each.host for each in full))
+    hosts = _list_hosts(full)
     for host in [name.partition("/")[0] for name in voters(plan)]:
-        hosts += [host] if host not in hosts and _voters_on(plan, hosts) < quorum(size) else []
+        if host not in hosts and _voters_on(plan, hosts) < quorum(size):
+            hosts.append(host)
     if _voters_on(plan, hosts) != quorum(size):
         return back
     return (

@@ -45,21 +45,17 @@ def summary(
     looks = {host: hostvars[host].get("preflight_look", {}) for host in hosts}
     results = {host: hostvars[host].get(REGISTERED) or {} for host in hosts}
     advice = reboots({host: result.get("unattended_reboot", "") for host, result in results.items()})
-    pending = [
-        f"{host}: a restart of {each['item']} is pending: {'; '.join(each['restart_needed'])}"
-        for host, result in results.items()
-        for each in result.get("results", [])
-        if each.get("restart_needed")
-    ]
     lines = note_lines({host: [*look.get("notes", []), *advice.get(host, [])] for host, look in looks.items()})
-    lines += [*pending, RESTART] if pending else []
+    lines += _list_pending_restarts(results)
     lines += turns({host: {REGISTERED: result} for host, result in results.items()}, gossip["watched"])
-    for line in outcome(plan, done, hosts, left, check=check) if done else ():
-        # Where files were written and services started, and yet nothing works, only what is missing is told.
-        if gossip["has_quorum"] or not not_met or line.startswith("NOT "):
-            lines.append(line)
-    if done and not check and not not_met:
-        lines += _name_absent_nodes(gossip, left)
+    if done:
+        outcome_lines = outcome(plan, done, hosts, left, check=check)
+        if not_met and not gossip["has_quorum"]:
+            # Files were written and services started, and yet nothing works: report only what is missing.
+            outcome_lines = [line for line in outcome_lines if line.startswith("NOT ")]
+        lines += outcome_lines
+        if not check and not not_met:
+            lines += _name_absent_nodes(gossip, left)
     failure = ""
     if not_met:
         why = not_met.splitlines()[0]
@@ -67,6 +63,17 @@ def summary(
     elif version and not check:
         failure = "\n".join(problem_lines(version_problems(gossip, plan, started=True)))
     return {"lines": lines, "failure": failure}
+
+
+def _list_pending_restarts(results: t.Mapping[str, Facts]) -> list[str]:
+    """Return a line for each pending restart, and one that names the playbook; nothing if none is pending."""
+    lines = []
+    for host, registered in results.items():
+        pending = [result for result in registered.get("results", []) if result.get("restart_needed")]
+        for result in pending:
+            reasons = "; ".join(result["restart_needed"])
+            lines.append(f"{host}: a restart of {result['item']} is pending: {reasons}")
+    return [*lines, RESTART] if lines else []
 
 
 def _name_absent_nodes(gossip: Facts, hosts: t.Container[str]) -> list[str]:

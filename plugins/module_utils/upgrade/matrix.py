@@ -92,12 +92,17 @@ def _seen(start: str, end: str, writes: int) -> str:
     return f"{start} -> {end} on three real nodes: {writes} acknowledged writes, none lost"
 
 
-def _rolls(end: str, *starts: str, guide: str = "", measured: t.Mapping[str, str] | None = None) -> tuple[Edge, ...]:
-    """From 20.x on every guide begins with a follower, and 22.10 and later cannot replicate to 21.10 and older."""
-    sources = (_GUIDE.format(guide or end),)
+def _build_rolling_edges(
+    *, to: str, starts: t.Sequence[str], guide: str = "", measured: t.Mapping[str, str] | None = None
+) -> tuple[Edge, ...]:
+    """Return the rolling hops from each series of ``starts`` to the series ``to``, with the leader last.
+
+    From 20.x on every guide begins with a follower, and 22.10 and later cannot replicate to 21.10 and older.
+    """
+    sources = (_GUIDE.format(guide or to),)
     return tuple(
-        Edge(series(each), series(end), MASTER_LAST, sources, measured=(measured or {}).get(each, ""))
-        for each in starts
+        Edge(series(start), series(to), MASTER_LAST, sources, measured=(measured or {}).get(start, ""))
+        for start in starts
     )
 
 
@@ -127,19 +132,25 @@ EDGES: tuple[Edge, ...] = (
     Edge(series("5.0"), series("20.6"), STOP_ALL, (_20_6,)),
     Edge(series("5.0"), series("20.10"), STOP_ALL, (_20_6,), measured=_seen("5.0.11", "20.10.6", 6615)),
     Edge(series("5.0"), series("22.10"), STOP_ALL, measured=_seen("5.0.11", "22.10.5", 6615)),
-    *_rolls("21.10", "20.10", guide="22.10"),
-    *_rolls("22.10", "20.10", "21.10", "22.6", measured={"20.10": _seen("20.10.6", "22.10.5", 9571)}),
-    *_rolls("23.10", "21.10", "22.10", "23.6", measured={"22.10": _seen("22.10.5", "23.10.6", 5557)}),
+    *_build_rolling_edges(to="21.10", starts=["20.10"], guide="22.10"),
+    *_build_rolling_edges(
+        to="22.10", starts=["20.10", "21.10", "22.6"], measured={"20.10": _seen("20.10.6", "22.10.5", 9571)}
+    ),
+    *_build_rolling_edges(
+        to="23.10", starts=["21.10", "22.10", "23.6"], measured={"22.10": _seen("22.10.5", "23.10.6", 5557)}
+    ),
     Edge(series("20.10"), series("23.10"), MASTER_LAST, measured=_seen("20.10.6", "23.10.6", 6480)),
-    *_rolls(
-        *("24.10", "21.10", "22.10", "23.10", "24.2", "24.6"),
+    *_build_rolling_edges(
+        to="24.10",
+        starts=["21.10", "22.10", "23.10", "24.2", "24.6"],
         measured={"22.10": _seen("22.10.5", "24.10.4", 3266), "23.10": _seen("23.10.6", "24.10.4", 10973)},
     ),
-    *_rolls("25.0", "22.10", "23.10", "24.10"),
-    *_rolls("25.1", "22.10", "23.10", "24.10", "25.0"),
-    *_rolls("26.0", "22.10", "23.10", "24.10", "25.0", "25.1"),
-    *_rolls(
-        *("26.1", "22.10", "23.10", "24.10", "25.0", "25.1"),
+    *_build_rolling_edges(to="25.0", starts=["22.10", "23.10", "24.10"]),
+    *_build_rolling_edges(to="25.1", starts=["22.10", "23.10", "24.10", "25.0"]),
+    *_build_rolling_edges(to="26.0", starts=["22.10", "23.10", "24.10", "25.0", "25.1"]),
+    *_build_rolling_edges(
+        to="26.1",
+        starts=["22.10", "23.10", "24.10", "25.0", "25.1"],
         measured={"22.10": _seen("22.10.5", "26.1.0", 2718), "24.10": _seen("24.10.4", "26.1.0", 6460)},
     ),
     Edge(series("26.0"), series("26.1"), MASTER_LAST, inferred="the guide of 26.1 names 25.1 and not 26.0"),

@@ -33,6 +33,13 @@ class Asked:
     to: str = ""  # upgrade_to, which belongs to playbook upgrade_plan
 
 
+class Reason(t.NamedTuple):
+    """A reason not to begin a hop, and its remedy."""
+
+    why: str
+    hint: str
+
+
 def check(gossip: ClusterFacts, plan: Plan, looks: t.Mapping[str, Facts], asked: Asked) -> dict[str, t.Any]:
     """``hop``: the next one, empty if there is none; ``lines``: the way; ``refusal``: why not, or empty."""
     # In a full stop any node may be silent: what is not well is refused, and all are stopped in any case.
@@ -51,69 +58,105 @@ def check(gossip: ClusterFacts, plan: Plan, looks: t.Mapping[str, Facts], asked:
 
 
 def refusal(gossip: ClusterFacts, plan: Plan, looks: t.Mapping[str, Facts], asked: Asked, way: Facts) -> str:
-    """The first reason not to begin, empty if there is none. ``way``: its ``hops``, and its ``problems``."""
-    found = left_out(plan, looks) or "\n".join(problem_lines(way["problems"]))
-    for why, hint in () if found else _reasons(gossip, plan, looks, asked, way["hops"]):
-        return f"Not upgraded: {why}. Nothing was changed. {hint}"
-    return found
+    """Return the first reason not to begin, or "". ``way``: the ``hops`` and the ``problems`` of the route."""
+    message = left_out(plan, looks) or "\n".join(problem_lines(way["problems"]))
+    if message:
+        return message
+    reason = next(_find_reasons(gossip, plan, looks, asked, way["hops"]), None)
+    if reason is None:
+        return ""
+    return f"Not upgraded: {reason.why}. Nothing was changed. {reason.hint}"
 
 
-def _reasons(
+def _find_reasons(
     gossip: ClusterFacts, plan: Plan, looks: t.Mapping[str, Facts], asked: Asked, hops: t.Sequence[Facts]
-) -> t.Iterator[tuple[str, str]]:
-    """Each with what to do."""
-    name, version = plan["cluster_name"], plan["version"]
-    if asked.to not in ("", version):
-        yield (
-            f"upgrade_to is {asked.to}, and only playbook eventstore.cluster.upgrade_plan reads it",
-            f"Set eventstore_version, which is {version}, to the wanted version",
-        )
+) -> t.Iterator[Reason]:
+    """Yield the reasons not to begin, in the order in which the operator is to remove them."""
+    yield from _check_target(plan, asked)
     if not hops:
         return
     hop = hops[0]
-    stops_all = hop["mode"] == STOP_ALL
+    yield from _check_single_change(plan, looks, hops)
+    if hop["mode"] != STOP_ALL:
+        yield from _certificates(gossip, plan)
+        yield from _check_quorum(gossip, plan)
+    elif asked.stop_all and not begun(looks):
+        yield from _check_health(gossip, plan, hop)
+    if not asked.check:
+        yield from _check_playbook(plan, hop, asked)
+        yield from _check_acceptance(plan, hop, asked)
+
+
+def _check_target(plan: Plan, asked: Asked) -> t.Iterator[Reason]:
+    if asked.to not in ("", plan["version"]):
+        yield Reason(
+            f"upgrade_to is {asked.to}, and only playbook eventstore.cluster.upgrade_plan reads it",
+            f"Set eventstore_version, which is {plan['version']}, to the wanted version",
+        )
+
+
+def _check_single_change(plan: Plan, looks: t.Mapping[str, Facts], hops: t.Sequence[Facts]) -> t.Iterator[Reason]:
+    """Refuse several hops in one run, and a change of TLS together with the version."""
+    hop = hops[0]
     if len(hops) > 1:
-        yield (
-            f"{version} is {len(hops)} hops away, and each is its own run",
+        yield Reason(
+            f"{plan['version']} is {len(hops)} hops away, and each is its own run",
             f"Set eventstore_version to {hop['to']} first, with its archive",
         )
     names = encryption.changing(plan, looks)
     if names and hop["from"] != hop["to"]:
-        yield (
+        yield Reason(
             f"eventstore_tls would change with the version, for {', '.join(names)}",
             f"Take one step after the other: first eventstore_tls, with -e eventstore_version={hop['from']}, or first "
             "the version",
         )
-    wrong = "\n".join(["", *problem_lines(gossip["problems"])])
-    if not stops_all:
-        yield from _certificates(gossip, plan)
-        if not gossip["has_quorum"]:
-            yield f"{name} has no quorum", f"See playbook eventstore.cluster.recover.{wrong}"
-    elif asked.stop_all and not begun(looks) and not gossip["healthy"]:
-        yield (
-            f"{name} is not healthy, and a full stop begins only when every node is seen to have every acknowledged "
-            "write",
+
+
+def _check_quorum(gossip: ClusterFacts, plan: Plan) -> t.Iterator[Reason]:
+    if not gossip["has_quorum"]:
+        hint = f"See playbook eventstore.cluster.recover.{_format_problems(gossip)}"
+        yield Reason(f"{plan['cluster_name']} has no quorum", hint)
+
+
+def _check_health(gossip: ClusterFacts, plan: Plan, hop: Facts) -> t.Iterator[Reason]:
+    if not gossip["healthy"]:
+        yield Reason(
+            f"{plan['cluster_name']} is not healthy, and a full stop begins only when every node is seen to have every "
+            "acknowledged write",
             "Put this right first; if the cluster was stopped: playbook eventstore.cluster.start with -e "
-            f"eventstore_version={hop['from']}.{wrong}",
+            f"eventstore_version={hop['from']}.{_format_problems(gossip)}",
         )
-    if asked.check:
-        return
+
+
+def _format_problems(gossip: ClusterFacts) -> str:
+    """Return the problems of the cluster, each after a line break."""
+    return "\n".join(["", *problem_lines(gossip["problems"])])
+
+
+def _check_playbook(plan: Plan, hop: Facts, asked: Asked) -> t.Iterator[Reason]:
+    """Refuse the wrong playbook for this hop, and a full stop without the cluster's name."""
+    name = plan["cluster_name"]
+    stops_all = hop["mode"] == STOP_ALL
     down = f"all nodes of {name} have to be stopped together, and no client can read or write until they run again"
     if stops_all and not asked.stop_all:
-        yield f"this hop cannot roll: {down}", "Run playbook eventstore.cluster.full_stop_upgrade"
+        yield Reason(f"this hop cannot roll: {down}", "Run playbook eventstore.cluster.full_stop_upgrade")
     if asked.stop_all and not stops_all:
-        yield "this hop can roll, so that clients can go on", "Run playbook eventstore.cluster.rolling_upgrade"
+        yield Reason("this hop can roll, so that clients can go on", "Run playbook eventstore.cluster.rolling_upgrade")
     if stops_all and asked.stop_cluster != name:
-        yield down, f"To stop the cluster on purpose, type its name: -e stop_cluster={name}"
-    if (hop["before"] or hop["one_way"]) and asked.accept != version:
-        yield (
+        yield Reason(down, f"To stop the cluster on purpose, type its name: -e stop_cluster={name}")
+
+
+def _check_acceptance(plan: Plan, hop: Facts, asked: Asked) -> t.Iterator[Reason]:
+    """Refuse a hop with preparations or irreversible changes until the operator has typed its version."""
+    if (hop["before"] or hop["one_way"]) and asked.accept != plan["version"]:
+        yield Reason(
             f"what has to be done before this hop ({len(hop['before'])}) and what cannot be undone after it "
             f"({len(hop['one_way'])}) is listed above",
-            f"When you have done and accepted that, run it again with -e upgrade_accept={version}",
+            f"When you have done and accepted that, run it again with -e upgrade_accept={plan['version']}",
         )
 
 
-def _certificates(gossip: ClusterFacts, plan: Plan) -> t.Iterator[tuple[str, str]]:
+def _certificates(gossip: ClusterFacts, plan: Plan) -> t.Iterator[Reason]:
     """A node of 24.2 or later would be alone among nodes that serve such certificates, regardless of the files.
 
     The files that the machines get are checked by es_certificates.
@@ -132,7 +175,7 @@ def _certificates(gossip: ClusterFacts, plan: Plan) -> t.Iterator[tuple[str, str
     found = [f"{name} (without {' and '.join(usages)})" for name, usages in missing.items() if usages]
     lacking = {each for usages in missing.values() for each in usages}
     if found:
-        yield (
+        yield Reason(
             f"nodes of {plan['version']} refuse other nodes whose certificate lacks a key usage, and these nodes serve "
             f"such a certificate now: {', '.join(found)}",
             f"{checks.remedy_of_usages(plan['version'], lacking)}. For new certificates, run playbook "

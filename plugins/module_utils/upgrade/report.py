@@ -8,7 +8,12 @@ import textwrap
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, UpgradeError, problem_lines
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    Problem,
+    ProblemFacts,
+    UpgradeError,
+    problem_lines,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import ADVICE
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts, MemberFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import join
@@ -48,29 +53,50 @@ def upgrade(
     nodes.
     """
     stopped, target = stopped or {}, read(target)
-    refused: dict[str, t.Any] = {"hops": [], "lines": []}
     planned = {endpoint["name"] for endpoint in plan["endpoints"]}
-    members = [each for each in gossip["members"] if each["name"] in planned or each["is_alive"]]
-    running = {member["name"]: member["es_version"] for member in members if member["es_version"]}
+    members = [member for member in gossip["members"] if member["name"] in planned or member["is_alive"]]
     silent = [member for member in members if not member["es_version"]]
     missing = [member for member in silent if member["host"] not in stopped]
     if missing or not members:
-        return {**refused, "problems": [_unknown(missing).facts(), *gossip["problems"]]}
+        return _refuse(_unknown(missing).facts(), *gossip["problems"])
     try:
-        for member in silent:
-            running[member["name"]] = _last(plan, member["name"], stopped[member["host"]])
-        unknown = [member for member in silent if not running[member["name"]]]
-        known = start or routes.oldest(filter(None, running.values()))
-        if unknown and not start and known in ("", str(Version.parse(target, where="upgrade_to"))):
-            return {**refused, "problems": [_unknown(unknown).facts()]}
-        running.update({member["name"]: known for member in unknown})
+        running = _find_versions(plan, members, stopped, start, target)
+        if isinstance(running, Problem):
+            return _refuse(running.facts())
         route = routes.plan_route(running, target, down=[member["name"] for member in silent], shortest=shortest)
     except UpgradeError as error:
-        return {**refused, "problems": [error.as_problem("no-upgrade").facts()]}
+        return _refuse(error.as_problem("no-upgrade").facts())
+    return _describe_route(route, members, gossip, plan)
+
+
+def _refuse(*problems: ProblemFacts) -> dict[str, t.Any]:
+    return {"hops": [], "lines": [], "problems": list(problems)}
+
+
+def _find_versions(
+    plan: Plan, members: t.Sequence[MemberFacts], stopped: t.Mapping[str, t.Mapping[str, str]], start: str, target: str
+) -> dict[str, str] | Problem:
+    """Return node -> the version that it runs or ran last, or the problem that some of them are not known."""
+    versions = {member["name"]: member["es_version"] for member in members if member["es_version"]}
+    silent = [member for member in members if not member["es_version"]]
+    for member in silent:
+        versions[member["name"]] = _last(plan, member["name"], stopped[member["host"]])
+    unknown = [member for member in silent if not versions[member["name"]]]
+    assumed = start or routes.oldest(filter(None, versions.values()))
+    if unknown and not start and assumed in ("", str(Version.parse(target, where="upgrade_to"))):
+        return _unknown(unknown)
+    return versions | {member["name"]: assumed for member in unknown}
+
+
+def _describe_route(
+    route: routes.Route, members: t.Sequence[MemberFacts], gossip: ClusterFacts, plan: Plan
+) -> dict[str, t.Any]:
     hops = [_hop_facts(hop, plan) for hop in route.hops]
-    lines = [*_head(route, members, gossip, plan), *_body(route, hops, plan)] if hops else []
-    done = f"{plan['cluster_name']} runs {route.target} on every node; there is nothing to do"
-    return {"hops": hops, "lines": lines or [done], "problems": []}
+    if hops:
+        lines = [*_head(route, members, gossip, plan), *_body(route, hops, plan)]
+    else:
+        lines = [f"{plan['cluster_name']} runs {route.target} on every node; there is nothing to do"]
+    return {"hops": hops, "lines": lines, "problems": []}
 
 
 def _last(plan: Plan, name: str, versions: t.Mapping[str, str]) -> str:
@@ -92,12 +118,18 @@ def _unknown(silent: t.Sequence[MemberFacts]) -> Problem:
     return Problem("unknown-version", text, hint)
 
 
+def _is_relevant(crossing: matrix.Crossing, plan: Plan) -> bool:
+    """Tell whether a crossing concerns the planned cluster."""
+    if crossing.windows and not any(machine["platform"] == "windows" for machine in plan["hosts"].values()):
+        return False
+    # A plan without managers may be of a version that has none; the version that runs before it may have some.
+    if crossing.managers and plan["mode"] != "managers" and server_traits.traits(plan["version"]).managers:
+        return False
+    return plan["cluster_size"] > 1 or not crossing.clusters
+
+
 def _hop_facts(hop: routes.Hop, plan: Plan) -> dict[str, t.Any]:
-    windows = any(machine["platform"] == "windows" for machine in plan["hosts"].values())
-    # A plan without managers may be of a version that has none; what runs before it may have some.
-    managers = plan["mode"] == "managers" or not server_traits.traits(plan["version"]).managers
-    passed = [each for each in hop.crossings if (windows or not each.windows) and (managers or not each.managers)]
-    passed = [crossing for crossing in passed if plan["cluster_size"] > 1 or not crossing.clusters]
+    passed = [crossing for crossing in hop.crossings if _is_relevant(crossing, plan)]
     return {
         "from": str(hop.start),
         "to": str(hop.end),
@@ -174,7 +206,9 @@ def hop_lines(hop: HopFacts, plan: Plan) -> t.Iterator[str]:
     told = []
     for step in hop["before"]:
         told.append(("before", step))
-        for server, node in planned_servers(plan["hosts"]) if step == matrix.BACK_UP_INDEX else ():
+        if step != matrix.BACK_UP_INDEX:
+            continue
+        for server, node in planned_servers(plan["hosts"]):
             if server.label in hop["nodes"]:
                 index = node["options"].get("Index") or join(node["options"]["Db"], "index")
                 told.append(("", f"{server.host}: {index}"))

@@ -25,14 +25,8 @@ def status(
     """
     versions = {each["name"]: each["es_version"] for each in gossip["members"] if each["es_version"]}
     running = [name for name, version in versions.items() if is_release(version, plan["version"])]
-    old = [name for name in versions if name not in running] if hop and hop["mode"] == STOP_ALL else []
     problems = [f"{host}: {why}" for host, why in failures.items()]
-    missing = [host for host in plan["hosts"] if host not in looks]
-    if missing:
-        problems.append(f"{', '.join(missing)} cannot be reached, so the running version is not known")
-    if old:
-        who = ", ".join(f"{name} ({versions[name]})" for name in old)
-        problems.append(f"{who} runs; it cannot form one cluster with nodes of {plan['version']}")
+    problems += _check_machines(plan, hop, looks, versions)
     machines = [f"{host} {_where(looks.get(host), failures.get(host))}" for host in plan["hosts"]]
     upgrading = list(dict.fromkeys(name.partition("/")[0] for name in hop.get("nodes", ())))
     others = [host for host in plan["hosts"] if host not in upgrading]
@@ -46,6 +40,19 @@ def status(
         "begun": begun(looks),
         "left_out": left_out(plan, looks),
     }
+
+
+def _check_machines(
+    plan: Plan, hop: Facts, looks: t.Mapping[str, Facts], versions: t.Mapping[str, str]
+) -> t.Iterator[str]:
+    """Report unreachable machines, and in a full stop the nodes that still run another version than the planned one."""
+    missing = [host for host in plan["hosts"] if host not in looks]
+    if missing:
+        yield f"{', '.join(missing)} cannot be reached, so the running version is not known"
+    if hop and hop["mode"] == STOP_ALL:
+        old = [f"{name} ({version})" for name, version in versions.items() if not is_release(version, plan["version"])]
+        if old:
+            yield f"{', '.join(old)} runs; it cannot form one cluster with nodes of {plan['version']}"
 
 
 def stopped(looks: t.Mapping[str, Facts]) -> list[str]:
