@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""All machines of a play together: whether it may change something on any of them."""
+"""Check all machines of a play together, and decide whether the play may change any of them."""
 
 from __future__ import annotations
 
@@ -18,12 +18,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.versions import
 Facts = t.Mapping[str, t.Any]
 Problems = list[ProblemFacts]
 
-# What counts also before a start with the files that are there: no playbook begins a new database beside the old one.
+# The problems that also forbid a start with the existing files: no playbook begins a new database beside the old one.
 BEFORE_A_START = (versions.OTHER_VERSION, "packaged-data")
 
 
 def looks_of(hosts: t.Iterable[str], hostvars: t.Mapping[str, t.Mapping[str, t.Any]]) -> dict[str, t.Any]:
-    """What preflight has seen on each machine that it has reached."""
+    """Return the result of es_preflight for each machine that it has reached."""
     return {str(host): hostvars[host]["preflight_look"] for host in hosts if "preflight_look" in hostvars[host]}
 
 
@@ -37,7 +37,7 @@ def problems(
     only_version: bool = False,
     sizes_change: bool = False,
 ) -> Problems:
-    """Why nothing may be changed. ``looks``: machine -> the result of es_preflight, or of a skipped task.
+    """Return the problems that forbid any change. ``looks``: machine -> result of es_preflight, or of a skipped task.
 
     ``last_version``: typed by the operator, the nodes may have run it last. ``other_version``: they may run any, with
     TLS or not, as in an upgrade. ``only_version``: before a start with the files that are there, only versions, sizes
@@ -61,7 +61,7 @@ def _collect_problems(looks: t.Mapping[str, Facts], *, is_upgrade: bool) -> Prob
     """Return the problems that es_preflight has found on the machines."""
     found: Problems = []
     for look in looks.values():
-        found += _own_problems(look)
+        found += _select_own_problems(look)
     for look in looks.values():
         # A machine that was not checked need not be reached by the others: with --limit it may be switched off.
         found += (peer for peer in look.get("unreached_peers", []) if peer["host"] in looks)
@@ -81,20 +81,22 @@ def _check_sizes(gossip: Facts, plan: Plan, looks: t.Mapping[str, Facts], *, wri
     return list(sizes.change_problems(plan, nodes))
 
 
-def _own_problems(look: Facts) -> Problems:
-    """Without missing software where another service runs the node: playbook take_over brings it."""
+def _select_own_problems(look: Facts) -> Problems:
+    """Return a machine's problems, except missing software if another service runs the node: take_over copies it."""
     codes = {problem["code"] for problem in look["problems"]}
     is_others = look.get("others") and codes & {"port-taken", "packaged-data"}
     return [problem for problem in look["problems"] if not is_others or problem["code"] != "no-software"]
 
 
 def version_problems(gossip: Facts, plan: Plan, *, started: bool = False) -> Problems:
-    """Nodes that run another version than the plan's: a crash would start them in it, in no order of an upgrade.
+    """Refuse nodes that run another version than planned: a crash would start them in it, outside any upgrade.
 
     ``started``: this play has started them from the plan's directories.
     """
     version = plan["version"]
-    others = [each for each in gossip["members"] if each["es_version"] and not is_release(each["es_version"], version)]
+    others = [
+        member for member in gossip["members"] if member["es_version"] and not is_release(member["es_version"], version)
+    ]
     if not others:
         return []
     homes = ", ".join(dict.fromkeys(machine["software"]["home"] for machine in plan["hosts"].values()))
@@ -106,32 +108,32 @@ def version_problems(gossip: Facts, plan: Plan, *, started: bool = False) -> Pro
         else "Nothing was changed. To upgrade, run playbook eventstore.cluster.rolling_upgrade. To leave the version as"
         " it is, set eventstore_version to it"
     )
-    running = ", ".join(f"{each['name']} runs {each['es_version']}" for each in others)
+    running = ", ".join(f"{member['name']} runs {member['es_version']}" for member in others)
     text = f"eventstore_version is {version}, but {running}"
     return [Problem(versions.OTHER_VERSION, text, hint).facts()]
 
 
 def reboots(times: t.Mapping[str, str]) -> dict[str, list[str]]:
-    """Advice to machines that reboot by themselves less than an hour apart. ``times``: machine -> ``02:00`` or ``now``.
+    """Warn of machines that reboot by themselves less than an hour apart. ``times``: machine -> ``02:00`` or ``now``.
 
     ``now`` is after the updates, which Debian and Ubuntu begin between 6 and 7 o'clock (apt-daily-upgrade.timer).
     """
-    minutes = {host: _minutes(time) for host, time in times.items() if time}
+    minutes = {host: _parse_minutes(time) for host, time in times.items() if time}
     near = [
         host
         for host, at in minutes.items()
         if any(host != other and (at - its + 59) % (24 * 60) < 2 * 59 + 1 for other, its in minutes.items())
     ]
-    said = ", ".join(sorted({times[host] for host in near}))
+    shown = ", ".join(sorted({times[host] for host in near}))
     advice = (
-        f"automatic reboots less than an hour apart ({said}), with which they would be down together. Set "
+        f"automatic reboots less than an hour apart ({shown}), with which they would be down together. Set "
         "Automatic-Reboot of unattended-upgrades to false, or reboot of dnf-automatic to never, and run playbook "
         "eventstore.cluster.patch"
     )
     return {host: [advice] for host in near}
 
 
-def _minutes(time: str) -> int:
+def _parse_minutes(time: str) -> int:
     found = re.fullmatch(r"(\d+):(\d+)", time)
     return int(found[1]) * 60 + int(found[2]) if found else 6 * 60 + 30
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""What nodes from 20.6 on, which are programs of .NET, need of their machine. Looks only.
+"""Check what nodes from 20.6 on, which are .NET programs, need of their machine. Nothing is changed.
 
 Without it they do not start, or are silent, and their own message does not name the reason.
 """
@@ -31,43 +31,43 @@ LEAST_FILES = 512
 
 
 def problems(machine: InspectedMachine, last_versions: t.Mapping[str, str]) -> Problems:
-    """None for nodes up to 5.x. ``last_versions``: service -> the version that it ran last."""
+    """Yield the problems of a machine; none for nodes up to 5.x. ``last_versions``: service -> its last version."""
     if server_traits.traits(version(machine)).managers:
         return
-    yield from _closed_directories(machine)
-    yield from _inherited(machine)
+    yield from _check_directories(machine)
+    yield from _check_inherited_variables(machine)
     yield from keyed.other_options(option_set("database", version(machine)), machine["software"]["home"])
     if version(machine) not in last_versions.values():  # that one has started here before
-        yield from _files(machine)
-        yield from _home(machine)
+        yield from _check_file_limit(machine)
+        yield from _check_home(machine)
 
 
 def version(machine: InspectedMachine) -> str:
-    """The planned one."""
+    """Return the planned version of a machine."""
     return os.path.basename(machine["software"]["home"])
 
 
 def home_for(machine: InspectedMachine) -> str:
-    """The home of an account that is made: its services can write there, as those of a later version may need to."""
+    """Return the home for a new account: its services can write there, as those of a later version may need to."""
     return str(machine["nodes"][0]["log"])
 
 
 def account(machine: InspectedMachine) -> pwd.struct_passwd | None:
-    """That of the services, if it exists already."""
+    """Return the account of the services, if it exists already."""
     with contextlib.suppress(KeyError):
         return pwd.getpwnam(machine["user"]) if machine["user"] else None
     return None
 
 
-def _closed_directories(machine: InspectedMachine) -> Problems:
-    """Directories that the services' account does not get to: a node that cannot write its log says nothing."""
+def _check_directories(machine: InspectedMachine) -> Problems:
+    """Refuse directories that the services' account cannot enter: a node that cannot write its log says nothing."""
     if os.geteuid() != 0 or not machine["user"]:
         return
-    found = account(machine)
-    groups = os.getgrouplist(found.pw_name, found.pw_gid) if found else []
+    user = account(machine)
+    groups = os.getgrouplist(user.pw_name, user.pw_gid) if user else []
     for path in machine["directories"]:
         above = filter(os.path.isdir, map(str, reversed(Path(path).parents)))
-        closed = next((each for each in above if not _may_enter(each, found, groups)), None)
+        closed = next((parent for parent in above if not _may_enter(parent, user, groups)), None)
         if closed:
             yield Problem(
                 "closed-directory",
@@ -85,7 +85,7 @@ def _may_enter(directory: str, account: pwd.struct_passwd | None, groups: t.Cont
     return uid == 0 or bool(status.st_mode & bit)
 
 
-def _files(machine: InspectedMachine) -> Problems:
+def _check_file_limit(machine: InspectedMachine) -> Problems:
     files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     if not systemd.runs(machine["provider"]) and files != resource.RLIM_INFINITY and files < LEAST_FILES:
         yield Problem(
@@ -95,10 +95,10 @@ def _files(machine: InspectedMachine) -> Problems:
         )
 
 
-def _home(machine: InspectedMachine) -> Problems:
-    found = account(machine)
-    if found and server_traits.traits(version(machine)).lock_in_home and not _is_writable(machine, found):
-        name, home = found.pw_name, found.pw_dir
+def _check_home(machine: InspectedMachine) -> Problems:
+    user = account(machine)
+    if user and server_traits.traits(version(machine)).lock_in_home and not _is_writable(machine, user):
+        name, home = user.pw_name, user.pw_dir
         yield Problem(
             "no-home",
             f"the home of {name}, {home}, is no directory to which its services can write, and .NET keeps the lock of "
@@ -109,15 +109,15 @@ def _home(machine: InspectedMachine) -> Problems:
 
 
 def _is_writable(machine: InspectedMachine, account: pwd.struct_passwd) -> bool:
-    """Whether the services can write to the account's home."""
+    """Tell whether the services can write to the account's home."""
     home = account.pw_dir
     if any(is_within(home, directory) for directory in machine["directories"]) or accounts.open_home(account.pw_name):
         return True
     return not systemd.runs(machine["provider"]) and os.path.isdir(home) and os.stat(home).st_uid == account.pw_uid
 
 
-def _inherited(machine: InspectedMachine) -> Problems:
-    """Variables that systemd gives to every service: from 21.6 on a node ends with one that it does not know."""
+def _check_inherited_variables(machine: InspectedMachine) -> Problems:
+    """Refuse variables that systemd gives to every service: from 21.6 on a node exits if it does not know one."""
     traits = server_traits.traits(version(machine))
     if traits.reader == server_traits.RAGS or not systemd.runs(machine["provider"]) or not systemd.BOOTED.is_dir():
         return
@@ -125,7 +125,7 @@ def _inherited(machine: InspectedMachine) -> Problems:
         if name.upper().startswith(traits.prefixes):
             yield Problem(
                 "inherited-variable",
-                f"systemd gives {name} to every service, and a node takes each such variable for an option",
+                f"systemd gives {name} to every service, and a node reads each such variable as an option",
                 f"sudo systemctl unset-environment {name}, and remove it from DefaultEnvironment in "
                 "/etc/systemd/system.conf",
             )

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Whether the servers of a machine can listen there, reach the others, and find them by the cluster's DNS name."""
+"""Check that the servers of a machine can listen there, reach the others, and find them by the cluster's DNS name."""
 
 from __future__ import annotations
 
@@ -25,11 +25,12 @@ Addresses = t.Mapping[str, t.Union[str, names.Unresolved]]
 CONNECT_TIMEOUT_S = 2.5
 MAX_THREADS = 64
 CONNECTED, REFUSED = "", "refused"
-# Below this port a server needs a right that no service gets.
+# Below this port a server needs a capability that no service gets.
 UNPRIVILEGED = Path("/proc/sys/net/ipv4/ip_unprivileged_port_start")
 
 
 def listening_problems(machine: InspectedMachine) -> t.Iterator[Problem]:
+    """Yield the reasons why the planned servers could not listen on their addresses and ports."""
     endpoints = [Endpoint.parse(text) for service in servers(machine) for text in service["listen"]]
     refusals = {endpoint: procfs.refusal(endpoint) for endpoint in endpoints}
     yield from _check_addresses(refusals)
@@ -61,7 +62,9 @@ def _check_permissions(machine: InspectedMachine, refusals: t.Mapping[Endpoint, 
 
 def _check_taken_ports(machine: InspectedMachine, refusals: t.Mapping[Endpoint, int]) -> t.Iterator[Problem]:
     taken = [endpoint for endpoint, error in refusals.items() if error == errno.EADDRINUSE]
-    held = grouped((_holder(machine, pid), str(endpoint)) for endpoint, pid in zip(taken, procfs.holders(taken)))
+    held = grouped(
+        (_describe_holder(machine, pid), str(endpoint)) for endpoint, pid in zip(taken, procfs.holders(taken))
+    )
     for (holder, hint), ports in held.items():
         if holder:
             yield Problem("port-taken", f"{holder} already listens on {', '.join(ports)}", hint)
@@ -77,8 +80,8 @@ def has_other_node(machine: InspectedMachine) -> bool:
     return False
 
 
-def _holder(machine: InspectedMachine, pid: int | None) -> tuple[str, str]:
-    """Which other program listens there, and what to do; empty if one of the planned services does."""
+def _describe_holder(machine: InspectedMachine, pid: int | None) -> tuple[str, str]:
+    """Return the program that holds a port, and the remedy; both are "" if it is one of the planned services."""
     if pid is None:
         return procfs.describe(pid), "Run the playbook with --become, which sees whether it is one of the services"
     if _is_ours(machine, procfs.command_line(pid)):
@@ -87,14 +90,14 @@ def _holder(machine: InspectedMachine, pid: int | None) -> tuple[str, str]:
 
 
 def _is_ours(machine: InspectedMachine, command: t.Sequence[str]) -> bool:
-    """Whether a process uses a planned configuration file, or a program below ``software.root``, of any version."""
+    """Tell whether a process uses a planned configuration file, or a program of any version in ``software.root``."""
     configs = {service["config"] for service in servers(machine)}
     root = machine["software"]["root"].rstrip("/") + "/"
     return any(word.partition("=")[2] in configs or word in configs or word.startswith(root) for word in command)
 
 
 def dns_problems(machine: InspectedMachine, resolve: t.Callable[..., t.Sequence[str]]) -> t.Iterator[Problem]:
-    """``resolve``: asks for the addresses of a name, as the function of that name does."""
+    """Compare the records of the cluster's DNS name with the plan. ``resolve`` returns the addresses of a name."""
     dns = machine["dns"]
     if not dns:
         return
@@ -118,18 +121,18 @@ def dns_problems(machine: InspectedMachine, resolve: t.Callable[..., t.Sequence[
         )
 
 
-def _peers(machine: InspectedMachine) -> dict[Endpoint, str]:
-    """Where the other machines must be reached, from 20.6 on perhaps by name, and which machine that is."""
+def _map_peers(machine: InspectedMachine) -> dict[Endpoint, str]:
+    """Map each endpoint of the other machines, from 20.6 on perhaps a name, to its machine."""
     return {Endpoint.parse(text, names=True): host for host, reached in machine["peers"].items() for text in reached}
 
 
 def resolved(machine: InspectedMachine) -> Addresses:
-    """The addresses of those that are given by name."""
-    return names.addresses({each.host for each in _peers(machine)}, CONNECT_TIMEOUT_S)
+    """Resolve the names by which the other machines are reached."""
+    return names.addresses({endpoint.host for endpoint in _map_peers(machine)}, CONNECT_TIMEOUT_S)
 
 
 def unresolved(machine: InspectedMachine, resolved: Addresses) -> t.Iterator[Problem]:
-    whose = {endpoint.host: host for endpoint, host in _peers(machine).items()}
+    whose = {endpoint.host: host for endpoint, host in _map_peers(machine).items()}
     for name, host in whose.items():
         found = resolved[name]
         if isinstance(found, names.Unresolved):
@@ -142,26 +145,26 @@ def unresolved(machine: InspectedMachine, resolved: Addresses) -> t.Iterator[Pro
 
 
 def unreachable(machine: InspectedMachine, resolved: Addresses, *, runs: bool) -> t.Iterator[dict[str, t.Any]]:
-    """Problems with a ``host`` that cannot be reached. A refusal, too, comes from it: no one need listen there yet.
+    """Yield a problem for each ``host`` that cannot be reached. A refused connection is none: no one need listen yet.
 
     A node warns of a broken network, with a stack trace, where someone connects to its port for replication and says
     nothing. So that port is left out between machines whose nodes run, of which gossip tells more (``runs``: here).
     """
-    whose, left_out = _peers(machine), _replication_ports(machine) if runs else set()
+    whose, left_out = _map_peers(machine), _list_replication_ports(machine) if runs else set()
     there = {
         endpoint: Endpoint(ip, endpoint.port) for endpoint in whose if isinstance(ip := resolved[endpoint.host], str)
     }
     reasons_at = _connect(address for address in there.values() if address.port not in left_out)
     running = {whose[endpoint] for endpoint, address in there.items() if reasons_at.get(address) == CONNECTED}
-    others = [address for each, address in there.items() if address not in reasons_at and whose[each] not in running]
+    others = [address for peer, address in there.items() if address not in reasons_at and whose[peer] not in running]
     reasons_at.update(_connect(others))
     failed = grouped(
         (whose[endpoint], (str(endpoint), reasons_at[address]))
         for endpoint, address in there.items()
         if reasons_at.get(address, CONNECTED) not in (CONNECTED, REFUSED)
     )
-    for host, found in failed.items():
-        places, reasons = zip(*found)
+    for host, failures in failed.items():
+        places, reasons = zip(*failures)
         why = " and ".join(dict.fromkeys(reasons))
         problem = Problem(
             "peer-unreachable",
@@ -172,21 +175,23 @@ def unreachable(machine: InspectedMachine, resolved: Addresses, *, runs: bool) -
         yield {"host": host, **problem.facts()}
 
 
-def _replication_ports(machine: InspectedMachine) -> set[int]:
-    """Of the nodes here, which the other machines have too unless an operator has given them others."""
-    options = [node["options"] for node in machine["nodes"]]
-    names = {name for each in options for name in {*addresses.between_nodes(each)} - {*addresses.http_ports(each)}}
-    return {int(each[name]) for each in options for name in names if each.get(name)}
+def _list_replication_ports(machine: InspectedMachine) -> set[int]:
+    """Return the replication ports of the nodes here, which the other machines use too unless configured otherwise."""
+    nodes = [node["options"] for node in machine["nodes"]]
+    names = {
+        name for options in nodes for name in {*addresses.between_nodes(options)} - {*addresses.http_ports(options)}
+    }
+    return {int(options[name]) for options in nodes for name in names if options.get(name)}
 
 
 def _connect(endpoints: t.Iterable[Endpoint]) -> dict[Endpoint, str]:
     """Connect to all at once: endpoint -> CONNECTED, REFUSED by the machine itself, or why there was no answer."""
     wanted = list(endpoints)
     with futures.ThreadPoolExecutor(MAX_THREADS) as pool:
-        return dict(zip(wanted, pool.map(_try, wanted)))
+        return dict(zip(wanted, pool.map(_try_to_connect, wanted)))
 
 
-def _try(endpoint: Endpoint) -> str:
+def _try_to_connect(endpoint: Endpoint) -> str:
     try:
         socket.create_connection(endpoint, CONNECT_TIMEOUT_S).close()
     except ConnectionRefusedError:

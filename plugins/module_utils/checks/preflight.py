@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Whether one machine can run its part of the plan. Looks only: nothing is written, started or stopped."""
+"""Check that one machine can run its part of the plan. Nothing is written, started or stopped."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ Problems = t.Iterator[Problem]
 SOFTWARE_BYTES = space.CHUNK_BYTES
 # KurrentDB#1405: a production cluster went down at the usual limit of 1024.
 FEW_FILES = 4096
-# What lies next to the data and is no node's: left by mkfs, or by this collection for root alone.
+# Entries next to the data that belong to no node: left by mkfs, or by this collection for root alone.
 _NOT_THE_NODES = ("lost+found", database.COPY, database.ASIDE)
 
 
@@ -62,31 +62,31 @@ def inspect(machine: InspectedMachine, *, controller_time: float | None = None) 
         )
     resolved = peers.resolved(machine)
     running = {service["config"]: process_tree.with_config([service["config"]]) for service in servers(machine)}
-    installed = os.access(_executable(machine), os.X_OK) and os.path.isfile(_executable(machine))
-    absent_user, absent_group = _absent_accounts(machine)
+    installed = os.access(_locate_executable(machine), os.X_OK) and os.path.isfile(_locate_executable(machine))
+    absent_user, absent_group = _find_absent_accounts(machine)
     last_versions = last_version.last_versions(machine)
-    account = list(_account(machine, absent_user, absent_group))
-    tight, nodes = list(_tight_disks(machine)), list(inspect_nodes(machine))
+    account = list(_check_account(machine, absent_user, absent_group))
+    tight, nodes = list(_find_tight_disks(machine)), list(inspect_nodes(machine))
     problems = [
-        *_clock(machine, now, controller_time),
-        *_provider(machine),
+        *_check_clock(machine, now, controller_time),
+        *_check_provider(machine),
         *_find_misread_paths(machine),
         *account,
-        *_foreign_data(machine),
-        *_software(machine, installed=installed),
+        *_check_ownership(machine),
+        *_check_software(machine, installed=installed),
         *peers.listening_problems(machine),
-        *([] if account else _directories(machine)),  # root can write to all of them
+        *([] if account else _check_directories(machine)),  # root can write to all of them
         *dotnet.problems(machine, last_versions),
-        *_space(machine, installed=installed),
-        *_files(machine),
+        *_check_space(machine, installed=installed),
+        *_check_files(machine),
         *peers.dns_problems(machine, peers.resolve),
         *peers.unresolved(machine, resolved),
-        *_last_version(machine, last_versions),
-        *([] if machine.get("start_empty") else [*_data(machine), *planned.problems(machine)]),
+        *_check_last_version(machine, last_versions),
+        *([] if machine.get("start_empty") else [*_check_data(machine), *planned.problems(machine)]),
     ]
     return {
         "problems": [problem.facts() for problem in problems],
-        "notes": [*map(space_note, tight), *_notes(machine)],
+        "notes": [*map(space_note, tight), *_collect_notes(machine)],
         "full_disks": [problem.facts() for problem in tight if problem.code == space.FULL],
         "unreached_peers": list(peers.unreachable(machine, resolved, runs=any(node["running"] for node in nodes))),
         "absent_user": absent_user,
@@ -101,18 +101,18 @@ def inspect(machine: InspectedMachine, *, controller_time: float | None = None) 
         "nodes": nodes,
         "others": planned.of_nodes(machine),
         "has_other_node": any(problem.code == "port-taken" for problem in problems) and peers.has_other_node(machine),
-        "stop_all_needed": _changes_together(machine, running),
+        "stop_all_needed": _find_cluster_wide_changes(machine, running),
         "last_versions": last_versions,
         "full_stop_mark": str(last_version.full_stop_mark(machine)),
         "full_stop_begun": last_version.full_stop_mark(machine).is_file(),
     }
 
 
-def _executable(machine: InspectedMachine) -> str:
+def _locate_executable(machine: InspectedMachine) -> str:
     return os.path.join(machine["software"]["home"], machine["software"]["executable"])
 
 
-def _clock(machine: InspectedMachine, now: float, controller_time: float | None) -> Problems:
+def _check_clock(machine: InspectedMachine, now: float, controller_time: float | None) -> Problems:
     skew = now - controller_time if controller_time is not None else 0.0
     option = option_set("database", dotnet.version(machine)).find("GossipAllowedDifferenceMs")
     allowed_s = t.cast("t.Any", option).default // 1000
@@ -125,7 +125,7 @@ def _clock(machine: InspectedMachine, now: float, controller_time: float | None)
         )
 
 
-def _provider(machine: InspectedMachine) -> Problems:
+def _check_provider(machine: InspectedMachine) -> Problems:
     if machine["provider"] == "systemd" and not systemd.BOOTED.is_dir():
         yield Problem(
             "no-systemd",
@@ -147,13 +147,13 @@ def _find_misread_paths(machine: InspectedMachine) -> Problems:
         if os.path.expandvars(path) != path:
             text = f"Ansible would read the directory {path} as {os.path.expandvars(path)}, and the server as it is"
             yield Problem("path-misread", text, "Plan a directory without a $ in its name")
-    problem = systemd.find_path_problem(_executable(machine)) if systemd.runs(machine["provider"]) else ""
+    problem = systemd.find_path_problem(_locate_executable(machine)) if systemd.runs(machine["provider"]) else ""
     if problem and not machine["manager"]:
         yield Problem("path-misread", problem, "Set eventstore_root to a directory without this character")
 
 
-def _absent_accounts(machine: InspectedMachine) -> tuple[str | None, str | None]:
-    """The user and the group that have to be created before services can run under them; None: not needed."""
+def _find_absent_accounts(machine: InspectedMachine) -> tuple[str | None, str | None]:
+    """Return the user and the group that have to be created for the services; None for one that is not needed."""
     if not servers(machine):  # it leaves the cluster
         return None, None
     absent_user = None if dotnet.account(machine) else machine["user"]
@@ -163,7 +163,7 @@ def _absent_accounts(machine: InspectedMachine) -> tuple[str | None, str | None]
     return absent_user, group
 
 
-def _account(machine: InspectedMachine, absent_user: str | None, absent_group: str | None) -> Problems:
+def _check_account(machine: InspectedMachine, absent_user: str | None, absent_group: str | None) -> Problems:
     if os.geteuid() == 0:
         return
     user = machine["user"]
@@ -174,7 +174,7 @@ def _account(machine: InspectedMachine, absent_user: str | None, absent_group: s
             f"{accounts.own().pw_name} cannot create it",
             "Run the playbook with --become, or set eventstore_user and eventstore_group to existing ones",
         )
-    elif user and _uid(machine) != os.geteuid():
+    elif user and _find_uid(machine) != os.geteuid():
         yield Problem(
             "not-root",
             f"services of {user} cannot be started by the account {accounts.own().pw_name}",
@@ -182,26 +182,26 @@ def _account(machine: InspectedMachine, absent_user: str | None, absent_group: s
         )
 
 
-def _uid(machine: InspectedMachine) -> int | None:
+def _find_uid(machine: InspectedMachine) -> int | None:
     account = dotnet.account(machine)
     return account.pw_uid if account else None
 
 
-def _foreign_data(machine: InspectedMachine) -> Problems:
-    """Files that the services could not write, because another account owns them."""
+def _check_ownership(machine: InspectedMachine) -> Problems:
+    """Refuse files that the services could not write, because another account owns them."""
     user = machine["user"]
     if not user:
         return
-    uid = _uid(machine)
+    uid = _find_uid(machine)
     data = {path for node in machine["nodes"] for path in node["data"]}
     for directory in dict.fromkeys(path for service in servers(machine) for path in service["directories"]):
-        names = [name for name in _names(directory) if not name.startswith(_NOT_THE_NODES)]
+        names = [name for name in _list_directory(directory) if not name.startswith(_NOT_THE_NODES)]
         if names and directory in data and os.stat(directory).st_uid == uid:  # what else lies there disturbs no node
             names = [name for name in names if _is_the_nodes(name)]
-        yield from _foreign(directory, names, machine, uid)
+        yield from _report_foreign_files(directory, names, machine, uid)
     if machine["manager"]:  # in run_dir the manager owns only its state file; the provider owns the other files
         directory = os.path.join(machine["run_dir"], machine["manager"]["service"])
-        yield from _foreign(directory, _names(directory), machine, uid)
+        yield from _report_foreign_files(directory, _list_directory(directory), machine, uid)
 
 
 def _is_the_nodes(name: str) -> bool:
@@ -209,14 +209,16 @@ def _is_the_nodes(name: str) -> bool:
     return database.is_known_directory(name) or any(pattern.fullmatch(name) for pattern in files)
 
 
-def _names(directory: str) -> list[str]:
+def _list_directory(directory: str) -> list[str]:
     try:
         return sorted(os.listdir(directory))
-    except OSError:  # not there, or no directory: _directories tells
+    except OSError:  # not there, or no directory: _check_directories tells
         return []
 
 
-def _foreign(directory: str, names: t.Sequence[str], machine: InspectedMachine, uid: int | None) -> Problems:
+def _report_foreign_files(
+    directory: str, names: t.Sequence[str], machine: InspectedMachine, uid: int | None
+) -> Problems:
     foreign = []
     for path in (os.path.join(directory, name) for name in names):
         with contextlib.suppress(FileNotFoundError):  # a running node has its own going and coming
@@ -234,34 +236,34 @@ def _foreign(directory: str, names: t.Sequence[str], machine: InspectedMachine, 
     yield Problem("foreign-data", f"{path} {belong} to {name}, but eventstore_user is {user}", hint)
 
 
-def _software(machine: InspectedMachine, *, installed: bool) -> Problems:
+def _check_software(machine: InspectedMachine, *, installed: bool) -> Problems:
     software = machine["software"]
     if not installed and software["package"] and not vendor.program():
         yield Problem(
             "no-repositories",
             "eventstore_archive is package, and this machine has neither apt-get nor dnf",
-            "Give the vendor's Debian package as a file or an address: it is unpacked on any distribution",
+            "Set eventstore_archive to the path or URL of the vendor's Debian package: it works on any distribution",
         )
     if not installed and not software["archive"] and not software["package"]:
         yield Problem(
             "no-software",
-            f"the program {_executable(machine)} does not exist, and eventstore_archive is not set",
+            f"the program {_locate_executable(machine)} does not exist, and eventstore_archive is not set",
             "Set eventstore_archive and eventstore_archive_checksum, or install the software there",
         )
 
 
-def _existing(path: str) -> str:
-    """The path, or the nearest directory above it that is there."""
+def _find_existing(path: str) -> str:
+    """Return the path, or the nearest directory above it that exists."""
     while not os.path.lexists(path) and os.path.dirname(path) != path:
         path = os.path.dirname(path)
     return path
 
 
-def _directories(machine: InspectedMachine) -> Problems:
+def _check_directories(machine: InspectedMachine) -> Problems:
     for path in dict.fromkeys(
         [machine["software"]["root"], machine["config_dir"], *machine["directories"], machine["run_dir"]]
     ):
-        existing = _existing(path)
+        existing = _find_existing(path)
         if not os.path.isdir(existing):
             yield Problem(
                 "not-a-directory",
@@ -272,7 +274,7 @@ def _directories(machine: InspectedMachine) -> Problems:
             yield Problem(
                 "read-only",
                 f"{existing} is mounted read-only",
-                "Look into dmesg: the kernel mounts a disk so after errors. Repair the disk, and mount it again",
+                "Check dmesg: the kernel remounts a disk read-only after errors. Repair the disk, and mount it again",
             )
         elif not os.access(existing, os.W_OK | os.X_OK):
             what = "write to" if existing == path else f"make {path} in"
@@ -283,8 +285,8 @@ def _directories(machine: InspectedMachine) -> Problems:
             )
 
 
-def _last_version(machine: InspectedMachine, last_versions: t.Mapping[str, str]) -> Problems:
-    """A node that is started in a version that may not follow the one it ran last can spoil its data."""
+def _check_last_version(machine: InspectedMachine, last_versions: t.Mapping[str, str]) -> Problems:
+    """Refuse another version than a node last ran: a version that may not follow that one can damage its data."""
     version = dotnet.version(machine)
     yield from last_version.problems(last_versions, version)
     if not last_versions:
@@ -297,8 +299,8 @@ def _last_version(machine: InspectedMachine, last_versions: t.Mapping[str, str])
             )
 
 
-def _data(machine: InspectedMachine) -> Problems:
-    """Nodes that would start without their data: the directory was changed, emptied or is not mounted."""
+def _check_data(machine: InspectedMachine) -> Problems:
+    """Refuse nodes that would start without their data: the directory was changed, emptied or is not mounted."""
     for node in machine["nodes"]:
         try:
             place = planned.place(node)
@@ -313,17 +315,17 @@ def _data(machine: InspectedMachine) -> Problems:
         yield from found
 
 
-def _disks(paths: t.Iterable[str]) -> t.Iterator[tuple[str, int, int]]:
-    """Of each disk one of the paths, or the nearest directory above it, the free bytes, and how many are there."""
-    places = grouped((os.stat(place).st_dev, place) for place in map(_existing, paths))
-    for found in places.values():
-        yield found[0], shutil.disk_usage(found[0]).free, len(found)
+def _measure_disks(paths: t.Iterable[str]) -> t.Iterator[tuple[str, int, int]]:
+    """Yield for each disk one of its paths (or the nearest existing parent), its free bytes, and its count of paths."""
+    places = grouped((os.stat(place).st_dev, place) for place in map(_find_existing, paths))
+    for on_disk in places.values():
+        yield on_disk[0], shutil.disk_usage(on_disk[0]).free, len(on_disk)
 
 
-def _space(machine: InspectedMachine, *, installed: bool) -> Problems:
-    """Disks without room for the software, which takes as much as a chunk, and for the first chunk of a new node."""
+def _check_space(machine: InspectedMachine, *, installed: bool) -> Problems:
+    """Refuse disks without room for the software, which takes as much as a chunk, and a new node's first chunk."""
     new = [str(node["options"]["Db"]) for node in machine["nodes"] if not _has_data(node)]
-    for place, free, count in _disks(new if installed else [*new, machine["software"]["root"]]):
+    for place, free, count in _measure_disks(new if installed else [*new, machine["software"]["root"]]):
         if free < count * space.CHUNK_BYTES:
             yield Problem(
                 space.FULL,
@@ -334,33 +336,37 @@ def _space(machine: InspectedMachine, *, installed: bool) -> Problems:
 
 
 def _has_data(node: NodePlan) -> bool:
-    return any(map(database.CHUNK.match, _names(str(node["options"]["Db"]))))
+    return any(map(database.CHUNK.match, _list_directory(str(node["options"]["Db"]))))
 
 
-def _tight_disks(machine: InspectedMachine) -> Problems:
-    """Disks on which databases soon cannot grow. No reason to leave anything undone on this machine or the others."""
-    for place, free, count in _disks(str(node["options"]["Db"]) for node in machine["nodes"] if _has_data(node)):
+def _find_tight_disks(machine: InspectedMachine) -> Problems:
+    """Yield the disks on which databases soon cannot grow. They are advice, and do not stop a play."""
+    for place, free, count in _measure_disks(
+        str(node["options"]["Db"]) for node in machine["nodes"] if _has_data(node)
+    ):
         found = space.problem(free, place, count)
         if found:
             yield found
 
 
 def space_note(tight: Problem) -> str:
-    """A disk that is full, or nearly, as advice for a play that goes on."""
+    """Format a full or nearly full disk as advice for a play that goes on."""
     left_out = ". Until then playbook rolling_restart leaves this machine out" if tight.code == space.FULL else ""
     return f"{tight.text}. {tight.hint}{left_out}"
 
 
-def _files(machine: InspectedMachine) -> Problems:
-    """Existing files that are unreadable or damaged; they are never overwritten."""
+def _check_files(machine: InspectedMachine) -> Problems:
+    """Refuse existing files that are unreadable or damaged; they are never overwritten."""
     keyed = server_traits.traits(dotnet.version(machine)).reader != server_traits.RAGS
     for service in servers(machine):
-        yield from _file(service["config"], lambda text, path: document.read(text, where=path, keyed=keyed))
+        yield from _check_file(service["config"], lambda text, path: document.read(text, where=path, keyed=keyed))
     if machine["manager"]:
-        yield from _file(machine["manager"]["watchdog"]["path"], lambda text, path: watchdog.parse(text, where=path))
+        yield from _check_file(
+            machine["manager"]["watchdog"]["path"], lambda text, path: watchdog.parse(text, where=path)
+        )
 
 
-def _file(path: str, read: t.Callable[[str, str], object]) -> Problems:
+def _check_file(path: str, read: t.Callable[[str, str], object]) -> Problems:
     damaged = f"Fix the file, or move it away: mv {path} {path}.damaged"
     try:
         text = Path(path).read_text(encoding="utf-8")
@@ -377,7 +383,7 @@ def _file(path: str, read: t.Callable[[str, str], object]) -> Problems:
         yield Problem("file-damaged", str(error), damaged)
 
 
-def _notes(machine: InspectedMachine) -> t.Iterator[str]:
+def _collect_notes(machine: InspectedMachine) -> t.Iterator[str]:
     files = resource.getrlimit(resource.RLIMIT_NOFILE)[0]
     if machine["provider"] == "process" and files < FEW_FILES:
         yield (
@@ -387,18 +393,18 @@ def _notes(machine: InspectedMachine) -> t.Iterator[str]:
         key = str(node["options"].get("CertificatePrivateKeyFile", ""))
         with contextlib.suppress(OSError):
             if os.stat(key).st_mode & stat.S_IROTH:
-                yield f"every user of this machine can read {key}, and so has all rights on every node: chmod o-r {key}"
+                yield f"every user of this machine can read {key}, and so can control every node: chmod o-r {key}"
     yield from machine["notes"]
 
 
 def inspect_nodes(machine: InspectedMachine) -> t.Iterator[dict[str, t.Any]]:
-    """Of each planned node whether it runs, or why not, the ClusterSize of its process, or of its file, and its TLS."""
+    """Yield for each planned node whether it runs or why not, the ClusterSize of its process or file, and its TLS."""
     running = {node["name"]: process_tree.with_config([node["config"]]) for node in machine["nodes"]}
     reasons = start_failures.reasons(machine, [name for name, pids in running.items() if not pids])
     for node in machine["nodes"]:
         pids = running[node["name"]]
         sizes = [size for size in map(process_tree.cluster_size_of, pids) if size]
-        text = _text(node["config"])
+        text = _read_text(node["config"])
         size = max(sizes) if sizes else in_use.cluster_size(text)
         yield {
             "name": node["name"],
@@ -412,15 +418,15 @@ def inspect_nodes(machine: InspectedMachine) -> t.Iterator[dict[str, t.Any]]:
 
 
 def _read_operations(node: NodePlan) -> dict[str, t.Any]:
-    with contextlib.suppress(EventStoreError):  # _files says so
+    with contextlib.suppress(EventStoreError):  # _check_files says so
         hold, restore = holds.read(node["config"]), history.read_unfinished(node["config"])
         return {**({"hold": hold._asdict()} if hold else {}), **({"restore": restore} if restore else {})}
     return {}
 
 
 def _inspect_data(node: NodePlan, *, is_running: bool, is_given_up: bool) -> dict[str, t.Any]:
-    """Whether a node has data, of which database, and up to where. ``is_given_up``: it may be any."""
-    with contextlib.suppress(EventStoreError):  # _data says so
+    """Report whether a node has data, of which database, and up to where. ``is_given_up``: any database will do."""
+    with contextlib.suppress(EventStoreError):  # _check_data says so
         place = planned.place(node)
         if place.in_memory:
             return {"has_data": is_running}
@@ -434,21 +440,21 @@ def _inspect_data(node: NodePlan, *, is_running: bool, is_given_up: bool) -> dic
     return {"has_data": None}
 
 
-def _changes_together(machine: InspectedMachine, running: t.Mapping[str, t.Sequence[int]]) -> list[str]:
-    """Options of running servers that the plan changes, and that all servers have to change at the same time."""
+def _find_cluster_wide_changes(machine: InspectedMachine, running: t.Mapping[str, t.Sequence[int]]) -> list[str]:
+    """Return the options of running servers that the plan changes, and that must change on all servers together."""
     version = dotnet.version(machine)
     found: set[str] = set()
     for service in servers(machine):
         if running[service["config"]]:
             options = option_set("manager" if service is machine["manager"] else "database", version)
-            found |= {*in_use.changes_together(_text(service["config"]), service["options"], options)}
+            found |= {*in_use.changes_together(_read_text(service["config"]), service["options"], options)}
     return sorted(found)
 
 
-def _text(path: str) -> str | None:
+def _read_text(path: str) -> str | None:
     try:
         return Path(path).read_text("utf-8-sig")
-    except (OSError, UnicodeDecodeError):  # _files says so
+    except (OSError, UnicodeDecodeError):  # _check_files says so
         return None
 
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""An inventory for a cluster that runs already: what a plan of it would have to say, so that site finds it unchanged.
+"""Write an inventory for a running cluster, such that playbook site finds nothing to change.
 
 The variables are read from the running servers. Then the plan that they give is compared with the files, and what is
 left over becomes a free option. What is unknown is named, and never guessed in silence.
@@ -24,7 +24,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.variables 
 Values = dict[str, t.Any]
 Found = t.Mapping[str, t.Sequence[RunningServer]]
 
-_DEFAULTS: Values = {name.partition("_")[2]: said.get("default") for name, said in VARIABLES.items()}
+_DEFAULTS: Values = {name.partition("_")[2]: spec.get("default") for name, spec in VARIABLES.items()}
 DEFAULT_USER = "eventstore"  # of systemd's services where the inventory names no account
 NAMESERVERS = "EVENTSTORE_NAMESERVERS"
 _MANAGER_VARIABLES = {
@@ -49,7 +49,7 @@ def adopt(running: Found, name: str = "", own: t.Mapping[str, str] | None = None
             unknown.append(f"{host}: no server was found here, and the inventory leaves the machine out")
     if not machines:
         return {"eventstore": {"hosts": {}}}, unknown
-    hosts = {host: _variables(servers) for host, servers in machines.items()}
+    hosts = {host: _read_variables(servers) for host, servers in machines.items()}
     for host, address in (own or {}).items():
         if host in hosts and server_traits.is_supported(str(hosts[host]["eventstore_version"])):
             _advertise(hosts[host], machines[host][0]["options"], address)
@@ -70,9 +70,9 @@ def _add_free_options(hosts: t.Mapping[str, Values], machines: Found) -> list[st
         unknown.append(f"the plan of this inventory: {where}{problem['text']}")
     for host, servers in machines.items():
         for server in servers:
-            place, key = _free_options(hosts[host], server)
+            place, key = _locate_free_options(hosts[host], server)
             if host in planned["hosts"]:
-                free, differences = _compared(server, planned["hosts"][host])
+                free, differences = _compare_with_plan(server, planned["hosts"][host])
                 if free:
                     place[key] = {**place.get(key, {}), **free}
                 unknown += [f"{host}: {text}" for text in differences]
@@ -88,7 +88,7 @@ def _add_free_options(hosts: t.Mapping[str, Values], machines: Found) -> list[st
 def _list_unknown_variables(hosts: t.Mapping[str, Values], machines: Found) -> t.Iterator[str]:
     """Yield a line for each variable that cannot be read from running servers."""
     if any(any(map(packaged.is_others, servers)) for servers in machines.values()):
-        yield "eventstore_archive and its checksum: not needed to take the cluster over, but for the next upgrade"
+        yield "eventstore_archive and its checksum: take_over does not need them, but the next upgrade does"
     else:
         yield "eventstore_archive and its checksum: without them site installs no software, and an upgrade needs them"
         if any("eventstore_tls" not in values and _has_tls(values) for values in hosts.values()):
@@ -109,12 +109,16 @@ def _build_group(hosts: t.Mapping[str, Values]) -> Values:
 
 
 def unplaced(running: Found) -> list[str]:
-    """The hosts with a server that listens on all addresses and names none: it advertises one that it has chosen."""
-    return [host for host, servers in running.items() if any(_unadvertised(server["options"]) for server in servers)]
+    """Return the hosts with a server that listens on all addresses and advertises one of its own choice."""
+    return [
+        host
+        for host, servers in running.items()
+        if any(_list_unset_advertise_options(server["options"]) for server in servers)
+    ]
 
 
-def _unadvertised(options: Values) -> list[str]:
-    """The options that would say at which address the others reach the server."""
+def _list_unset_advertise_options(options: Values) -> list[str]:
+    """Return the unset options that would tell the other servers at which address to reach this one."""
     ports = addresses.ports(options).values()
     missing = (
         port.host_as for port in ports if options.get(port.ip) == addresses.ANY_IP and not options.get(port.host_as)
@@ -123,36 +127,36 @@ def _unadvertised(options: Values) -> list[str]:
 
 
 def _advertise(values: Values, options: Values, address: str) -> None:
-    """A plan has to know where the servers are, and so makes them advertise it."""
+    """Set the variables that make the servers advertise ``address``: a plan has to know where they are."""
     if not server_traits.traits(str(values["eventstore_version"])).managers:
         values.setdefault("eventstore_advertise_host", address)
         return
     kinds = ["database", "manager"] if values.get("eventstore_cluster_mode") != "nodes" else ["database"]
     for kind in kinds:
-        values[f"eventstore_{kind}_options"] = dict.fromkeys(_unadvertised(options), address)
+        values[f"eventstore_{kind}_options"] = dict.fromkeys(_list_unset_advertise_options(options), address)
 
 
-def _free_options(values: Values, server: RunningServer) -> tuple[Values, str]:
-    """Where the inventory has the free options of a server: variables, and the name of one."""
+def _locate_free_options(values: Values, server: RunningServer) -> tuple[Values, str]:
+    """Return the mapping that holds the free options of a server in the inventory, and their key in it."""
     if server["kind"] == "manager":
         return values, "eventstore_manager_options"
     own = [node for node in values.get("eventstore_nodes", []) if node["name"] == server["name"]]
     return (own[0], "options") if own else (values, "eventstore_database_options")
 
 
-def _compared(server: RunningServer, machine: MachinePlan) -> tuple[Values, list[str]]:
-    """What a file has and its plan has not, which becomes free options; and what only the plan has."""
+def _compare_with_plan(server: RunningServer, machine: MachinePlan) -> tuple[Values, list[str]]:
+    """Compare a server with its plan: return the options that only it has, and lines about what site would change."""
     file, options = server["config"], server["options"]
-    services = {each["config"]: each["options"] for each in planned_servers(machine)}
+    services = {service["config"]: service["options"] for service in planned_servers(machine)}
     if file not in services:
         return {}, [f"{file} is no file of the plan, whose files are {', '.join(services)}"]
     wanted = services[file]
     free = {name: value for name, value in options.items() if packaged.differ(name, value, wanted.get(name), server)}
     added = [name for name in wanted if name not in options and name not in server["secrets"]]
     if packaged.is_others(server):  # the plan writes defaults out
-        said = packaged.version(server)
+        version = packaged.version(server)
         return free, [
-            f"{file}: site would add {name}" for name in added if not packaged.is_default(name, wanted[name], said)
+            f"{file}: site would add {name}" for name in added if not packaged.is_default(name, wanted[name], version)
         ]
     home, command = machine["software"]["home"], server["command"]
     is_there = any(word.startswith(f"{home}/") for word in command)
@@ -166,12 +170,12 @@ def _has_tls(values: Values) -> bool:
 
 
 def common(machines: t.Iterable[Values]) -> Values:
-    """What all machines have with the same value."""
+    """Return the variables that have the same value on all machines."""
     first, *others = [*machines] or [{}]
-    return {name: value for name, value in first.items() if all(each.get(name) == value for each in others)}
+    return {name: value for name, value in first.items() if all(other.get(name) == value for other in others)}
 
 
-def _variables(servers: t.Sequence[RunningServer]) -> Values:
+def _read_variables(servers: t.Sequence[RunningServer]) -> Values:
     """Return the variables of one machine, without those that have their default value."""
     managers = [server for server in servers if server["kind"] == "manager"]
     nodes = [server for server in servers if server["kind"] == "database"]
@@ -181,10 +185,10 @@ def _variables(servers: t.Sequence[RunningServer]) -> Values:
         values |= _read_manager(first["options"])
     order = first["watchdog"]
     nodes.sort(key=lambda node: order.index(node["config"]) if node["config"] in order else len(order))
-    values |= _nodes(nodes)
+    values |= _read_nodes(nodes)
     if values["ext_ip"] == values["int_ip"]:
         del values["ext_ip"]
-    defaults = {**_DEFAULTS, **_defaults(str(values["version"]))}
+    defaults = {**_DEFAULTS, **_compute_defaults(str(values["version"]))}
     changed = (name for name, value in values.items() if value != defaults[name] or name == "version")
     return {f"eventstore_{name}": values[name] for name in changed}
 
@@ -193,12 +197,12 @@ def _read_service(server: RunningServer) -> Values:
     """Return the variables that hold for a whole machine, as one of its servers shows them."""
     options, environment = server["options"], server["environment"]
     values = {
-        **_addresses(options),
+        **_read_addresses(options),
         "config_dir": posixpath.dirname(server["config"]),
         "service_provider": "auto" if server["unit"] else "process",
         "discovery": "dns" if options.get("DiscoverViaDns", True) else "seeds",
         **({"cluster_dns": options["ClusterDns"]} if "ClusterDns" in options else {}),
-        **_software(server),
+        **_read_software(server),
         "environment": {name: text for name, text in environment.items() if name != NAMESERVERS},
         "nameservers": [*filter(None, environment.get(NAMESERVERS, "").split(","))],
     }
@@ -211,48 +215,50 @@ def _read_manager(options: Values) -> Values:
     return {variable: options[option] for option, variable in _MANAGER_VARIABLES.items() if option in options}
 
 
-def _defaults(version: str) -> Values:
-    """Those that depend on the version."""
+def _compute_defaults(version: str) -> Values:
+    """Return the defaults that depend on the version."""
     traits = server_traits.traits(version) if server_traits.is_supported(version) else server_traits.Traits()
     mode, log = ("managers", None) if traits.managers else ("nodes", server_traits.Traits.log)
     return {"cluster_mode": mode, "log_dir": log, "executable": traits.executable}
 
 
-def _addresses(options: Values) -> Values:
-    """Where the machine is, and from 20.6 on how its nodes are secured."""
+def _read_addresses(options: Values) -> Values:
+    """Return the variables for the machine's addresses, and from 20.6 on for TLS."""
     names = addresses.ports(options)
     first, last = next(iter(names.values())), names[addresses.http_ports(options)[-1]]
-    found = {"int_ip": options[first.ip], "ext_ip": options.get(last.ip, options[first.ip])}
+    values = {"int_ip": options[first.ip], "ext_ip": options.get(last.ip, options[first.ip])}
     if "ExtHttpPort" in names:
-        return found
+        return values
     advertised = {options.get(first.host_as), options.get(last.host_as)}
-    found |= {"advertise_host": advertised.pop()} if len(advertised) == 1 else {}
-    return {**found, "tls": "insecure" if options.get("Insecure") else "certificates"}
+    values |= {"advertise_host": advertised.pop()} if len(advertised) == 1 else {}
+    return {**values, "tls": "insecure" if options.get("Insecure") else "certificates"}
 
 
-def _software(first: RunningServer) -> Values:
-    """Where the software is, and under which name the service runs, from a command line."""
-    command = first["command"]
-    said = {command[place]: command[place + 1] for place in range(len(command) - 1) if command[place].startswith("--")}
+def _read_software(server: RunningServer) -> Values:
+    """Read the place of the software and the name of the service from a server's command line."""
+    command = server["command"]
+    arguments = {
+        command[place]: command[place + 1] for place in range(len(command) - 1) if command[place].startswith("--")
+    }
     before = command[: next((place for place, word in enumerate(command) if word.startswith("-")), len(command))]
-    program = said.get("--node-executable", before[-1] if before else "")
+    program = arguments.get("--node-executable", before[-1] if before else "")
     home = posixpath.dirname(program)
     values = {
         "executable": posixpath.basename(program),
         "root": posixpath.dirname(home),
         "version": posixpath.basename(home),
     }
-    state, service = said.get("--watchdog-state", ""), first["unit"].removesuffix(".service")
+    state, service = arguments.get("--watchdog-state", ""), server["unit"].removesuffix(".service")
     if state:
         service = posixpath.basename(posixpath.dirname(state))
         values["run_dir"] = posixpath.dirname(posixpath.dirname(state))
-    elif first["kind"] == "database":
-        service = service.removesuffix(f"-{first['name']}")
+    elif server["kind"] == "database":
+        service = service.removesuffix(f"-{server['name']}")
     named = re.fullmatch("es-(.+)", service)
     return {**values, **({"cluster_name": named[1]} if named else {"service_name": service} if service else {})}
 
 
-def _nodes(nodes: t.Sequence[RunningServer]) -> Values:
+def _read_nodes(nodes: t.Sequence[RunningServer]) -> Values:
     logs = {node["options"].get("Log") for node in nodes}
     values: Values = {"log_dir": logs.pop()} if len(logs) == 1 else {}
     own = []
@@ -264,7 +270,7 @@ def _nodes(nodes: t.Sequence[RunningServer]) -> Values:
         own[-1] |= {"role": role} if role != "voting" else {}
     if [node["name"] for node in nodes] == ["database"]:
         return {**values, **own[0]}
-    return {**values, "nodes": [{"name": node["name"], **each} for node, each in zip(nodes, own)]}
+    return {**values, "nodes": [{"name": node["name"], **variables} for node, variables in zip(nodes, own)]}
 
 
 __all__ = ["adopt", "common", "unplaced"]

@@ -13,7 +13,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.sentences impor
 VARIABLE = "eventstore_inventory_group"
 NAME = "eventstore_cluster_name"
 DEFAULT_NAME = VARIABLES.get(NAME, {}).get("default", "")
-# What an operator confirms by the name of the cluster.
+# The variables with which an operator confirms an action by the name of the cluster.
 CONFIRMATIONS = ("stop_cluster", "database_remove_data", "rolling_all")
 # The fewest database nodes of a cluster that survives the loss of one.
 LEAST_NODES = 3
@@ -24,7 +24,7 @@ _EVERYBODY = frozenset({"all", "ungrouped"})
 def group_problems(
     groups: t.Mapping[str, t.Sequence[str]], name: str, hosts: t.Sequence[str], *, only: bool = False
 ) -> t.Iterator[Problem]:
-    """Why a play of the group would work on none of these hosts, which are what --limit has left.
+    """Refuse a play of the group that would work on none of ``hosts``, the hosts that --limit has left.
 
     ``only``: the hosts are those of a play that must be on no other machine.
     """
@@ -47,17 +47,17 @@ def group_problems(
 
 
 def several_clusters(inventory: t.Sequence[HostVariables]) -> t.Iterator[Problem]:
-    """Whether the machines are of several clusters, by the cluster's name or, where none is set, by their groups."""
+    """Refuse machines of several clusters, told apart by the cluster's name or, if none is set, by their groups."""
     names = grouped((str(variables.values[NAME]), variables.host) for variables in inventory)
     groups = grouped((group, variables.host) for variables in inventory for group in variables.groups)
     groups = {group: sorted(hosts) for group, hosts in groups.items() if len(hosts) < len(inventory)}
     if len(names) > 1:
-        said = "; ".join(f"{name} on {', '.join(hosts)}" for name, hosts in names.items())
-        text = f"{NAME} differs between the machines: {said}"
+        shown = "; ".join(f"{name} on {', '.join(hosts)}" for name, hosts in names.items())
+        text = f"{NAME} differs between the machines: {shown}"
         own = [group for hosts in names.values() for group, members in groups.items() if sorted(hosts) == members]
         own = own if len(own) >= len(names) else []
     else:
-        own = _covering(inventory, groups) if DEFAULT_NAME in names else []
+        own = _find_covering_groups(inventory, groups) if DEFAULT_NAME in names else []
         text = f"the groups {', '.join(own)} can each be a cluster, and {NAME} is not set"
     if own or len(names) > 1:
         way = " or ".join(f"-e {VARIABLE}={group}" for group in own) or (
@@ -68,15 +68,15 @@ def several_clusters(inventory: t.Sequence[HostVariables]) -> t.Iterator[Problem
 
 
 def confirmation_warning(name: str, given: t.Mapping[str, t.Any]) -> str:
-    """What to say where an operator has confirmed something by a name that every cluster has without being named."""
+    """Return a warning if the operator has confirmed something with the default cluster name; else ""."""
     typed = [word for word in CONFIRMATIONS if name == DEFAULT_NAME and given.get(word) == name]
     if not typed:
         return ""
     return f"{typed[0]}={name} is the default of {NAME}, which other clusters can have too. Set {NAME} to a unique name"
 
 
-def _covering(inventory: t.Sequence[HostVariables], groups: t.Mapping[str, t.Sequence[str]]) -> list[str]:
-    """Groups without a common machine that together hold all, each with as many nodes as a cluster has: 3, 5, …."""
+def _find_covering_groups(inventory: t.Sequence[HostVariables], groups: t.Mapping[str, t.Sequence[str]]) -> list[str]:
+    """Return disjoint groups that together hold all machines, each with as many nodes as a cluster has: 3, 5, …."""
     nodes = {variables.host: len(variables["nodes"]) for variables in inventory}
     left, found = set(nodes), []
     for group, hosts in groups.items():

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Whether a planned node has a licence key, and whether it needs one to be part of a cluster.
+"""Tell whether a planned node has a licence key, and whether it needs one to be part of a cluster.
 
 From 26.2 on, a node of a cluster shuts down without the entitlement MULTI_NODE_CLUSTER; a single node does not. That
 was read in the vendor's MultiNodeClusterLicenseMonitor.cs, not measured. Only the vendor can tell what a key includes.
@@ -20,7 +20,7 @@ LAST_WITHOUT = "26.0 (long-term) and 26.1 are the last series that run as a clus
 
 
 def setting(options: Options, path: str) -> t.Any:
-    """The value at a path such as ``Licensing.LicenseKey``, whose names have any case; None where there is none."""
+    """Return the value at a path such as ``Licensing.LicenseKey``, ignoring case; None if there is none."""
     found: t.Any = options
     for name in path.lower().split("."):
         found = {str(key).lower(): value for key, value in found.items()} if isinstance(found, dict) else {}
@@ -29,14 +29,14 @@ def setting(options: Options, path: str) -> t.Any:
 
 
 def has_key(node: ServicePlan) -> bool:
-    """Whether the options or the environment of the node have a key that is not blank."""
+    """Tell whether the options or the environment of the node have a key that is not blank."""
     keys = [setting(node["options"], "Licensing.LicenseKey")]
     keys += [value for name, value in node["environment"].items() if name.upper().endswith("_LICENSING__LICENSE_KEY")]
     return any(str(key or "").strip() for key in keys)
 
 
 def shuts_down(version: str, node: ServicePlan) -> bool:
-    """Whether the node would shut down with this version, because it is one of several and has no key."""
+    """Tell whether the node would shut down with this version, because it is one of several and has no key."""
     is_in_cluster = str(setting(node["options"], "ClusterSize") or 1) != "1"
     return server_traits.traits(version).licensed_clusters and is_in_cluster and not has_key(node)
 

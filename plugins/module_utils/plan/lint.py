@@ -35,16 +35,16 @@ _REMOVE = "Remove {name} from {variable}: it is derived from the inventory"
 # Option -> what is wrong where the operator's value is not the plan's.
 _DERIVED = {
     # A wrong size shows nowhere in gossip; 1 makes every node its own leader (#1878).
-    "ClusterSize": Problem("cluster-size", "ClusterSize is {said}, but the plan has {planned} voting nodes", _REMOVE),
+    "ClusterSize": Problem("cluster-size", "ClusterSize is {given}, but the plan has {planned} voting nodes", _REMOVE),
     "DiscoverViaDns": Problem(
         "dns-unplanned",
         "DiscoverViaDns is true, but eventstore_discovery is seeds, which the server ignores then",
         "Remove {name} from {variable}, or set eventstore_discovery: dns",
     ),
-    "ClusterDns": Problem("cluster-dns", "ClusterDns is {said}, but eventstore_cluster_dns is {planned}", _REMOVE),
+    "ClusterDns": Problem("cluster-dns", "ClusterDns is {given}, but eventstore_cluster_dns is {planned}", _REMOVE),
     # The addresses of the DNS name are asked at this port; at a wrong one no one answers (#1585).
     "ClusterGossipPort": Problem(
-        "gossip-port", "ClusterGossipPort is {said}, but the servers that are asked listen on {planned}", _REMOVE
+        "gossip-port", "ClusterGossipPort is {given}, but the servers that are asked listen on {planned}", _REMOVE
     ),
     "EnableWatchdog": Problem(
         "watchdog-off",
@@ -52,19 +52,19 @@ _DERIVED = {
         "Remove {name} from {variable}, or set eventstore_cluster_mode: nodes",
     ),
     "WatchdogConfig": Problem(
-        "watchdog-elsewhere", "WatchdogConfig is {said}, but the file that lists the nodes is {planned}", _REMOVE
+        "watchdog-elsewhere", "WatchdogConfig is {given}, but the file that lists the nodes is {planned}", _REMOVE
     ),
     # Nodes with TLS and nodes without do not find each other, and say so nowhere above the level of information.
     "Insecure": Problem(
         "tls-differs",
-        "Insecure is {said}, which is not what eventstore_tls says",
+        "Insecure is {given}, which is not what eventstore_tls says",
         "Remove {name} from {variable}, and set eventstore_tls for the whole cluster",
     ),
     **dict.fromkeys(
         ("DisableGossipOnHttp", "OverrideAnonymousEndpointAccessForGossip"),
         Problem(
             "gossip-hidden",
-            "{name} is {said}, so the node does not tell the state of the cluster, which is asked before each stop",
+            "{name} is {given}, so the node hides the state of the cluster, which is checked before each stop",
             "Remove {name} from {variable}",
         ),
     ),
@@ -72,20 +72,20 @@ _DERIVED = {
 
 
 def check(plan: Plan, inventory: t.Sequence[HostVariables]) -> list[Problem]:
-    """All problems of a plan, in the order of the rules."""
+    """Return all problems of a plan, in the order of the rules."""
     return [problem for rule in RULES for problem in rule(plan, inventory)]
 
 
-def _servers(plan: Plan, kind: str = "") -> list[PlannedServer]:
+def _list_servers(plan: Plan, kind: str = "") -> list[PlannedServer]:
     return [server for server, _service in planned_servers(plan["hosts"]) if kind in ("", server.kind)]
 
 
-def _known(plan: Plan) -> list[PlannedServer]:
-    """The servers that the others discover: managers, or without them database nodes."""
-    return _servers(plan, "manager" if plan["mode"] == "managers" else "database")
+def _list_discovered(plan: Plan) -> list[PlannedServer]:
+    """Return the servers that the others discover: managers, or without them database nodes."""
+    return _list_servers(plan, "manager" if plan["mode"] == "managers" else "database")
 
 
-def _cluster_size(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
+def _check_cluster_size(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
     size = plan["cluster_size"]
     if size == 0:
         text = "no node of the cluster votes, so none can become its leader"
@@ -102,8 +102,8 @@ def _cluster_size(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems
         yield Problem("even-cluster", text, f"Plan {size + 1} nodes, or one less")
 
 
-def _derived(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
-    """What the servers need to find each other, and the plan to find them."""
+def _check_derived_options(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
+    """Refuse options that contradict what the servers need to find each other, and the plan to find them."""
     has_tls = server_traits.traits(plan["version"]).tls
     for server, service in planned_servers(plan["hosts"]):
         wanted: Options = {"ClusterSize": plan["cluster_size"]}
@@ -119,16 +119,16 @@ def _derived(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
         windows = plan["hosts"][server.host]["platform"] == "windows"
         for name, planned in wanted.items():
             option = option_set(server.kind, plan["version"]).find(name)
-            said = server.options.get(name, option.default if option else planned)
-            if same_path(str(said), windows=windows) != same_path(str(planned), windows=windows):
-                facts = {"name": name, "said": said, "planned": planned, "variable": server.variable}
+            given = server.options.get(name, option.default if option else planned)
+            if same_path(str(given), windows=windows) != same_path(str(planned), windows=windows):
+                facts = {"name": name, "given": given, "planned": planned, "variable": server.variable}
                 problem = _DERIVED[name]
                 text, hint = problem.text.format(**facts), problem.hint.format(**facts)
                 yield Problem(problem.code, text, hint, server.label)
 
 
-def _told(server: PlannedServer) -> dict[str, str]:
-    """Option -> the host that it makes the server tell the others."""
+def _map_advertised_hosts(server: PlannedServer) -> dict[str, str]:
+    """Map each address option of a server to the host that it advertises by it."""
     ports = addresses.ports(server.options)
     names = [*addresses.between_nodes(server.options), *server.http_ports]
     return {
@@ -137,9 +137,9 @@ def _told(server: PlannedServer) -> dict[str, str]:
     }
 
 
-def _wildcards(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
-    for server in _servers(plan):
-        wrong = [option for option, host in _told(server).items() if is_any(host)]
+def _check_wildcards(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
+    for server in _list_servers(plan):
+        wrong = [option for option, host in _map_advertised_hosts(server).items() if is_any(host)]
         if wrong:
             yield Problem(
                 "wildcard-address",
@@ -150,13 +150,13 @@ def _wildcards(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
             )
 
 
-def _addresses(plan: Plan, inventory: t.Sequence[HostVariables]) -> Problems:
-    """Only a translation can have one address for several machines, with a port for each."""
+def _check_addresses(plan: Plan, inventory: t.Sequence[HostVariables]) -> Problems:
+    """Refuse loopback and shared addresses. Only behind NAT can machines share an address, with a port for each."""
     options: dict[str, dict[str, str]] = {}  # address -> machine -> the option that says it
     names = set()  # machines, and under which names gossip has their servers
-    for server in _servers(plan):
+    for server in _list_servers(plan):
         names |= {(server.host, server.advertised(port)) for port in server.http_ports}
-        for option, host in _told(server).items():
+        for option, host in _map_advertised_hosts(server).items():
             if not is_any(host):
                 options.setdefault(host, {}).setdefault(server.host, option)
     count = collections.Counter(name for _machine, name in names)
@@ -190,11 +190,11 @@ class _Listener(t.NamedTuple):
         return self.ip == other.ip and not (self.is_own and other.is_own)
 
 
-def _port_clashes(plan: Plan, inventory: t.Sequence[HostVariables]) -> Problems:
-    """Two servers on one socket. The later one does not refuse it: it hangs, half started (3.4.0; #1585)."""
+def _check_port_clashes(plan: Plan, inventory: t.Sequence[HostVariables]) -> Problems:
+    """Refuse two servers on one socket. The later one does not exit: it hangs, half started (3.4.0; #1585)."""
     local = {variables.host for variables in inventory if variables.local}
     used: dict[int, list[_Listener]] = {}
-    for server in _servers(plan):
+    for server in _list_servers(plan):
         for option, ip, port in addresses.listeners(server.options):
             computer = "" if server.host in local else server.host
             # A prefix can have the address of another machine. Where all have one address, another rule says so.
@@ -208,13 +208,13 @@ def _port_clashes(plan: Plan, inventory: t.Sequence[HostVariables]) -> Problems:
             used[port].append(listener)
 
 
-def _prefixes(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
-    """Where the HTTP servers listen, and to which names they answer; from 20.6 on to all."""
+def _check_prefixes(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
+    """Check where the HTTP servers listen, and to which names they answer; from 20.6 on they answer to all."""
     if server_traits.traits(plan["version"]).one_http_port:
         return
     # That for other nodes is not even started where there are none (measured on 3.4.0).
     sides = [side for side in addresses.SIDES if side == "Ext" or plan["cluster_size"] > 1]
-    for server, side in itertools.product(_servers(plan, "database"), sides):
+    for server, side in itertools.product(_list_servers(plan, "database"), sides):
         refused = addresses.refused_prefixes(server.options, side)
         doubt = "; ".join(f"does not start with {text!r}: {why}" for text, why in refused.items())
         doubt = doubt or prefix_doubt(server.options, side)
@@ -223,10 +223,10 @@ def _prefixes(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
             yield Problem("http-prefix", text, f"Set {any_prefixes(server.options)} in {server.variable}", server.label)
 
 
-def _seeds(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
-    known = _known(plan)
-    members = collections.Counter(str(server.seed) for server in _servers(plan))
-    for server in _servers(plan):
+def _check_seeds(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
+    known = _list_discovered(plan)
+    members = collections.Counter(str(server.seed) for server in _list_servers(plan))
+    for server in _list_servers(plan):
         seeds, own = server.options.get("GossipSeed", []), str(server.seed)
         strangers = [seed for seed in seeds if seed not in members]
         hint = f"Remove GossipSeed from {server.variable}: the seeds are derived from the inventory"
@@ -244,19 +244,19 @@ def _seeds(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
             yield Problem("own-seed", "GossipSeed lists only the server itself", hint, server.label)
 
 
-def _gossip_ports(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
-    """One port serves all addresses of a DNS name, so someone has to listen there on every machine."""
+def _check_gossip_ports(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
+    """Require a server at the gossip port on every machine: one port serves all addresses of a DNS name."""
     if not plan["dns"]:
         return
     port = plan["dns"]["port"]
-    for host, found in grouped((server.host, str(server.seed.port)) for server in _known(plan)).items():
-        if str(port) not in found:
-            text = f"its servers are found at port {', '.join(found)}, but with a DNS name all are asked at {port}"
+    for host, ports in grouped((server.host, str(server.seed.port)) for server in _list_discovered(plan)).items():
+        if str(port) not in ports:
+            text = f"its servers are found at port {', '.join(ports)}, but with a DNS name all are asked at {port}"
             hint = "Use the same port on all machines, or set eventstore_discovery: seeds"
             yield Problem("gossip-ports-differ", text, hint, host)
 
 
-def _managers(plan: Plan, inventory: t.Sequence[HostVariables]) -> Problems:
+def _check_managers(plan: Plan, inventory: t.Sequence[HostVariables]) -> Problems:
     unused = [variables.host for variables in inventory if variables["manager_options"] and plan["mode"] == "nodes"]
     if unused and server_traits.traits(plan["version"]).managers:
         text = "eventstore_manager_options is set, but eventstore_cluster_mode is nodes"
@@ -270,14 +270,16 @@ def _managers(plan: Plan, inventory: t.Sequence[HostVariables]) -> Problems:
             yield Problem("watchdog-path", error.problem, hint, host)
 
 
-def _shared_files(plan: Plan, inventory: t.Sequence[HostVariables]) -> Problems:
-    """Files and services that two machines would write; those with a local connection are one computer."""
+def _check_shared_files(plan: Plan, inventory: t.Sequence[HostVariables]) -> Problems:
+    """Refuse files and services that two machines would write; machines with a local connection are one computer."""
     owners: dict[tuple[str, str], str] = {}
     for variables in inventory:
         host, machine = variables.host, plan["hosts"][variables.host]
         computer, run_dir = "" if variables.local else host, machine["run_dir"]
-        written = {same_path(each["config"], windows=variables.windows): each["config"] for each in servers(machine)}
-        for service in (each["service"] for each in units(machine)):
+        written = {
+            same_path(server["config"], windows=variables.windows): server["config"] for server in servers(machine)
+        }
+        for service in (unit["service"] for unit in units(machine)):
             written |= {same_path(join(run_dir, service), windows=False): run_dir} if run_dir else {}
             # Where units are systemd's, or perhaps are, the computer has one of each name.
             written |= {service: f"the service {service}"} if plan["provider"] != "process" else {}
@@ -292,11 +294,11 @@ def _shared_files(plan: Plan, inventory: t.Sequence[HostVariables]) -> Problems:
                 )
 
 
-def _shared_data(plan: Plan, inventory: t.Sequence[HostVariables]) -> Problems:
-    """The lock of 3.4.0 does not keep a second node out: both become leader on the same files (measured)."""
+def _check_shared_data(plan: Plan, inventory: t.Sequence[HostVariables]) -> Problems:
+    """Refuse two nodes in one directory. The lock of 3.4.0 does not keep one out: both become leader (measured)."""
     local = {variables.host for variables in inventory if variables.local}
     used: list[tuple[str, str, str]] = []
-    for server in _servers(plan, "database"):
+    for server in _list_servers(plan, "database"):
         computer = "" if server.host in local else server.host
         path = same_path(server.options["Db"], windows=plan["hosts"][server.host]["platform"] == "windows")
         for other_computer, other, other_path in used:
@@ -307,23 +309,25 @@ def _shared_data(plan: Plan, inventory: t.Sequence[HostVariables]) -> Problems:
         used.append((computer, server.label, path))
 
 
-def _roles(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
-    archivers = [server.label for server in _servers(plan, "database") if server.role == "archiver"]
+def _check_roles(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
+    archivers = [server.label for server in _list_servers(plan, "database") if server.role == "archiver"]
     if len(archivers) > 1:
         text = f"{' and '.join(archivers)} are archivers, and a cluster has one"
         yield Problem("archiver-twice", text, "Set eventstore_role: archiver for one machine")
-    without = [server.label for server in _servers(plan, "database") if "Archive" not in server.options]
+    without = [server.label for server in _list_servers(plan, "database") if "Archive" not in server.options]
     if archivers and without:
         text = f"{archivers[0]} is an archiver, but there is no section Archive in the options of {', '.join(without)}"
         yield Problem("archive-unset", text, "Set Archive once for all machines in eventstore_database_options")
 
 
-def _windows_certificates(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
-    hosts = [host for host, each in plan["hosts"].items() if each["platform"] == "windows" and each["certificates"]]
+def _check_windows_certificates(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
+    hosts = [
+        host for host, machine in plan["hosts"].items() if machine["platform"] == "windows" and machine["certificates"]
+    ]
     if hosts:
         yield Problem(
             "certificates-on-windows",
-            "this collection brings no certificates to Windows machines",
+            "this collection does not install certificates on Windows machines",
             "Copy them there, and set CertificateFile, CertificatePrivateKeyFile and TrustedRootCertificatesPath in "
             "eventstore_database_options",
             ", ".join(hosts),
@@ -331,19 +335,19 @@ def _windows_certificates(plan: Plan, _inventory: t.Sequence[HostVariables]) -> 
 
 
 RULES: tuple[Rule, ...] = (
-    _cluster_size,
-    _wildcards,
-    _addresses,
-    _port_clashes,
-    _prefixes,
-    _gossip_ports,
-    _derived,
-    _seeds,
-    _managers,
-    _roles,
-    _windows_certificates,
-    _shared_files,
-    _shared_data,
+    _check_cluster_size,
+    _check_wildcards,
+    _check_addresses,
+    _check_port_clashes,
+    _check_prefixes,
+    _check_gossip_ports,
+    _check_derived_options,
+    _check_seeds,
+    _check_managers,
+    _check_roles,
+    _check_windows_certificates,
+    _check_shared_files,
+    _check_shared_data,
 )
 
 __all__ = ["RULES", "check"]

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""The address of a machine that the inventory only has a name for, from what the machines say. It is never guessed."""
+"""Find the address of a machine that the inventory only names, from what the machines report. It is never guessed."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ class Said(t.NamedTuple):
 def choose(
     names: t.Mapping[str, str], said: t.Mapping[str, Said], down: t.Mapping[str, str]
 ) -> dict[str, str | Problem]:
-    """The address of each host, or why it is not known.
+    """Return the address of each host, or the problem that it is not known.
 
     ``names``: host -> the name by which Ansible connects; ``down``: why the hosts that are not in ``said`` are not.
     """
@@ -30,7 +30,7 @@ def choose(
         host: {machine.resolved[name] for machine in said.values() if name in machine.resolved}
         for host, name in names.items()
     }
-    found = {host: _of_reached(host, said[host].own, resolved[host]) for host in names if host in said}
+    found = {host: _choose_own_address(host, said[host].own, resolved[host]) for host in names if host in said}
     # Names can also be those of public addresses, or of another network: the machines that answer show if they are.
     names_tell = bool(found) and all(address in resolved[host] for host, address in found.items())
     for host in names.keys() - said.keys():
@@ -47,7 +47,7 @@ def choose(
     return found
 
 
-def _of_reached(host: str, own: t.Sequence[str], resolved: t.Container[str]) -> str | Problem:
+def _choose_own_address(host: str, own: t.Sequence[str], resolved: t.Container[str]) -> str | Problem:
     candidates = [address for address in own if address in resolved] or own
     if len(candidates) == 1:
         return candidates[0]

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""What an operator writes for the servers: free options, and ``eventstore_environment``.
+"""Read and check the operator's settings for the servers: free options, and ``eventstore_environment``.
 
-Up to 21.2 servers pass over most slips in their environment in silence. Later ones do not start with a slip; ``starts``
-has that.
+Up to 21.2 servers silently ignore most mistakes in their environment. Later ones do not start with a mistake;
+``starts`` checks that.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ COMMAND_LINE_ONLY = {
 def read_options(
     server: str, kind: str, variables: HostVariables, given: t.Mapping[str, t.Any], problems: list[Problem]
 ) -> tuple[dict[str, t.Any], tuple[str, ...]]:
-    """The free options by their names in this version, as typed values, and which of them the operator wrote otherwise.
+    """Return the free options as typed values under this version's names, and notes about those that were renamed.
 
     Adds their problems to ``problems``.
     """
@@ -62,41 +62,41 @@ def read_options(
 
 
 def check_environment(inventory: t.Sequence[HostVariables]) -> list[Problem]:
-    """What is wrong with the variables, once for all machines that have the same. No value of a secret is in it."""
+    """Return the problems of the variables, each once for all machines that have it, without any secret value."""
     found = []
     for variables in inventory:
         # The nodes of a manager have its environment.
         kinds = ("database", "manager") if variables["cluster_mode"] == "managers" else ("database",)
         tables = [option_set(kind, variables["version"]) for kind in kinds]
         for name, given in variables["environment"].items():
-            found.append((_check(variables, tables, str(name), given), variables.host))
+            found.append((_check_variable(variables, tables, str(name), given), variables.host))
     return [replace(problem, where=", ".join(hosts)) for problem, hosts in grouped(found).items() if problem]
 
 
-def _check(variables: HostVariables, tables: list[OptionSet], name: str, given: object) -> Problem | None:
+def _check_variable(variables: HostVariables, tables: list[OptionSet], name: str, given: object) -> Problem | None:
     if not re.fullmatch(r"[A-Za-z_][A-Za-z0-9_]*", name):
         return Problem("wrong-value", f"{VARIABLE} has {name!r}, which is not a name of a variable", "Fix the name")
     if not isinstance(given, str) or "\n" in given or "\0" in given:
         return Problem("wrong-value", f"{name} in {VARIABLE} is not a string of one line", "Put the value in quotes")
     if tables[0].keyed:
-        return _of_another_name(variables["version"], name)
-    option = next((each for table in tables for each in table if each.environment_name == name), None)
+        return _check_prefix(variables["version"], name)
+    option = next((known for table in tables for known in table if known.environment_name == name), None)
     if option is None:
-        return _ignored(tables, name)
+        return _report_ignored(tables, name)
     remove = f"Remove {name} from {VARIABLE}"
     if option.name in COMMAND_LINE_ONLY:
         return Problem("config-variable", f"{VARIABLE} sets {name}: {COMMAND_LINE_ONLY[option.name]}", remove)
     if not given:
         text = f"{name} in {VARIABLE} is empty, so the server treats it as not set"
         return Problem("environment-ignored", text, remove)
-    problem = _value_problem(variables, option, given)
+    problem = _check_value(variables, option, given)
     return Problem("environment-value", f"{name} in {VARIABLE}: {problem}", f"Correct {name}") if problem else None
 
 
-def _of_another_name(version: str, name: str) -> Problem | None:
-    """A variable of KurrentDB for EventStoreDB, which does not look at it."""
+def _check_prefix(version: str, name: str) -> Problem | None:
+    """Refuse a variable of KurrentDB for a version of EventStoreDB, which does not read it."""
     read, every = (
-        server_traits.traits(each).prefixes for each in (version, server_traits.newest(server_traits.KURRENT))
+        server_traits.traits(release).prefixes for release in (version, server_traits.newest(server_traits.KURRENT))
     )
     if not name.upper().startswith(every) or name.upper().startswith(read):
         return None
@@ -104,7 +104,7 @@ def _of_another_name(version: str, name: str) -> Problem | None:
     return Problem("environment-ignored", text, f"Begin the name with {read[0]}")
 
 
-def _ignored(tables: list[OptionSet], name: str) -> Problem | None:
+def _report_ignored(tables: list[OptionSet], name: str) -> Problem | None:
     known = [option.environment_name for table in tables for option in table]
     if name.upper().startswith(PREFIX):
         meant = renamed_options.meant(tables[0], name[len(PREFIX) :], lambda option: option.environment_name)
@@ -116,8 +116,8 @@ def _ignored(tables: list[OptionSet], name: str) -> Problem | None:
     return None
 
 
-def _value_problem(variables: HostVariables, option: Option, given: str) -> str:
-    """Why the server does not start with the value, or reads another one."""
+def _check_value(variables: HostVariables, option: Option, given: str) -> str:
+    """Return why the server does not start with the value, or reads another one; "" if the value is good."""
     named = reference(variables["version"], given)
     if named:
         given = variables["environment"].get(named, "")

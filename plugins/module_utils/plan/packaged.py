@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Nodes that services of others run, such as the vendor's package, as this collection would run the same ones.
+"""Describe nodes that other services run, such as the vendor's package, as this collection would run them.
 
 Names and places of the collection's own files are its own: a package deletes its directory, with the certificates in
 it, when it is purged. The data, the account, the certificates and the options stay what they are.
@@ -24,38 +24,39 @@ _NOTHING: t.Any = (None, "", (), [])
 
 
 def is_others(server: t.Mapping[str, t.Any]) -> bool:
+    """Tell whether a service that is not this collection's runs the server."""
     return bool(server.get("service"))
 
 
 def version(server: t.Mapping[str, t.Any]) -> str:
-    """As an inventory has it: nodes up to 23.10 say a fourth number."""
+    """Return the server's version as an inventory has it: nodes up to 23.10 report a fourth number."""
     return ".".join(str(server.get("version", "")).split(".")[:3])
 
 
 def as_deployed(servers: t.Sequence[RunningServer], name: str) -> list[RunningServer]:
-    """The servers of one machine as site would have deployed them in a cluster ``name``; own ones stay as they are."""
+    """Return the servers of a machine as site would have deployed them in a cluster ``name``; ours stay unchanged."""
     others = [server for server in servers if is_others(server) and server_traits.is_supported(version(server))]
-    made = {server["config"]: _deployed(server, name, alone=len(others) == 1) for server in others}
+    made = {server["config"]: _convert_to_deployed(server, name, alone=len(others) == 1) for server in others}
     return [made.get(server["config"], server) for server in servers]
 
 
-def parted_environment(environment: t.Mapping[str, str], said: str) -> tuple[dict[str, str], dict[str, t.Any]]:
-    """(variables that are no options, options that the others set)."""
-    known, variables, found = option_set("database", said), {}, {}
+def parted_environment(environment: t.Mapping[str, str], release: str) -> tuple[dict[str, str], dict[str, t.Any]]:
+    """Split an environment into the variables that are no options, and the options that the other variables set."""
+    known, variables, options = option_set("database", release), {}, {}
     prefixes = known.traits.prefixes
     for name, text in environment.items():
         prefix = next(filter(name.startswith, prefixes), None)
         option = known.find(name[len(prefix) :].replace("_", "")) if prefix else None
         if option and not option.environment_only:
-            found[option.name] = text
+            options[option.name] = text
         else:
             variables[name] = text
-    return variables, found
+    return variables, options
 
 
-def _deployed(server: RunningServer, name: str, *, alone: bool) -> RunningServer:
-    said = version(server)
-    traits = server_traits.traits(said)
+def _convert_to_deployed(server: RunningServer, name: str, *, alone: bool) -> RunningServer:
+    release = version(server)
+    traits = server_traits.traits(release)
     # Of a template such as es@2, too.
     name_of_unit = re.sub(r"[^A-Za-z0-9._-]+", "-", server["name"].removeprefix("es-"))[:40]
     node = "database" if alone or server["name"] in ("eventstore", "kurrentdb") else name_of_unit
@@ -64,47 +65,47 @@ def _deployed(server: RunningServer, name: str, *, alone: bool) -> RunningServer
         **server,
         "name": node,
         "config": config,
-        "options": _settled(_with_http_port(server["options"], said)),
-        "environment": parted_environment(server["environment"], said)[0],
-        "secrets": secrets(server, said),
-        "command": [f"/opt/eventstore/{said}/{traits.executable}", "--config", config],
+        "options": _drop_cluster_options(_add_http_port(server["options"], release)),
+        "environment": parted_environment(server["environment"], release)[0],
+        "secrets": secrets(server, release),
+        "command": [f"/opt/eventstore/{release}/{traits.executable}", "--config", config],
         "unit": f"es-{name}-{node}.service",
     }
 
 
-def _with_http_port(found: dict[str, t.Any], said: str) -> dict[str, t.Any]:
-    """Options that tell their series: with default ports, those of 20.6 to 23.6 look like those of 5.x."""
-    option = option_set("database", said).find("HttpPort")
-    if option is None or "ExtHttpPort" not in addresses.ports(found):
-        return found
-    return {**found, option.name: option.default}
+def _add_http_port(options: dict[str, t.Any], release: str) -> dict[str, t.Any]:
+    """Add HttpPort where the options do not show their series: with default ports, 20.6 to 23.6 look like 5.x."""
+    option = option_set("database", release).find("HttpPort")
+    if option is None or "ExtHttpPort" not in addresses.ports(options):
+        return options
+    return {**options, option.name: option.default}
 
 
-def _settled(found: dict[str, t.Any]) -> dict[str, t.Any]:
-    """Those of a node that is alone without a DNS name and an address for others, which it has by default."""
-    if not _is_alone(found):
-        return found
-    ports = addresses.ports(found)
-    others, clients = next(iter(ports.values())).ip, ports[addresses.http_ports(found)[-1]].ip
-    own = {name: value for name, value in found.items() if name not in _FOR_OTHERS}
-    return {**own, others: found.get(clients, found.get(others)), "DiscoverViaDns": False}
+def _drop_cluster_options(options: dict[str, t.Any]) -> dict[str, t.Any]:
+    """Drop the DNS name and the replication address that a single node has by default, and does not use."""
+    if not _is_alone(options):
+        return options
+    ports = addresses.ports(options)
+    others, clients = next(iter(ports.values())).ip, ports[addresses.http_ports(options)[-1]].ip
+    own = {name: value for name, value in options.items() if name not in _FOR_OTHERS}
+    return {**own, others: options.get(clients, options.get(others)), "DiscoverViaDns": False}
 
 
-def _is_alone(found: t.Mapping[str, t.Any]) -> bool:
-    return str(found.get("ClusterSize", 1)) == "1"
+def _is_alone(options: t.Mapping[str, t.Any]) -> bool:
+    return str(options.get("ClusterSize", 1)) == "1"
 
 
-def secrets(server: t.Mapping[str, t.Any], said: str) -> list[str]:
-    """The options and other variables that hold secrets, each once, whether the file or the environment has it."""
+def secrets(server: t.Mapping[str, t.Any], release: str) -> list[str]:
+    """Return the options and variables that hold secrets, each once, whether the file or the environment has it."""
     every = server_traits.traits(server_traits.newest(server_traits.KURRENT)).prefixes
-    variables, found = parted_environment(dict.fromkeys(server["secrets"], ""), said)
+    variables, options = parted_environment(dict.fromkeys(server["secrets"], ""), release)
     return list(
-        dict.fromkeys([*(name for name in server["secrets"] if not name.startswith(every)), *found, *variables])
+        dict.fromkeys([*(name for name in server["secrets"] if not name.startswith(every)), *options, *variables])
     )
 
 
 def differ(name: str, runs: t.Any, planned: t.Any, server: t.Mapping[str, t.Any]) -> bool:
-    """Whether an option of the running node is another one than planned; seeds may name the node itself, or not."""
+    """Tell whether an option of the running node differs from the plan; seeds may name the node itself, or not."""
     if runs in _NOTHING and planned in _NOTHING:
         return False
     if name in server.get("real", {}) and is_same_place(name, str(planned), server):
@@ -115,37 +116,37 @@ def differ(name: str, runs: t.Any, planned: t.Any, server: t.Mapping[str, t.Any]
         return bool(runs != planned)
     ports = addresses.ports(server["options"])
     own = {str(server["options"].get(port.ip)) for port in ports.values()}
-    return _others(runs, own) != _others(planned, own)
+    return _drop_own_seeds(runs, own) != _drop_own_seeds(planned, own)
 
 
 def is_same_place(name: str, planned: str, server: t.Mapping[str, t.Any]) -> bool:
-    """Whether a planned directory is the node's Db, Index or Log, by the name that it uses or behind a link."""
+    """Tell whether a planned directory is the node's Db, Index or Log, by the name that it uses or behind a link."""
     known = (server["options"].get(name), server.get("real", {}).get(name))
     return posixpath.normpath(planned) in [posixpath.normpath(str(path)) for path in known if path]
 
 
 def left_behind(server: t.Mapping[str, t.Any]) -> list[str]:
-    """What an inventory cannot say of the unit that runs a node, and what to do about each."""
-    unit, found = server["unit"], []
+    """Return a line, with its remedy, for each setting of the node's unit that an inventory cannot express."""
+    unit, lines = server["unit"], []
     if server.get("variables"):
-        found.append(
+        lines.append(
             f"{unit} sets {', '.join(server['variables'])}. Write their values into eventstore_environment, secrets "
             "encrypted by ansible-vault encrypt_string"
         )
     if server.get("directives"):
-        found.append(
+        lines.append(
             f"{unit} has {', '.join(server['directives'])}. Put what you need into a drop-in of the new service"
         )
-    return found
+    return lines
 
 
-def _others(seeds: t.Iterable[str], own: t.Container[str]) -> set[str]:
+def _drop_own_seeds(seeds: t.Iterable[str], own: t.Container[str]) -> set[str]:
     return {str(seed) for seed in seeds if str(seed).rpartition(":")[0] not in own}
 
 
-def is_default(name: str, value: t.Any, said: str) -> bool:
-    """Whether a node without the option does the same."""
-    option = option_set("database", said).find(name)
+def is_default(name: str, value: t.Any, release: str) -> bool:
+    """Tell whether the value is the default of the option in this version."""
+    option = option_set("database", release).find(name)
     return option is not None and (option.default == value or str(option.default) == str(value))
 
 

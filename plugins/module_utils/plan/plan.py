@@ -92,8 +92,8 @@ def plan(machines: t.Mapping[str, t.Mapping[str, t.Any]], *, with_leaving: bool 
 
 
 def _fill(made: Plan, inventory: list[HostVariables], problems: list[Problem], with_leaving: bool) -> None:
-    """Add what depends on all machines: discovery, endpoints and peers."""
-    planned = {variables.host: _servers(variables, problems) for variables in inventory}
+    """Add the parts that depend on all machines: discovery, endpoints and peers."""
+    planned = {variables.host: _plan_servers(variables, problems) for variables in inventory}
     staying: list[PlannedServer] = []
     for variables in inventory:
         if not variables["leaving"]:
@@ -106,8 +106,8 @@ def _fill(made: Plan, inventory: list[HostVariables], problems: list[Problem], w
     made["dns"] = _plan_dns(inventory[0], known)
     for variables in inventory:
         running = planned[variables.host] if with_leaving or not variables["leaving"] else []
-        made["hosts"][variables.host] = _machine(made, variables, running, known)
-        made["endpoints"] += (_endpoint(made, server) for server in running)
+        made["hosts"][variables.host] = _plan_machine(made, variables, running, known)
+        made["endpoints"] += (_plan_endpoint(made, server) for server in running)
     made["cluster"]["endpoints"], made["cluster"]["cluster_size"] = made["endpoints"], made["cluster_size"]
     _add_peers(made["hosts"])
 
@@ -126,20 +126,20 @@ def _plan_dns(cluster: HostVariables, known: list[PlannedServer]) -> Dns | None:
 
 
 def _add_peers(hosts: t.Mapping[str, MachinePlan]) -> None:
-    inside = {host: _inside(machine) for host, machine in hosts.items()}
+    inside = {host: _list_internal_addresses(machine) for host, machine in hosts.items()}
     for host, machine in hosts.items():
         machine["peers"] = {other: reached for other, reached in inside.items() if other != host}
 
 
-def _servers(variables: HostVariables, problems: list[Problem]) -> list[PlannedServer]:
-    """Those of one machine, as far as they do not depend on others."""
-    found = []
+def _plan_servers(variables: HostVariables, problems: list[Problem]) -> list[PlannedServer]:
+    """Plan the servers of one machine, as far as they do not depend on other machines."""
+    planned = []
     for node in variables["nodes"]:
         given = {**variables["database_options"], **node.get("options", {})}
         free, notes = read_options(node["name"], "database", variables, given, problems)
         options = node_options(variables, node, free)
-        found.append(PlannedServer(variables.host, node["name"], "database", options, free, notes))
-        problems += starts.acting(variables, found[-1])
+        planned.append(PlannedServer(variables.host, node["name"], "database", options, free, notes))
+        problems += starts.acting(variables, planned[-1])
     if variables["cluster_mode"] == "managers":
         free, _notes = read_options("manager", "manager", variables, variables["manager_options"], problems)
         options = {
@@ -148,11 +148,11 @@ def _servers(variables: HostVariables, problems: list[Problem]) -> list[PlannedS
             "IntHttpPort": variables["manager_int_http_port"],
             "ExtHttpPort": variables["manager_ext_http_port"],
         }
-        found.append(PlannedServer(variables.host, "manager", "manager", options, free))
-    return found
+        planned.append(PlannedServer(variables.host, "manager", "manager", options, free))
+    return planned
 
 
-def _discovery(made: Plan, server: PlannedServer, known: list[PlannedServer]) -> Options:
+def _plan_discovery(made: Plan, server: PlannedServer, known: list[PlannedServer]) -> Options:
     if made["dns"]:
         # With managers their internal port; among database nodes the nodes' own, never the default 30777.
         return {"DiscoverViaDns": True, "ClusterDns": made["dns"]["name"], "ClusterGossipPort": made["dns"]["port"]}
@@ -160,7 +160,7 @@ def _discovery(made: Plan, server: PlannedServer, known: list[PlannedServer]) ->
     return {"DiscoverViaDns": False, **({"GossipSeed": seeds} if seeds else {})}
 
 
-def _machine(
+def _plan_machine(
     made: Plan, variables: HostVariables, running: list[PlannedServer], known: list[PlannedServer]
 ) -> MachinePlan:
     manager = next((server for server in running if server.kind == "manager"), None)
@@ -171,8 +171,8 @@ def _machine(
         if manager:
             discovery = {"DiscoverViaDns": False, "GossipSeed": [str(manager.seed)]}
         else:
-            discovery = _discovery(made, node, known)
-        planned.append(_node_plan(variables, node, {**discovery, "ClusterSize": made["cluster_size"]}, environment))
+            discovery = _plan_discovery(made, node, known)
+        planned.append(_plan_node(variables, node, {**discovery, "ClusterSize": made["cluster_size"]}, environment))
     machine: MachinePlan = {
         "platform": "windows" if variables.windows else "linux",
         "int_ip": _get_first_set(nodes, "IntIp", "ReplicationIp") or variables["int_ip"],
@@ -190,15 +190,17 @@ def _machine(
         "nodes": planned,
         "manager": None,
         "exporter": None,
-        "urlacls": _urlacls(running) if variables.windows and server_traits.traits(made["version"]).url_acls else [],
+        "urlacls": _list_urlacls(running)
+        if variables.windows and server_traits.traits(made["version"]).url_acls
+        else [],
         "certificates": certificates(variables, nodes, made["dns"]),
     }
     if manager:
-        discovery = _discovery(made, manager, known)
-        machine["manager"] = _manager_plan(variables, manager, discovery, environment, planned)
+        discovery = _plan_discovery(made, manager, known)
+        machine["manager"] = _plan_manager(variables, manager, discovery, environment, planned)
     elif variables["exporter_port"] is not None:
-        machine["exporter"] = _exporter_plan(variables, planned)
-    machine["directories"] = _unique(*(unit["directories"] for unit in units(machine)))
+        machine["exporter"] = _plan_exporter(variables, planned)
+    machine["directories"] = _merge_unique(*(unit["directories"] for unit in units(machine)))
     return machine
 
 
@@ -228,7 +230,7 @@ def _plan_software(variables: HostVariables) -> Software:
     }
 
 
-def _node_plan(
+def _plan_node(
     variables: HostVariables, node: PlannedServer, discovery: Options, environment: dict[str, str]
 ) -> NodePlan:
     log = {"Log": variables["log_dir"]} if variables["log_dir"] else {}
@@ -242,14 +244,14 @@ def _node_plan(
         "config": join(variables["config_dir"], f"{node.name}.yaml"),
         "options": options,
         "environment": environment,
-        "listen": _listen(options),
+        "listen": _list_listeners(options),
         "log": options.get("Log", unsaid_log),
-        "data": _unique([options.get("Db"), options.get("Index")]),
-        "directories": _unique([options.get("Db"), options.get("Index"), options.get("Log", unsaid_log)]),
+        "data": _merge_unique([options.get("Db"), options.get("Index")]),
+        "directories": _merge_unique([options.get("Db"), options.get("Index"), options.get("Log", unsaid_log)]),
     }
 
 
-def _manager_plan(
+def _plan_manager(
     variables: HostVariables,
     manager: PlannedServer,
     discovery: Options,
@@ -277,13 +279,13 @@ def _manager_plan(
         "watchdog": {"path": watchdog, "nodes": [["--config", node["config"]] for node in nodes]},
         "arguments": [] if variables.windows else arguments,
         "environment": environment,
-        "listen": _listen(options),
-        "directories": _unique(*(node["directories"] for node in nodes), [options["Log"]]),
+        "listen": _list_listeners(options),
+        "directories": _merge_unique(*(node["directories"] for node in nodes), [options["Log"]]),
     }
 
 
-def _exporter_plan(variables: HostVariables, nodes: list[NodePlan]) -> ManagerPlan:
-    """A built-in manager that no server talks to, and that starts no node: it only shows what it sees."""
+def _plan_exporter(variables: HostVariables, nodes: list[NodePlan]) -> ManagerPlan:
+    """Plan the exporter: a built-in manager that no server talks to, starts no node, and only serves metrics."""
     path, port = join(variables["config_dir"], "exporter.esconfig"), variables["exporter_port"]
     return {
         "service": f"{variables['service_name']}-exporter",
@@ -305,12 +307,12 @@ def _exporter_plan(variables: HostVariables, nodes: list[NodePlan]) -> ManagerPl
     }
 
 
-def _listen(options: Options) -> list[str]:
+def _list_listeners(options: Options) -> list[str]:
     return [f"{ip}:{port}" for _option, ip, port in addresses.listeners(options)]
 
 
-def _inside(machine: MachinePlan) -> list[str]:
-    """Where a machine's servers are reached by those of the other machines."""
+def _list_internal_addresses(machine: MachinePlan) -> list[str]:
+    """Return the addresses at which the servers of other machines reach those of this one."""
     return [
         str(addresses.advertised(service["options"], port))
         for service in servers(machine)
@@ -319,18 +321,18 @@ def _inside(machine: MachinePlan) -> list[str]:
     ]
 
 
-def _unique(*lists: t.Iterable[str | None]) -> list[str]:
+def _merge_unique(*lists: t.Iterable[str | None]) -> list[str]:
     return list(dict.fromkeys(filter(None, itertools.chain(*lists))))
 
 
-def _urlacls(running: list[PlannedServer]) -> list[str]:
-    """The prefixes that the servers register with http.sys."""
+def _list_urlacls(running: list[PlannedServer]) -> list[str]:
+    """Return the prefixes that the servers register with http.sys."""
     urls = (addresses.prefixes(server.options, side) for server in running for side in addresses.SIDES)
     # One that HttpListener refuses cannot be reserved either; the lint has it.
-    return [url for url in _unique(*urls) if not addresses.prefix_problem(url)]
+    return [url for url in _merge_unique(*urls) if not addresses.prefix_problem(url)]
 
 
-def _endpoint(made: Plan, server: PlannedServer) -> PlannedEndpoint:
+def _plan_endpoint(made: Plan, server: PlannedServer) -> PlannedEndpoint:
     traits = server_traits.traits(made["version"])
     lists_clients = traits.one_http_port and traits.gossip == "httpEndPointIp"
     # A node that does not gossip outside answers 404 there.

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""``eventstore_version``: as people write it, and whether what it says may be deployed."""
+"""Read ``eventstore_version`` as people write it, and decide whether that version may be deployed."""
 
 from __future__ import annotations
 
@@ -24,13 +24,13 @@ _WRITTEN = re.compile(r"(?:oss-)?v?(\d+\.\d+\.\d+)(?:\.\d+)?(-[A-Za-z][0-9A-Za-z
 
 
 def read(given: t.Any) -> t.Any:
-    """The release that somebody means with ``26.1.0``, ``v26.1.0`` or ``24.10.14-1``; anything else as it is."""
+    """Return the release that is meant by ``26.1.0``, ``v26.1.0`` or ``24.10.14-1``; any other value unchanged."""
     match = _WRITTEN.fullmatch(given.strip()) if isinstance(given, str) else None
     return f"{match[1]}{match[2] or ''}" if match else given
 
 
 def problems(machines: t.Mapping[str, t.Mapping[str, t.Any]], modern: t.Collection[str]) -> t.Iterator[Problem]:
-    """Why no version can be read. All other variables are read by it, so nothing else is to be said then.
+    """Refuse a version that cannot be read. All other variables depend on it, so they are not checked then.
 
     ``modern``: the variables that only later versions have.
     """
@@ -39,29 +39,31 @@ def problems(machines: t.Mapping[str, t.Mapping[str, t.Any]], modern: t.Collecti
         later = next((name for name in modern if variables.get(name) is not None), "")
         if given is None:
             if later:
-                yield Problem("no-version", f"{NAME} is not set, and {later} is for 20.6 and later", _example(""), host)
+                yield Problem(
+                    "no-version", f"{NAME} is not set, and {later} is for 20.6 and later", _suggest_version(""), host
+                )
         elif not isinstance(given, str) or not re.fullmatch(r"\d+\.\d+\.\d+(-[0-9A-Za-z.]+)?", given):
             text = "is empty" if given == "" else f"is {given!r}, and a release has three numbers"
-            yield Problem("wrong-value", f"{NAME} {text}", _example(given), host)
+            yield Problem("wrong-value", f"{NAME} {text}", _suggest_version(given), host)
         elif not server_traits.is_supported(given):
             text = f"{NAME} is {given}, of which nothing is known: there are {server_traits.RANGE}"
-            yield Problem("wrong-value", text, _example(""), host)
+            yield Problem("wrong-value", text, _suggest_version(""), host)
         elif server_traits.is_known(given) is False:
             text = f"{NAME} is {given}, and there is no series {series_of(given)}"
-            yield Problem("wrong-value", text, _example(given), host)
+            yield Problem("wrong-value", text, _suggest_version(given), host)
 
 
 def series_of(version: str) -> str:
-    """``24.10`` of ``24.10.14``."""
+    """Return the series of a version: ``24.10`` for ``24.10.14``."""
     return ".".join(version.split(".")[:2])
 
 
-def _example(given: object) -> str:
-    """The right form, with a release that is near to what was written."""
+def _suggest_version(given: object) -> str:
+    """Return a hint with the right form, and a release that is near to what was written."""
     text = str(given).strip().removeprefix("v")
-    meant = [each for each in server_traits.RELEASES if isinstance(given, float) and float(series_of(each)) == given]
-    near = meant or [each for each in server_traits.RELEASES if each.startswith(f"{text}.")]
-    near = near or [each for each in server_traits.RELEASES if each.startswith(f"{text.partition('.')[0]}.")]
+    meant = [known for known in server_traits.RELEASES if isinstance(given, float) and float(series_of(known)) == given]
+    near = meant or [known for known in server_traits.RELEASES if known.startswith(f"{text}.")]
+    near = near or [known for known in server_traits.RELEASES if known.startswith(f"{text.partition('.')[0]}.")]
     # A long-term release where there is the choice: the newest one can need a licence.
     release = max(near or server_traits.RELEASES, key=lambda newest: (newest in _STATIONS, server_traits.parse(newest)))
     is_cut = meant and series_of(release) != text
@@ -70,26 +72,28 @@ def _example(given: object) -> str:
 
 
 def note(version: str, *, said: bool) -> str:
-    """What to say of a plan that holds only for a cluster that runs already; empty if it holds for a new one."""
+    """Return a note if the version is assumed, which holds only for a cluster that runs already; else ""."""
     if not said:
-        return f"{NAME} is not set, so {UNSAID} is taken, as for clusters that were deployed without it"
+        return f"{NAME} is not set, so {UNSAID} is assumed, as for clusters that were deployed without it"
     if server_traits.is_known(version) is None:
-        return f"Nothing is known of {series_of(version)}, so {version} is taken for {server_traits.RELEASES[-1]}"
+        return f"Nothing is known of {series_of(version)}, so {version} is treated as {server_traits.RELEASES[-1]}"
     return ""
 
 
 def missing(plan: Plan, gossip: t.Mapping[str, t.Any]) -> Problem | None:
-    """That the inventory has no version, where the nodes that run cannot be of the one that is taken then."""
+    """Refuse an inventory without a version if the running nodes cannot have the version that is assumed then."""
     versions = {str(member["es_version"]) for member in gossip["members"]}
     others = sorted(
-        each for each in versions if server_traits.is_supported(each) and not server_traits.traits(each).managers
+        version
+        for version in versions
+        if server_traits.is_supported(version) and not server_traits.traits(version).managers
     )
     is_tls = any(problem["code"] == "tls-expected" for problem in gossip["problems"])
     if plan["version_said"] or not (others or is_tls):
         return None
     if others:
-        said = ".".join(others[0].split(".")[:3])
-        return Problem("no-version", f"{NAME} is not set, and the nodes run {said}", f"Set {NAME}: {said}")
+        running = ".".join(others[0].split(".")[:3])
+        return Problem("no-version", f"{NAME} is not set, and the nodes run {running}", f"Set {NAME}: {running}")
     text = f"{NAME} is not set, and the nodes speak TLS, as they do from 20.6 on"
     hint = f"Set {NAME}, and eventstore_certificates to a folder with their CA's certificate in ca/ca.crt"
     return Problem("quorum-unknown", text, f"{hint}. Playbook eventstore.cluster.adopt writes both")
@@ -98,7 +102,7 @@ def missing(plan: Plan, gossip: t.Mapping[str, t.Any]) -> Problem | None:
 def refusal(
     plan: Plan, gossip: t.Mapping[str, t.Any], looks: t.Mapping[str, t.Mapping[str, t.Any]], accepted: str = ""
 ) -> Problem | None:
-    """Why the plan's version is not deployed on new machines; those that have run a version tell it themselves.
+    """Return why the plan's version is not deployed on new machines; None if any machine has run a version.
 
     ``looks``: machine -> the result of es_preflight. ``accepted``: a version that the operator has typed.
     """
@@ -107,7 +111,7 @@ def refusal(
         return None
     version = plan["version"]
     if not plan["version_said"] and not _may_be_default(plan):
-        return Problem("no-version", f"{NAME} is not set, and no database node has run here", _example(""))
+        return Problem("no-version", f"{NAME} is not set, and no database node has run here", _suggest_version(""))
     if server_traits.is_known(version) is None and accepted != version:
         newest = server_traits.RELEASES[-1]
         text = f"{NAME} is {version}, and this collection knows nothing later than {newest}"
@@ -119,7 +123,7 @@ def refusal(
 
 
 def _may_be_default(plan: Plan) -> bool:
-    """Whether each machine has an archive whose name has no other version. Its content is checked before it is used."""
+    """Tell whether each machine has an archive whose name has no other version. Its content is checked before use."""
     for machine in plan["hosts"].values():
         name = re.split(r"[/\\]", machine["software"]["archive"] or "")[-1]
         if not name or set(re.findall(r"\d+\.\d+\.\d+", name)) - {UNSAID}:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""The next safe step of a cluster that grows or shrinks, from what its machines and its nodes say now.
+"""Choose the next safe step of a cluster that grows or shrinks, from the current state of its machines and nodes.
 
 It is chosen from what runs now, so that an interrupted play continues where it was. No step makes two leaders possible
 (``quorum``), and of the steps that are left the one that disturbs writes least comes first. This gives the orders in
@@ -31,7 +31,7 @@ CALM_S = 30
 HOP = 2  # nodes: the orders that were measured change the ClusterSize by so many
 RESTART, START, STOP, HAND_OVER = "restart", "start", "stop", "hand-over"
 
-# What a step does to writes, the least first.
+# The effects of a step on writes, the mildest first.
 _WRITES = (
     "writes go on",
     "writes go on, but until the next steps are done, the cluster can lose no node",
@@ -54,9 +54,9 @@ class Voter:
 
 @dataclass(frozen=True)
 class Step:
-    """What to do with a node; for a hand-over, ``names`` has all that may lead then.
+    """An action on a node; for a switchover, ``names`` has all nodes that may become leader.
 
-    ``writes``: what it means for them, in words. ``after``: the state that it leads to.
+    ``writes``: its effect on writes, in words. ``after``: the state that it leads to.
     """
 
     action: str
@@ -74,9 +74,9 @@ class Candidate(t.NamedTuple):
 
 
 def safest_step(voters: t.Sequence[Voter], *, resigns: bool) -> Step | None:
-    """The next step; None if there is none, because all is as planned, or because no safe one is left.
+    """Return the next step; None if all is as planned, or if no safe step is left.
 
-    ``resigns``: the nodes are of 20.6 or later: a leader can hand over, and ends each voting node for which its own
+    ``resigns``: the nodes are of 20.6 or later: a leader can resign, and makes each voting node exit for which its own
     ClusterSize has no place. Up to 5.x such a node stays a clone.
     """
     safe = [candidate for candidate in _list_candidates(tuple(voters), resigns) if _is_safe(voters, candidate.step)]
@@ -86,7 +86,7 @@ def safest_step(voters: t.Sequence[Voter], *, resigns: bool) -> Step | None:
 
 
 def impossible(voters: t.Sequence[Voter]) -> Problem | None:
-    """Why no sequence of steps leads there without an outage; None if one does."""
+    """Return why no sequence of steps reaches the planned sizes without an outage; None if one does."""
     sizes = {size for voter in voters for size in (voter.size, voter.planned) if size}
     if min(sizes) == 1 < max(sizes):
         return Problem(
@@ -102,12 +102,12 @@ def impossible(voters: t.Sequence[Voter]) -> Problem | None:
 
 
 def _is_safe(before: t.Iterable[Voter], step: Step) -> bool:
-    """Whether two leaders are impossible after the step; or where they are possible already, no nearer."""
-    common = _common(step.after)
-    return common > 0 or (step.action != START and common >= _common(before))
+    """Tell whether a split brain is impossible after the step or, where it is possible already, comes no nearer."""
+    common = _count_common_nodes(step.after)
+    return common > 0 or (step.action != START and common >= _count_common_nodes(before))
 
 
-def _common(voters: t.Iterable[Voter]) -> int:
+def _count_common_nodes(voters: t.Iterable[Voter]) -> int:
     return common_nodes(voter.size for voter in voters if voter.size)
 
 
@@ -124,7 +124,7 @@ def _list_candidates(voters: tuple[Voter, ...], resigns: bool) -> t.Iterator[Can
         if voter.size:
             yield _propose_stop(voter, leader, running, after)
         elif not resigns or leader.size > len(running):
-            yield Candidate(_step(START, voter, _NOTHING, after), _NOTHING)
+            yield Candidate(_make_step(START, voter, _NOTHING, after), _NOTHING)
     if resigns and leader.size != leader.planned:
         yield from _propose_switchover(voters, running)
 
@@ -141,10 +141,10 @@ def _apply_planned_size(voters: tuple[Voter, ...], changed: Voter, leader: Voter
 
 def _propose_stop(voter: Voter, leader: Voter, running: t.Sequence[Voter], after: tuple[Voter, ...]) -> Candidate:
     """Return the restart of a running node, or its stop if it leaves. At equal cost, the leader comes last."""
-    cost = _without(voter, leader, running)
+    cost = _rate_absence(voter, leader, running)
     if not voter.planned and len(running) - 1 <= quorum(leader.size):
         cost = max(cost, _NO_SPARE)
-    step = _step(RESTART if voter.planned else STOP, voter, cost, after)
+    step = _make_step(RESTART if voter.planned else STOP, voter, cost, after)
     return Candidate(step, cost, rank=2 if voter.is_master else 1)
 
 
@@ -158,21 +158,21 @@ def _propose_switchover(voters: tuple[Voter, ...], running: t.Sequence[Voter]) -
         yield Candidate(Step(HAND_OVER, names, _WRITES[_ELECTION], after), _ELECTION)
 
 
-def _step(action: str, voter: Voter, cost: int, after: tuple[Voter, ...]) -> Step:
+def _make_step(action: str, voter: Voter, cost: int, after: tuple[Voter, ...]) -> Step:
     return Step(action, (voter.name,), _WRITES[cost], after)
 
 
-def _without(voter: Voter, master: Voter, running: t.Sequence[Voter]) -> int:
-    """What it means for writes that a node is down."""
-    others = [each for each in running if each is not voter]
-    if voter is not master:
-        return _NOTHING if len(others) >= quorum(master.size) else _OUTAGE
+def _rate_absence(voter: Voter, leader: Voter, running: t.Sequence[Voter]) -> int:
+    """Return the effect on writes of one node being down, as an index of ``_WRITES``."""
+    others = [other for other in running if other is not voter]
+    if voter is not leader:
+        return _NOTHING if len(others) >= quorum(leader.size) else _OUTAGE
     # Whichever of them is elected, it needs its own majority.
-    return _ELECTION if all(len(others) >= quorum(each.size) for each in others) else _OUTAGE
+    return _ELECTION if all(len(others) >= quorum(other.size) for other in others) else _OUTAGE
 
 
 def problems(plan: Plan, gossip: GossipFacts, nodes: Nodes, *, lost: str = "", confirmed: str = "") -> list[Problem]:
-    """Why the next step must not be taken now.
+    """Return the reasons why the next step must not be taken now.
 
     ``plan``: with the nodes of the machines that leave. Typed by the operator: ``lost``, the addresses of dead nodes
     that never return, with commas between them; ``confirmed``, the name of a cluster whose writes may stop.
@@ -181,10 +181,10 @@ def problems(plan: Plan, gossip: GossipFacts, nodes: Nodes, *, lost: str = "", c
     if left_out:
         text = f"the ClusterSize with which the nodes of {', '.join(sorted(left_out))} run is not known"
         return [Problem("cluster-size-unknown", text, "Run the playbook again without --limit")]
-    voters = _voters(plan, gossip, nodes)
+    voters = _list_voters(plan, gossip, nodes)
     if not any(voter.size for voter in voters):
         return [Problem("nothing-runs", "no node runs, so there is no cluster to change", "Run playbook site")]
-    refusal = impossible(voters) or _together(plan, voters)
+    refusal = impossible(voters) or _check_nodes_together(plan, voters)
     if refusal:
         return [refusal]
     away = _find_out_of_sync(plan, gossip, nodes, voters)
@@ -192,21 +192,21 @@ def problems(plan: Plan, gossip: GossipFacts, nodes: Nodes, *, lost: str = "", c
         what = f"{', '.join(sorted(away))} not in sync" if away else "the nodes do not agree on one leader"
         text = f"the size of a cluster changes only while all its nodes follow one leader: {what}"
         return [Problem("not-healthy", text, "Run playbook status, correct what it shows, and run this playbook again")]
-    way = list(_way(plan, voters))
-    return [*_confirmation(plan, voters, way, confirmed), *_returning(plan, gossip, way, lost.split(","))]
+    way = list(_plan_voter_steps(plan, voters))
+    return [*_check_confirmation(plan, voters, way, confirmed), *_check_lost_nodes(plan, gossip, way, lost.split(","))]
 
 
 def _find_out_of_sync(plan: Plan, gossip: GossipFacts, nodes: Nodes, voters: t.Sequence[Voter]) -> list[str]:
     """Return the nodes that should follow the leader now, and do not."""
-    following = _following(gossip, voters)
+    following = _find_followers(gossip, voters)
     away = [voter.name for voter in voters if voter.size and voter.name not in following]
     # A node that is down and has a file with the former ClusterSize is not a new one.
     sizes = {voter.name: nodes[voter.name]["cluster_size"] for voter in voters if voter.planned and not voter.size}
     return away + [name for name, size in sizes.items() if size not in (None, plan["cluster_size"])]
 
 
-def _together(plan: Plan, voters: t.Sequence[Voter]) -> Problem | None:
-    """Nodes that cannot change their ClusterSize one after the other: they have files and a manager in common."""
+def _check_nodes_together(plan: Plan, voters: t.Sequence[Voter]) -> Problem | None:
+    """Refuse nodes that cannot change their ClusterSize one at a time, because they share files and a manager."""
     hosts = collections.Counter(voter.name.partition("/")[0] for voter in voters if voter.size)
     host, count = hosts.most_common(1)[0]
     if count == 1 or all(voter.size in (0, voter.planned) for voter in voters):
@@ -216,9 +216,11 @@ def _together(plan: Plan, voters: t.Sequence[Voter]) -> Problem | None:
     return Problem("nodes-together", text, hint)
 
 
-def _following(gossip: GossipFacts, voters: t.Sequence[Voter]) -> set[str]:
-    """The nodes that follow the leader. Up to 5.x those for which its ClusterSize has no place stay clones, which are
-    promoted within a second when another one goes (measured on 3.4.0 and 4.1.4).
+def _find_followers(gossip: GossipFacts, voters: t.Sequence[Voter]) -> set[str]:
+    """Return the nodes that follow the leader.
+
+    Up to 5.x the nodes for which its ClusterSize has no place stay clones, which are promoted within a second when
+    another node goes (measured on 3.4.0 and 4.1.4).
     """
     in_sync = {member["name"] for member in gossip["members"] if member["in_sync"]}
     if len(in_sync) < next((voter.size for voter in voters if voter.is_master), 0):
@@ -226,10 +228,15 @@ def _following(gossip: GossipFacts, voters: t.Sequence[Voter]) -> set[str]:
     return in_sync | {member["name"] for member in gossip["members"] if member["state"] == "Clone"}
 
 
-def _confirmation(plan: Plan, now: t.Sequence[Voter], way: t.Sequence[Step], confirmed: str) -> t.Iterator[Problem]:
+def _check_confirmation(
+    plan: Plan, now: t.Sequence[Voter], way: t.Sequence[Step], confirmed: str
+) -> t.Iterator[Problem]:
+    """Refuse steps that leave no node to spare, until the operator has typed the cluster's name."""
     before = [now, *(step.after for step in way)]
     lines = [
-        _line(step, plan["cluster_size"]) for voters, step in zip(before, way) if _is_unchecked(plan, voters, step)
+        _describe_step(step, plan["cluster_size"])
+        for voters, step in zip(before, way)
+        if _is_unchecked(plan, voters, step)
     ]
     if lines and confirmed != plan["cluster_name"]:
         text = f"the cluster can lose no other node during these steps: {'; '.join(lines)}"
@@ -238,7 +245,7 @@ def _confirmation(plan: Plan, now: t.Sequence[Voter], way: t.Sequence[Step], con
 
 
 def _is_unchecked(plan: Plan, voters: t.Sequence[Voter], step: Step) -> bool:
-    """Whether es_service, which counts by the ClusterSize of the node that it stops, would refuse the step.
+    """Tell whether es_service, which counts by the ClusterSize of the node that it stops, would refuse the step.
 
     Nodes from 20.6 on tell it theirs. Up to 5.x they do not, and the last node with the larger one is refused, too.
     """
@@ -251,24 +258,27 @@ def _is_unchecked(plan: Plan, voters: t.Sequence[Voter], step: Step) -> bool:
 
 
 def successors(plan: Plan, gossip: GossipFacts, nodes: t.Mapping[str, t.Any]) -> t.Iterator[Problem]:
-    """Why new nodes must not start where no steps are planned: a node that one of them replaces may return."""
+    """Refuse to start new nodes outside playbook scale while a node that they replace may return."""
     voting = {name: nodes[name] for name in voters(plan) if name in nodes}
     new = [name for name, node in voting.items() if not node["running"] and node.get("has_data") is False]
-    sizes = [_size(plan, node) for node in voting.values() if node["running"]]
-    return _may_return(plan, gossip, new, [*sizes, *(plan["cluster_size"] for _name in new)])
+    sizes = [_get_running_size(plan, node) for node in voting.values() if node["running"]]
+    return _check_dead_nodes(plan, gossip, new, [*sizes, *(plan["cluster_size"] for _name in new)])
 
 
-def _returning(plan: Plan, gossip: GossipFacts, way: t.Sequence[Step], lost: t.Sequence[str]) -> t.Iterator[Problem]:
-    for address in (each for each in lost if _strangers(gossip).get(each)):
+def _check_lost_nodes(
+    plan: Plan, gossip: GossipFacts, way: t.Sequence[Step], lost: t.Sequence[str]
+) -> t.Iterator[Problem]:
+    """Refuse a node that was declared lost and is alive, and a start next to dead nodes that may return."""
+    for address in filter(_find_unplanned_voters(gossip).get, lost):
         text = f"the node at {address} was declared lost, but the others see it alive"
         yield Problem("lost-node-runs", text, "Switch its machine off, or disable its service")
     if way and way[0].action == START:
         sizes = [voter.size for voter in way[0].after if voter.size]
-        yield from _may_return(plan, gossip, way[0].names, sizes, lost)
+        yield from _check_dead_nodes(plan, gossip, way[0].names, sizes, lost)
 
 
-def _strangers(gossip: GossipFacts) -> dict[str, bool]:
-    """The addresses of voting nodes that are not planned, and whether they are alive."""
+def _find_unplanned_voters(gossip: GossipFacts) -> dict[str, bool]:
+    """Map the address of each voting node that is not planned to whether it is alive."""
     return {
         member["internal"].rpartition(":")[0]: member["is_alive"]
         for member in gossip["members"]
@@ -276,78 +286,82 @@ def _strangers(gossip: GossipFacts) -> dict[str, bool]:
     }
 
 
-def _may_return(
+def _check_dead_nodes(
     plan: Plan, gossip: GossipFacts, new: t.Sequence[str], sizes: t.Sequence[int], lost: t.Sequence[str] = ()
 ) -> t.Iterator[Problem]:
-    """Nodes that are not planned and may return next to the new one in their place (83 events lost on 3.4.0)."""
-    dead = [address for address, is_alive in _strangers(gossip).items() if not is_alive and address not in lost]
+    """Refuse new nodes if the unplanned dead nodes that they replace may return (83 events were lost on 3.4.0)."""
+    dead = [
+        address for address, is_alive in _find_unplanned_voters(gossip).items() if not is_alive and address not in lost
+    ]
     if new and dead and two_masters_possible([*sizes, *(plan["cluster_size"] for _address in dead)]):
         yield Problem(
             "may-return",
-            f"with {', '.join(new)}, two leaders become possible if the dead node at {' or '.join(dead)} returns",
-            "If it cannot, as its data are lost or its service is disabled for good, run playbook "
+            f"with {', '.join(new)}, two leaders become possible if the dead node at {' or '.join(dead)} returns "
+            "(split brain)",
+            "If it cannot, as its data are lost or its service is disabled permanently, run playbook "
             f"eventstore.cluster.replace with -e replace_lost={','.join([*filter(None, lost), *dead])}",
         )
 
 
 def next_step(plan: Plan, gossip: GossipFacts, nodes: Nodes) -> dict[str, t.Any]:
-    """The next step of a cluster without ``problems``; filter es_steps says what is in it."""
-    now = _voters(plan, gossip, nodes)
-    steps = [*_of_replicas(plan, nodes, now), *_way(plan, now)]
+    """Return the next step of a cluster without ``problems``; filter es_steps documents the keys."""
+    now = _list_voters(plan, gossip, nodes)
+    steps = [*_plan_replica_steps(plan, nodes, now), *_plan_voter_steps(plan, now)]
     running = {name for name, node in nodes.items() if node["running"]}
     in_use = {name.partition("/")[0] for name in running}
-    step = steps[0] if steps else Step("", ("",), "", now)
-    host, _slash, node = step.names[0].partition("/")
-    starts, stops = (set(step.names) if step.action == action else set() for action in (START, STOP))
+    first = steps[0] if steps else Step("", ("",), "", now)
+    host, _slash, node = first.names[0].partition("/")
+    starts, stops = (set(first.names) if first.action == action else set() for action in (START, STOP))
     joins_with_election = bool(starts) and server_traits.traits(plan["version"]).managers
     return {
-        "action": step.action,
+        "action": first.action,
         "host": host,
-        "services": _services(plan, host, node),
-        "way": [_line(each, plan["cluster_size"]) for each in steps],
-        "hands_over": any(each.action == HAND_OVER for each in steps),
+        "services": _list_services(plan, host, node),
+        "way": [_describe_step(step, plan["cluster_size"]) for step in steps],
+        "hands_over": any(step.action == HAND_OVER for step in steps),
         "calm": CALM_S if joins_with_election else 0,
-        "unchecked": _is_unchecked(plan, now, step),
-        "plan": _of_running(plan, running, now),
-        "after": _of_running(plan, (running | starts) - stops, step.after),
+        "unchecked": _is_unchecked(plan, now, first),
+        "plan": _reduce_to_running(plan, running, now),
+        "after": _reduce_to_running(plan, (running | starts) - stops, first.after),
         "left": [host for host, machine in plan["hosts"].items() if machine["leaving"] and host not in in_use],
     }
 
 
-def _services(plan: Plan, host: str, node: str) -> list[str]:
+def _list_services(plan: Plan, host: str, node: str) -> list[str]:
     machine = plan["hosts"].get(host)
     if machine and machine["manager"]:
         return [machine["manager"]["service"]]
-    return [each["service"] for each in machine["nodes"] if each["name"] == node] if machine else []
+    return [planned["service"] for planned in machine["nodes"] if planned["name"] == node] if machine else []
 
 
-def _planned(plan: Plan, name: str) -> int:
+def _get_planned_size(plan: Plan, name: str) -> int:
     return 0 if plan["hosts"][name.partition("/")[0]]["leaving"] else plan["cluster_size"]
 
 
-def _size(plan: Plan, node: SeenNode) -> int:
+def _get_running_size(plan: Plan, node: SeenNode) -> int:
     return (node["cluster_size"] or plan["cluster_size"]) if node["running"] else 0
 
 
-def _voters(plan: Plan, gossip: GossipFacts, nodes: Nodes) -> tuple[Voter, ...]:
-    master = gossip["master"]["name"] if gossip["master"] else ""
+def _list_voters(plan: Plan, gossip: GossipFacts, nodes: Nodes) -> tuple[Voter, ...]:
+    leader = gossip["master"]["name"] if gossip["master"] else ""
     return tuple(
-        Voter(name, _size(plan, nodes[name]), _planned(plan, name), name == master)
+        Voter(name, _get_running_size(plan, nodes[name]), _get_planned_size(plan, name), name == leader)
         for name in voters(plan)
         if name in nodes
     )
 
 
-def _of_replicas(plan: Plan, nodes: Nodes, now: tuple[Voter, ...]) -> t.Iterator[Step]:
-    """Replicas have no vote, so that they come and go in any order."""
+def _plan_replica_steps(plan: Plan, nodes: Nodes, now: tuple[Voter, ...]) -> t.Iterator[Step]:
+    """Yield the steps of the replicas, which have no vote and so come and go in any order."""
     for name, node in nodes.items():
-        size, planned = _size(plan, node), _planned(plan, name)
+        size, planned = _get_running_size(plan, node), _get_planned_size(plan, name)
         if size != planned and name not in voters(plan):
             action = START if not size else RESTART if planned else STOP
             yield Step(action, (name,), "writes go on", now)
 
 
-def _way(plan: Plan, now: tuple[Voter, ...]) -> t.Iterator[Step]:
+def _plan_voter_steps(plan: Plan, now: tuple[Voter, ...]) -> t.Iterator[Step]:
+    """Yield the steps of the voting nodes, in their order."""
     resigns = not server_traits.traits(plan["version"]).managers
     step = safest_step(now, resigns=resigns)
     while step:
@@ -358,17 +372,17 @@ def _way(plan: Plan, now: tuple[Voter, ...]) -> t.Iterator[Step]:
 _LINES = {
     RESTART: "restart {names} with ClusterSize {size}",
     START: "start {names}, which copies all data",
-    STOP: "stop {names} for good",
+    STOP: "stop {names} permanently",
     HAND_OVER: "make {names} leader",
 }
 
 
-def _line(step: Step, size: int) -> str:
+def _describe_step(step: Step, size: int) -> str:
     return f"{_LINES[step.action].format(names=' or '.join(step.names), size=size)}: {step.writes}"
 
 
-def _of_running(plan: Plan, running: t.Container[str], voters: t.Sequence[Voter]) -> Plan:
-    """The plan of the nodes that run, and of their managers; not that of the planned cluster."""
+def _reduce_to_running(plan: Plan, running: t.Container[str], voters: t.Sequence[Voter]) -> Plan:
+    """Return the plan, reduced to the nodes that run and their managers."""
     sizes = {voter.name: voter.size for voter in voters if voter.size}
     hosts = {name.partition("/")[0] for name in sizes}
     endpoints: list[PlannedEndpoint] = [

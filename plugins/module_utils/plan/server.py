@@ -36,9 +36,9 @@ _OWN_CERTIFICATE = ("CertificateFile", "CertificateStoreLocation", "CertificateS
 
 @dataclass(frozen=True)
 class PlannedServer:
-    """``kind`` is database or manager; ``free`` options are the operator's and win over the ``derived`` ones.
+    """A database node or a manager, by ``kind``. The operator's ``free`` options win over the ``derived`` ones.
 
-    ``notes``: what the operator wrote otherwise than this version has it.
+    ``notes``: lines about options that the operator wrote differently than this version has them.
     """
 
     host: str
@@ -63,7 +63,7 @@ class PlannedServer:
 
     @property
     def role(self) -> str:
-        """As its options say, no matter what set them."""
+        """The role that the options give the node, no matter what set them."""
         if self.options.get("Archiver"):
             return "archiver"
         return "read_only" if self.options.get("ReadOnlyReplica") else "voting"
@@ -80,20 +80,20 @@ class PlannedServer:
 
     @property
     def record(self) -> str:
-        """Its address in DNS: that of the seed, or where this has a name, the one on which it listens."""
+        """The server's address in DNS: that of its seed or, if the seed is a name, the one on which it listens."""
         return self.seed.host if is_ip(self.seed.host) else addresses.asked(self.options, self.http_ports[0]).host
 
     def advertised(self, port: str) -> Endpoint:
-        """What it advertises for the option of a port."""
+        """Return the address that the server advertises for the option of a port."""
         return addresses.advertised(self.options, port)
 
     def is_translated(self, port: str) -> bool:
-        """Whether the others use another host than the address on which it listens."""
+        """Tell whether the others use another host than the address on which the server listens."""
         return self.advertised(port).host != str(self.options[addresses.LISTENERS[port]])
 
 
 def planned_servers(hosts: t.Mapping[str, MachinePlan]) -> t.Iterator[tuple[PlannedServer, ServicePlan]]:
-    """The servers of these machines of a plan, each with its part of the plan."""
+    """Yield the servers of these machines of a plan, each with its part of the plan."""
     for host, machine in hosts.items():
         for node in machine["nodes"]:
             yield PlannedServer(host, node["name"], "database", node["options"]), node
@@ -102,7 +102,7 @@ def planned_servers(hosts: t.Mapping[str, MachinePlan]) -> t.Iterator[tuple[Plan
 
 
 def variables_of(options: Options) -> dict[str, str]:
-    """Option -> the variable that sets it, for a database node with these options."""
+    """Map each option to the variable that sets it, for a database node with these options."""
     ports = addresses.ports(options)
     ips = next(iter(ports.values())).ip, ports[addresses.http_ports(options)[-1]].ip
     names = isolated.VARIABLES_UNTIL_5 if "ExtHttpPort" in ports else dict(zip(ports, _FROM_20))
@@ -110,43 +110,43 @@ def variables_of(options: Options) -> dict[str, str]:
 
 
 def node_options(variables: HostVariables, node: t.Mapping[str, t.Any], free: Options) -> Options:
-    """The options of a node of ``eventstore_nodes``, without those that depend on other machines."""
+    """Return the options of a node of ``eventstore_nodes``, without those that depend on other machines."""
     suffix = "" if node["name"] == "database" else f"-{node['name']}"
-    found: Options = {"Db": node.get("data_dir", variables["data_dir"].rstrip("/\\") + suffix)}
+    options: Options = {"Db": node.get("data_dir", variables["data_dir"].rstrip("/\\") + suffix)}
     if server_traits.traits(variables["version"]).managers:
-        found |= {"IntIp": variables["int_ip"], "ExtIp": variables["ext_ip"]}
+        options |= {"IntIp": variables["int_ip"], "ExtIp": variables["ext_ip"]}
         return {
-            **found,
+            **options,
             **{option: node.get(name, variables[name]) for option, name in isolated.VARIABLES_UNTIL_5.items()},
         }
     return {
-        **found,
-        **_network(variables, node, with_tcp=bool(free.get("EnableExternalTcp"))),
-        **_security(variables, free),
+        **options,
+        **_build_network_options(variables, node, with_tcp=bool(free.get("EnableExternalTcp"))),
+        **_build_tls_options(variables, free),
         **_ROLES[node.get("role", variables["role"])],
         **(isolated.quiet(variables["version"]) if variables["clone_of"] else {}),
     }
 
 
-def _network(variables: HostVariables, node: t.Mapping[str, t.Any], *, with_tcp: bool) -> Options:
-    """From 20.6 on: replication, HTTP, and where it is on, TCP for clients."""
+def _build_network_options(variables: HostVariables, node: t.Mapping[str, t.Any], *, with_tcp: bool) -> Options:
+    """Return the addresses and ports from 20.6 on: replication, HTTP and, if it is enabled, TCP for clients."""
     ips = (variables["int_ip"], variables["ext_ip"], variables["ext_ip"])
     numbers = [node.get(name, variables[name]) for name in _FROM_20]
-    found: Options = {}
+    options: Options = {}
     for (name, port), ip, number in zip(
         isolated.named_ports(variables["version"], with_tcp), ips, [*numbers, CLIENT_TCP_PORT]
     ):
-        found |= {port.ip: ip, name: number}
-        found |= {port.host_as: variables["advertise_host"]} if variables["advertise_host"] else {}
-    return found
+        options |= {port.ip: ip, name: number}
+        options |= {port.host_as: variables["advertise_host"]} if variables["advertise_host"] else {}
+    return options
 
 
-def _security(variables: HostVariables, free: Options) -> Options:
+def _build_tls_options(variables: HostVariables, free: Options) -> Options:
     if variables["tls"] == "insecure":
         return {"Insecure": True}
     if any(free.get(name) for name in _OWN_CERTIFICATE):
         return {}
-    directory = _directory(variables)
+    directory = _locate_certificates(variables)
     return {
         "CertificateFile": join(directory, "node.crt"),
         "CertificatePrivateKeyFile": join(directory, "node.key"),
@@ -154,19 +154,19 @@ def _security(variables: HostVariables, free: Options) -> Options:
     }
 
 
-def _directory(variables: HostVariables) -> str:
+def _locate_certificates(variables: HostVariables) -> str:
     return join(variables["config_dir"], "certs")
 
 
 def tls(variables: HostVariables) -> dict[str, str] | None:
-    """How the cluster of this machine is asked."""
+    """Return the TLS settings with which the cluster of this machine is queried; None for plain HTTP."""
     has_tls = server_traits.traits(variables["version"]).tls and variables["tls"] != "insecure"
     return {"ca": f"{variables['certificates'].rstrip('/')}/ca"} if has_tls else None
 
 
 def certificates(variables: HostVariables, nodes: t.Sequence[PlannedServer], dns: Dns | None) -> Certificates | None:
-    """The certificates that the machine gets; None where its nodes use none, or those of the operator's options."""
-    directory = _directory(variables)
+    """Plan the certificates of a machine; None if its nodes use none, or those of the operator's options."""
+    directory = _locate_certificates(variables)
     if not any("CertificateFile" in node.derived and "CertificateFile" not in node.free for node in nodes):
         return None
     names = [node.advertised(port).host for node in nodes for port in addresses.between_nodes(node.options)]

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""What es_config and es_service take of one machine of a plan: its configuration files and its services."""
+"""Build the arguments of es_config and es_service for one machine of a plan: its files and its services."""
 
 from __future__ import annotations
 
@@ -15,34 +15,34 @@ if t.TYPE_CHECKING:
 
 
 def files(machine: MachinePlan, suffix: str = "", directory: str = "") -> list[dict[str, t.Any]]:
-    """Entries of es_config for one machine.
+    """Return the entries of es_config for one machine.
 
     ``suffix``: staged copies next to the files in use. ``directory``: all of them there. Both leave out the watchdog
     file, whose path is an option of the manager.
     """
-    found: list[dict[str, t.Any]] = []
+    entries: list[dict[str, t.Any]] = []
     for server, service in planned_servers({"": machine}):
         path = f"{directory}/{ntpath.basename(service['config'])}" if directory else service["config"]
-        found.append({"path": path + suffix, "kind": server.kind, "options": service["options"]})
+        entries.append({"path": path + suffix, "kind": server.kind, "options": service["options"]})
     if machine["manager"] and not (suffix or directory):
-        found[-1]["nodes"] = machine["manager"]["watchdog"]["nodes"]
-    return found
+        entries[-1]["nodes"] = machine["manager"]["watchdog"]["nodes"]
+    return entries
 
 
 def services(machine: MachinePlan) -> list[dict[str, t.Any]]:
-    """Entries of es_service for one machine: its manager, which starts the database nodes, or each of these.
+    """Return the entries of es_service for one machine: its manager, which starts the nodes, or each node.
 
     ``files`` are the configuration files that a service and what it starts read.
     """
     manager, nodes = machine["manager"], machine["nodes"]
     if manager:
         files = [manager["config"], *(node["config"] for node in nodes)]
-        return [_service("manager", manager, manager["program"], files, manager["arguments"])]
+        return [_build_entry("manager", manager, manager["program"], files, manager["arguments"])]
     executable = join(machine["software"]["home"], machine["software"]["executable"])
-    return [_service("database", node, executable, [node["config"]]) for node in nodes]
+    return [_build_entry("database", node, executable, [node["config"]]) for node in nodes]
 
 
-def _service(
+def _build_entry(
     kind: str, service: ServicePlan, executable: str, files: list[str], arguments: t.Sequence[str] = ()
 ) -> dict[str, t.Any]:
     return {

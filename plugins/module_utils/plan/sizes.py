@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Whether planned nodes may start next to those that run, by their ClusterSizes.
+"""Decide by their ClusterSizes whether planned nodes may start next to those that run.
 
-Two new machines in the inventory of three that run make {3,3,3,5,5}: healthy in every gossip, and after a cut of the
-network two leaders acknowledge writes (67 acknowledged events were lost so, measured on 3.4.0).
+Two new machines in the inventory of three that run make {3,3,3,5,5}: healthy in every gossip, and after a network
+partition two leaders acknowledge writes (this split brain lost 67 acknowledged events, measured on 3.4.0).
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ Nodes = t.Mapping[str, SeenNode]  # by their names in gossip, of the machines th
 
 
 def change_problems(plan: Plan, nodes: Nodes) -> Problems:
-    """Why no file may be written: a node that is started again by itself would have another ClusterSize than before."""
+    """Refuse to write files with another ClusterSize than running nodes have: a crash would start one with it."""
     sizes = {name: node["cluster_size"] for name, node in nodes.items() if node["running"] and node["cluster_size"]}
     other = {name: size for name, size in sizes.items() if size != plan["cluster_size"]}
     if other:
@@ -38,12 +38,12 @@ def change_problems(plan: Plan, nodes: Nodes) -> Problems:
             "To change the size of the cluster, run playbook eventstore.cluster.scale. If you took machines out of the "
             "inventory, put them back with eventstore_leaving: true first. Nothing was changed"
         )
-        text = f"the plan has {plan['cluster_size']} voting nodes, but {_by_size(other)}"
+        text = f"the plan has {plan['cluster_size']} voting nodes, but {_describe_sizes(other)}"
         yield Problem("cluster-size-changes", text, hint)
 
 
 def start_problems(plan: Plan, nodes: Nodes, answering: t.Container[str]) -> Problems:
-    """Why the planned nodes that do not run must not be started now. ``answering``: the servers that answered."""
+    """Refuse a start of planned nodes that could cause a split brain. ``answering``: the servers that answered."""
     planned = plan["cluster_size"]
     nodes = {name: node for name, node in nodes.items() if roles(plan).get(name, "voting") == "voting"}
     running = {name: node["cluster_size"] or planned for name, node in nodes.items() if node["running"]}
@@ -55,22 +55,24 @@ def start_problems(plan: Plan, nodes: Nodes, answering: t.Container[str]) -> Pro
     if unknown:
         yield Problem(
             "cluster-size-unknown",
-            f"{starts}, and that with which {', '.join(unknown)} run is not known: with another one, two leaders "
-            "become possible",
+            f"{starts}, and the ClusterSize with which {', '.join(unknown)} run is not known: if it differs, two "
+            "leaders become possible",
             "Run the playbook again without --limit, so that every machine is checked. Nothing was changed",
         )
     elif two_masters_possible([*running.values(), *(planned for node in nodes.values() if not node["running"])]):
         yield Problem(
             "two-masters",
-            f"{starts} next to {_by_size(running)}: after a cut of the network both parts could elect a leader, and "
-            "one part loses the writes that it acknowledged",
+            f"{starts} next to {_describe_sizes(running)}: after a network partition both parts could elect a leader "
+            "(split brain), and one part loses the writes that it acknowledged",
             "To make the cluster larger, run playbook eventstore.cluster.scale. Nothing was changed",
         )
 
 
-def _by_size(running: t.Mapping[str, int]) -> str:
+def _describe_sizes(running: t.Mapping[str, int]) -> str:
     names = grouped((size, name) for name, size in running.items())
-    return " and ".join(f"{', '.join(each)}, which run with ClusterSize {size}" for size, each in sorted(names.items()))
+    return " and ".join(
+        f"{', '.join(nodes)}, which run with ClusterSize {size}" for size, nodes in sorted(names.items())
+    )
 
 
 __all__ = ["change_problems", "start_problems"]

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""How the planned servers would start, with their files and their environment.
+"""Check how the planned servers would start, with their files and their environment.
 
-From 20.6 on, an unknown option or variable ends them, and a misspelt section does nothing, without a word. Those up to
-5.x pass over most slips in their environment; ``options`` has these.
+From 20.6 on, an unknown option or variable makes them exit, and a misspelt section is silently ignored. Servers up to
+5.x ignore most mistakes in their environment; ``options`` checks these.
 """
 
 from __future__ import annotations
@@ -24,24 +24,25 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.plan.variables import HostVariables
 
 ENVIRONMENT, OPTIONS = "eventstore_environment", "eventstore_database_options"
-# What a plan makes of options that it does not set itself: addresses, directories, endpoints.
+# The options from which a plan computes addresses, directories and endpoints, even if it does not set them.
 PLANNED = addresses.OPTIONS | {"GossipOnExt", "Index", "Log"}
-# Section -> the settings without which it does nothing. The servers pass over a misspelt one in silence.
+# Section -> the settings without which it does nothing. The servers silently ignore a misspelt one.
 _SWITCHES = {
     **dict.fromkeys(("Archive", "AutoScavenge", "EncryptionAtRest", "UserCertificates"), ("Enabled",)),
     "Licensing": ("LicenseKey",),
     "OpenTelemetry": ("Otlp.Endpoint", "Logs.Enabled"),
     "TcpPlugin": ("EnableExternalTcp",),
 }
-# The others need a licence. Without one the node ends after its start, with exit code 0 (measured on 26.1.0); of
+# The others need a licence. Without one the node exits after its start, with code 0 (measured on 26.1.0); of
 # AutoScavenge it only says in its log that it stays off.
 _WITHOUT_LICENCE = ("AutoScavenge", "Licensing")
 
 
 def check(plan: Plan, known: t.Sequence[Problem], inventory: t.Sequence[HostVariables]) -> list[Problem]:
-    """Why servers would not start as planned; adds notes to the plan.
+    """Return the reasons why servers would not start as planned, and add notes to the plan.
 
-    ``known``: what was found before. Of the same server, or where it is of the whole cluster, a start says no more.
+    ``known``: the problems that were found before. A server that has one is not checked, and none is if the whole
+    cluster has one.
     """
     places = {problem.where for problem in known}
     if "" in places:
@@ -59,16 +60,16 @@ def check(plan: Plan, known: t.Sequence[Problem], inventory: t.Sequence[HostVari
             text = f"{error.where}: {error.problem}"
             problems.append(Problem("no-start", text, f"{error.hint}, in {variable}", server.label))
             continue
-        problems += _overridden(effective, server, service["environment"])
+        problems += _check_overrides(effective, server, service["environment"])
         notes = doubts(effective)
         if effective.options.traits.managers:
             notes += filter(None, [client_doubt(server.options) if server.kind == "database" else ""])
         else:
-            problems += _plugins(service, server.label, notes, is_scavenged=server.host in scavenged)
+            problems += _check_plugins(service, server.label, notes, is_scavenged=server.host in scavenged)
             if len(plan["endpoints"]) > 1:
-                problems += _for_one_node(effective, server.label)
-            problems += _unlicensed(plan["version"], service, server.label)
-            problems += _users_without_tls(effective, server.label)
+                problems += _check_dev_mode(effective, server.label)
+            problems += _check_licence(plan["version"], service, server.label)
+            problems += _check_disable_tls(effective, server.label)
             notes += _note_options(effective)
         plan["hosts"][server.host]["notes"] += [f"{server.name}: {told}" for told in notes]
     if not places and not problems:  # all addresses can be read
@@ -80,11 +81,11 @@ def _note_options(effective: layers.Effective) -> t.Iterator[str]:
     """Yield notes about options that a node from 20.6 on ignores, or that keep playbooks from working."""
     yield from effective.ignored
     if effective.value("DisableAdminUi"):
-        yield "DisableAdminUi takes away what playbooks scavenge, move_leader and scale ask a node for"
+        yield "DisableAdminUi disables the HTTP endpoints that playbooks scavenge, move_leader and scale need"
 
 
 def _note_shared_client_addresses(plan: Plan) -> None:
-    """A follower sends a client to the leader's address, where a load balancer may give it a follower again."""
+    """Note nodes that advertise one address: a client that is redirected to the leader may reach a follower again."""
     nodes = [server for server, _service in planned_servers(plan["hosts"]) if server.kind == "database"]
     for address, sharing in grouped((addresses.for_clients(node.options), node) for node in nodes).items():
         if len(sharing) == 1:
@@ -92,12 +93,12 @@ def _note_shared_client_addresses(plan: Plan) -> None:
         for node in sharing:
             plan["hosts"][node.host]["notes"].append(
                 f"{node.name}: {len(sharing)} nodes tell clients the same address, {address}, so a client that is sent "
-                "to the leader can reach a follower again. Give each node its own name or port for clients"
+                "to the leader can reach a follower again. Set a separate client name or port for each node"
             )
 
 
 def planned(version: str, service: ServicePlan, kind: str = "database") -> layers.Effective:
-    """With which options a planned server works, of any version; ConfigError where it would not start."""
+    """Return the effective options of a planned server of any version; raise ConfigError if it would not start."""
     options = option_set(kind, version)
     return layers.effective(
         options,
@@ -108,9 +109,10 @@ def planned(version: str, service: ServicePlan, kind: str = "database") -> layer
     )
 
 
-def _overridden(
+def _check_overrides(
     effective: layers.Effective, server: PlannedServer, environment: t.Iterable[str]
 ) -> t.Iterator[Problem]:
+    """Refuse environment variables that set an option which the plan must know."""
     variables = {re.sub("^[^_]+|_", "", name).lower(): name for name in environment}
     for name, setting in effective.items():
         if "Environment" in setting.source and (name in server.options or name in PLANNED):
@@ -124,8 +126,8 @@ def _overridden(
             )
 
 
-def _for_one_node(effective: layers.Effective, label: str) -> t.Iterator[Problem]:
-    """With Dev, a node makes a certificate for localhost, and trusts no other node."""
+def _check_dev_mode(effective: layers.Effective, label: str) -> t.Iterator[Problem]:
+    """Refuse Dev in a cluster: with it, a node makes a certificate for localhost, and trusts no other node."""
     if "Dev" in effective and effective.value("Dev") and not effective.value("Insecure"):
         variable = ENVIRONMENT if "Environment" in effective["Dev"].source else OPTIONS
         text = "Dev is true, with which a node ignores its certificate and finds no other node"
@@ -133,15 +135,15 @@ def _for_one_node(effective: layers.Effective, label: str) -> t.Iterator[Problem
         yield Problem("dev-mode", text, hint, label)
 
 
-def _unlicensed(version: str, service: ServicePlan, label: str) -> t.Iterator[Problem]:
+def _check_licence(version: str, service: ServicePlan, label: str) -> t.Iterator[Problem]:
     if licence.shuts_down(version, service):
         text = f"a cluster of {version} needs a licence, and none is set: the node would start, and shut down"
         hint = f"{licence.SET_KEY}, or set an earlier eventstore_version: {licence.LAST_WITHOUT}"
         yield Problem("no-licence", text, hint, label)
 
 
-def _users_without_tls(effective: layers.Effective, label: str) -> t.Iterator[Problem]:
-    """From 20.6 on the collection sends passwords over TLS only, so it could not operate a node with DisableTls."""
+def _check_disable_tls(effective: layers.Effective, label: str) -> t.Iterator[Problem]:
+    """Refuse DisableTls: from 20.6 on the collection sends passwords over TLS only, so it cannot operate the node."""
     if "DisableTls" in effective and effective.value("DisableTls") and not effective.value("Insecure"):
         variable = ENVIRONMENT if "Environment" in effective["DisableTls"].source else OPTIONS
         text = "DisableTls is true, with which a node wants passwords over plain HTTP; this collection sends none there"
@@ -150,7 +152,7 @@ def _users_without_tls(effective: layers.Effective, label: str) -> t.Iterator[Pr
 
 
 def acting(variables: HostVariables, node: PlannedServer) -> t.Iterator[Problem]:
-    """What is to be off in a copy of another cluster, and is on: it would act on the systems of that cluster."""
+    """Refuse plugins that are enabled in a clone, where they would act on the source cluster's systems."""
     if not variables["clone_of"]:
         return
     environment = {re.sub("_", "", name).lower(): value for name, value in variables["environment"].items()}
@@ -161,14 +163,14 @@ def acting(variables: HostVariables, node: PlannedServer) -> t.Iterator[Problem]
             yield Problem(
                 "copy-acts",
                 f"{section} is on, and eventstore_clone_of says that the data are a copy of {variables['clone_of']}: "
-                "the node would go on with what that cluster has set up",
+                "the node would act on the external systems of that cluster",
                 f"Remove {section} from {OPTIONS} and {ENVIRONMENT}",
                 node.label,
             )
 
 
-def _plugins(service: ServicePlan, label: str, notes: list[str], *, is_scavenged: bool) -> t.Iterator[Problem]:
-    """Plugins that would end the node; adds notes of those that do nothing, or what another one does, too."""
+def _check_plugins(service: ServicePlan, label: str, notes: list[str], *, is_scavenged: bool) -> t.Iterator[Problem]:
+    """Refuse plugins that make the node exit without a licence; note those that do nothing, or duplicate a job."""
     options = service["options"]
     is_licensed = licence.has_key(service)
     for section, names in _SWITCHES.items():
@@ -176,7 +178,7 @@ def _plugins(service: ServicePlan, label: str, notes: list[str], *, is_scavenged
         values = [licence.setting(options, f"{section}.{name}") for name in names]
         is_on = any(str(value or False).lower() != "false" for value in values)
         if is_on and not is_licensed and section not in _WITHOUT_LICENCE:
-            text = f"{section} needs a licence, and none is set: the node would start, and end by itself"
+            text = f"{section} needs a licence, and none is set: the node would start, and then exit"
             hint = f"{licence.SET_KEY}, or remove {section}"
             yield Problem("no-licence", text, hint, label)
         if is_on and is_licensed and is_scavenged and section == "AutoScavenge":

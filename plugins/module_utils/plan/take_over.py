@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Whether the nodes that services of others run can go to this collection's, machine by machine, and in which order.
+"""Decide whether this collection can take over the nodes that other services run, and in which order of machines.
 
 Everything that would change is named before anything does: a plan that differs in a directory or an address would make
 other nodes of them.
@@ -23,7 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.sentences impor
 
 Facts = t.Mapping[str, t.Any]
 
-# What es_preflight says of machines whose nodes are about to be taken over, and what is not wrong then.
+# Problems of es_preflight that are expected on a machine whose nodes are about to be taken over.
 SECOND = "second-service"
 EXPECTED = ("port-taken", "no-software", "packaged-data", SECOND)
 # Variables that can differ, if the operator accepts it.
@@ -76,7 +76,7 @@ def take_over(
     for host, facts in machines.items():
         planned = plan["hosts"][host]
         if planned["manager"] or not planned["nodes"]:
-            text = "the plan has a manager here, or no node, and only nodes that are services can be taken over"
+            text = "only nodes that are services can be taken over, but the plan gives this host a manager, or no node"
             problems.append(Problem("has-manager", text, "Set eventstore_cluster_mode: nodes", host))
             continue
         matches[host] = _match_nodes(host, planned, facts, leader.get("name"))
@@ -172,7 +172,7 @@ def _find_server(node: NodePlan, planned: MachinePlan, facts: Facts) -> tuple[Fa
 
 
 def _has_data_of(node: NodePlan, server: Facts) -> bool:
-    """Whether the server has the database of the planned node open."""
+    """Tell whether the server has the database of the planned node open."""
     is_as_configured = server.get("real", {}).get("Db") == server["data"]
     return server["data"] in node["data"] or (
         is_as_configured and packaged.is_same_place("Db", node["data"][0], server)
@@ -186,7 +186,7 @@ def _check_running_node(
     version = packaged.version(server)
     if version != plan["version"]:
         text = f"it runs {version}, and eventstore_version is {plan['version']}"
-        hint = f"Set eventstore_version: {version}. Upgrade when the cluster is taken over"
+        hint = f"Set eventstore_version: {version}. Upgrade after take_over has finished"
         yield Problem(versions.OTHER_VERSION, text, hint, where)
         return
     yield from _check_service(where, planned, node, server)
@@ -209,10 +209,10 @@ def _check_service(where: str, planned: MachinePlan, node: NodePlan, server: Fac
         text = f"it has its data in {server['data']}, and the plan in {node['data'][0]}"
         yield Problem("other-data", text, f"Set eventstore_data_dir: {server['data']}", where)
     if server.get("dependants"):
-        text = f"systemd would stop {', '.join(server['dependants'])} together with {server['unit']}, for good"
+        text = f"systemd would stop {', '.join(server['dependants'])} together with {server['unit']}, permanently"
         hint = (
-            f"There, replace Requires=, BindsTo= or PartOf= by After={node['service']}.service, and run systemctl "
-            "daemon-reload"
+            f"In these units, replace Requires=, BindsTo= or PartOf= by After={node['service']}.service, and run "
+            "systemctl daemon-reload"
         )
         yield Problem("has-dependants", text, hint, where)
 
@@ -241,7 +241,7 @@ def _check_secrets(where: str, server: Facts, planned_secrets: t.Collection[str]
         # Secrets that can only be environment variables are the first passwords of a new database.
         if not name.startswith(server_traits.traits(version).prefixes):
             text = f"{name} is a secret that only {'the plan' if name in planned_secrets else 'the running node'} has"
-            hint = f"Let {OPTIONS} have what the node has, encrypted by ansible-vault encrypt_string; {accept}"
+            hint = f"Set the node's secrets in {OPTIONS}, encrypted by ansible-vault encrypt_string; {accept}"
             yield Problem("secret-missing", text, hint, where)
 
 
@@ -250,13 +250,13 @@ def _check_variables(where: str, node: NodePlan, server: Facts, accept: str) -> 
     missing = [name for name in server.get("variables", []) if name not in node["environment"]]
     if missing:
         text = f"it runs with {', '.join(missing)} in its environment, and the plan does not"
-        hint = f"Let {ENVIRONMENT} have what the node has, secrets encrypted by ansible-vault encrypt_string; {accept}"
+        hint = f"Set these variables in {ENVIRONMENT}, secrets encrypted by ansible-vault encrypt_string; {accept}"
         yield Problem("variable-missing", text, hint, where)
 
 
 def _compute_planned_options(node: NodePlan, version: str) -> dict[str, t.Any]:
     """Return the plugin sections, and all options that a file can hold, with which the planned node would run."""
-    options = {name: value for name, value in node["options"].items() if isinstance(value, dict)}
+    options: dict[str, t.Any] = {name: value for name, value in node["options"].items() if isinstance(value, dict)}
     for name, setting in starts.planned(version, node).items():
         if name != "Config" and not setting.option.environment_only:
             options[name] = plain(setting.value)
@@ -297,16 +297,16 @@ def _report_missing_service(where: str, other: str, *, back: bool) -> Problem:
     if back:
         text = "no other service has run this node, or its package was removed"
         return Problem("no-way-back", text, "Install the package of the version that runs, and run it again", where)
-    start = f"Start it: systemctl start {other}" if other else "Let a service of systemd run it first"
-    return Problem("not-running", "no service of systemd runs this node", start, where)
+    start = f"Start it: systemctl start {other}" if other else "Run it as a systemd service first"
+    return Problem("not-running", "no systemd service runs this node", start, where)
 
 
 def _check_cluster(plan: Plan, gossip: Facts, stopped: t.Container[str], stop: str) -> t.Iterator[Problem]:
-    """Why no turn may begin. A node that an interrupted run has left stopped comes first."""
+    """Refuse a cluster that cannot spare a node. ``stopped``: the nodes that an interrupted run has left stopped."""
     if plan["cluster_size"] == 1:
         if stop != plan["cluster_name"]:
             hint = f"Type the cluster's name: -e stop_cluster={plan['cluster_name']}"
-            yield Problem("would-stop", "the cluster has one node, which is stopped for some seconds", hint)
+            yield Problem("would-stop", "the cluster has one node, which is stopped for a few seconds", hint)
         return
     away = [member["name"] for member in gossip["members"] if not member["in_sync"] and member["name"] not in stopped]
     if away or not gossip["has_quorum"]:
@@ -326,11 +326,11 @@ def _describe_change(host: str, node: NodePlan, server: Facts) -> t.Iterator[str
     """Yield lines that say which service replaces which, and what is not carried over."""
     yield f"{host}: {server['service']} -> {node['service']}, data stay in {server['data'] or node['data'][0]}"
     for directive in server.get("directives", []):
-        yield f"{host}: {directive} of {server['unit']} does not come along"
+        yield f"{host}: {directive} of {server['unit']} is not carried over"
     if server.get("directives"):
         yield f"{host}: put what you need of these into /etc/systemd/system/{node['service']}.service.d"
     for other in server.get("followers", []):
-        yield f"{host}: {other} starts {server['unit']} or waits for it; let it name {node['service']}.service"
+        yield f"{host}: {other} starts {server['unit']} or waits for it; change it to {node['service']}.service"
     if server.get("changed"):
         names = ", ".join(server["changed"][:5])
         yield f"{host}: changed or added in {server['folder']}, and lost with the next upgrade: {names}"
@@ -345,13 +345,13 @@ def _put_mixed_versions_first(machines: t.Mapping[str, Facts], problems: list[Pr
     if len(set(running.values())) < 2:
         return problems
     text = f"the nodes run several versions: {', '.join(f'{name} {version}' for name, version in running.items())}"
-    hint = "Finish the upgrade in the way in which it was begun, and set eventstore_version to the new version"
+    hint = "Finish the upgrade with the tools that began it, and set eventstore_version to the new version"
     others = [problem for problem in problems if problem.code != versions.OTHER_VERSION]
     return [Problem("versions-differ", text, hint), *others]
 
 
 def _check_shared_databases(host: str, facts: Facts, change: MachineChange | None) -> t.Iterator[Problem]:
-    """Services that have, or would have, the database of another one."""
+    """Refuse services that have, or would have, the database of another service."""
     running = grouped((server["data"], str(server["unit"])) for server in facts["servers"] if server.get("data"))
     for directory, units in running.items():
         if len(units) > 1:

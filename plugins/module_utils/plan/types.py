@@ -13,7 +13,7 @@ Options = dict[str, t.Any]
 
 
 class ServicePlan(t.TypedDict):
-    """What a database node and a manager have in common."""
+    """The keys that a database node and a manager have in common."""
 
     service: str
     config: str
@@ -56,7 +56,7 @@ class Software(t.TypedDict):
 
 
 class Certificates(t.TypedDict):
-    """Where a machine's certificates come from on the controller, where they go, and what its own must carry."""
+    """A machine's certificates: their source on the controller, their directory, and the names they must carry."""
 
     source: str
     directory: str
@@ -64,7 +64,7 @@ class Certificates(t.TypedDict):
 
 
 class MachinePlan(t.TypedDict):
-    """What one machine is to run."""
+    """The part of the plan for one machine."""
 
     platform: str  # linux or windows
     int_ip: str  # where its first node listens for the others, and for clients; plays of release 1.0 read them
@@ -174,23 +174,23 @@ class RunningServer(t.TypedDict):
 
 
 def servers(machine: MachinePlan) -> list[ServicePlan]:
-    """The nodes of a machine, and its manager last."""
+    """Return the nodes of a machine, and its manager last."""
     return [*machine["nodes"], *([machine["manager"]] if machine["manager"] else [])]
 
 
 def roles(plan: Plan) -> dict[str, str]:
-    """The role of each node by its name in the plan's endpoints."""
+    """Map the name of each node in the plan's endpoints to its role."""
     nodes = ((host, node) for host, machine in plan["hosts"].items() for node in machine["nodes"])
     return {f"{host}/{node['name']}": node["role"] for host, node in nodes}
 
 
 def voters(plan: Plan) -> list[str]:
-    """The names of the nodes that elect and acknowledge."""
+    """Return the names of the nodes that elect and acknowledge."""
     return [name for name, role in roles(plan).items() if role == "voting"]
 
 
 def units(machine: MachinePlan) -> list[ServicePlan]:
-    """What the provider starts: the manager, or without one the nodes."""
+    """Return the services that the provider starts: the manager, or without one the nodes."""
     return [machine["manager"]] if machine["manager"] else [*machine["nodes"]]
 
 

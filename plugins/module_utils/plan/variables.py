@@ -2,7 +2,7 @@
 # Private to this collection: may change in any release.
 """The inventory's variables: their names, types and defaults, and how they are read.
 
-The defaults make Example 1 of the vendor's page "Variable up a Cluster with Manager Nodes" (3.4.0) come out.
+The defaults make Example 1 of the vendor's page "Setting up a Cluster with Manager Nodes" (3.4.0) come out.
 """
 
 from __future__ import annotations
@@ -48,7 +48,7 @@ Spec = t.Mapping[str, t.Any]  # of a variable, as argument_specs.yml has it
 class HostVariables:
     """One machine's variables, read. ``local``: the connection is local, so its disk is the controller's.
 
-    ``notes``: what is set and does nothing.
+    ``notes``: lines about variables that are set and have no effect.
     """
 
     host: str
@@ -62,15 +62,15 @@ class HostVariables:
         return self.values[PREFIX + name]
 
 
-def _matches(pattern: str, expected: str) -> Check:
+def _require_pattern(pattern: str, expected: str) -> Check:
     return lambda value, _windows: "" if re.fullmatch(pattern, value) else f"is {value!r}, not {expected}"
 
 
-def _path(value: str, windows: bool) -> str:
+def _check_path(value: str, windows: bool) -> str:
     return path_problem(value, windows=windows)
 
 
-def _archive(value: str, windows: bool) -> str:
+def _check_archive(value: str, windows: bool) -> str:
     if windows and value == PACKAGE:
         return "is package, and Windows has no repositories"
     if has_credentials(value):
@@ -78,7 +78,7 @@ def _archive(value: str, windows: bool) -> str:
     return "" if value.strip() else "is empty"
 
 
-def _ip(value: str, _windows: bool) -> str:
+def _check_ip(value: str, _windows: bool) -> str:
     try:
         ipaddress.IPv4Address(value)
     except ValueError:
@@ -91,17 +91,17 @@ def _is_ipv6(text: str) -> bool:
     return ":" in text and is_ip(text)
 
 
-def _port(value: int, _windows: bool) -> str:
+def _check_port(value: int, _windows: bool) -> str:
     return "" if 0 < value < 65536 else f"is {value}, not a port from 1 to 65535"
 
 
-def _exporter_port(value: int, windows: bool) -> str:
+def _check_exporter_port(value: int, windows: bool) -> str:
     if windows:
         return "is set, but the built-in manager, which is the exporter, runs on Linux only"
-    return _port(value, windows) if value else ""
+    return _check_port(value, windows) if value else ""
 
 
-def _nameservers(value: list[str], _windows: bool) -> str:
+def _check_nameservers(value: list[str], _windows: bool) -> str:
     try:
         servers = {Endpoint.parse(f"{text}:53" if is_ip(text) else text) for text in value}
     except ValueError as error:
@@ -111,12 +111,14 @@ def _nameservers(value: list[str], _windows: bool) -> str:
     return f"has {twice} twice, and only one port of an address is asked" if twice else ""
 
 
-def _advertised_host(value: str, _windows: bool) -> str:
+def _check_advertised_host(value: str, _windows: bool) -> str:
     # The others have it among their seeds, and no version reads IPv6 there.
-    return "" if is_name(value) or not _ip(value, False) else f"is {value!r}, neither a DNS name nor an IPv4 address"
+    return (
+        "" if is_name(value) or not _check_ip(value, False) else f"is {value!r}, neither a DNS name nor an IPv4 address"
+    )
 
 
-def _turn(value: dict[str, t.Any], _windows: bool) -> str:
+def _check_hooks(value: dict[str, t.Any], _windows: bool) -> str:
     types = {"before": list, "patch": list, "after": list, "canary": bool, "support": str}
     wrong = [str(name) for name, given in value.items() if not isinstance(given, types.get(name, ()))]
     known = "before, patch and after (lists), canary (true), support (a string)"
@@ -127,8 +129,8 @@ def _turn(value: dict[str, t.Any], _windows: bool) -> str:
     return f"has {', '.join(wrong)}, but these are known: {known}" if wrong else ""
 
 
-# What argument_specs.yml cannot say of the variables eventstore_*, by their names without that; of an item of
-# eventstore_nodes, the same holds. First those that have to be equal on all machines.
+# The tables below hold the rules that argument_specs.yml cannot express, by the names without the prefix eventstore_.
+# They also apply to the items of eventstore_nodes. First the variables that have to be equal on all machines.
 _CLUSTER_WIDE = (
     *("version", "cluster_name", "cluster_mode", "inventory_group", "clone_of", "service_provider"),
     *("tls", "certificates", "discovery", "cluster_dns", "nameservers"),
@@ -146,39 +148,39 @@ _ON_WINDOWS = {  # the defaults there
     "eventstore_manager_log_dir": "d:\\manager-log",
 }
 _PORTS = ("node_port", "replication_port", "int_tcp_port", "int_http_port", "ext_tcp_port", "ext_http_port")
-# What is wrong with a value of the right type, "" if nothing is; the second argument says whether it is of Windows.
+# A check returns the fault of a value of the right type, or ""; its second argument says whether the host is Windows.
 _CHECKS: dict[str, Check] = {
-    **dict.fromkeys((*_PORTS, "manager_int_http_port", "manager_ext_http_port"), _port),
-    **dict.fromkeys(("root", "config_dir", "data_dir", "log_dir", "manager_log_dir", "backup_dir"), _path),
+    **dict.fromkeys((*_PORTS, "manager_int_http_port", "manager_ext_http_port"), _check_port),
+    **dict.fromkeys(("root", "config_dir", "data_dir", "log_dir", "manager_log_dir", "backup_dir"), _check_path),
     **dict.fromkeys(
         ("cluster_name", "clone_of", "service_name", "executable", "user", "group"),
-        _matches(r"[A-Za-z0-9][A-Za-z0-9._-]{0,79}", "a name of letters, digits, '.', '_' and '-'"),
+        _require_pattern(r"[A-Za-z0-9][A-Za-z0-9._-]{0,79}", "a name of letters, digits, '.', '_' and '-'"),
     ),
     **dict.fromkeys(
         ("service_timeout", "keep_versions", "backup_keep"),
         lambda value, _windows: "" if value >= 1 else f"is {value}, expected 1 or more",
     ),
-    **dict.fromkeys(("int_ip", "ext_ip"), _ip),
-    "advertise_host": _advertised_host,
-    "archive": _archive,
-    "archive_checksum": _matches(
+    **dict.fromkeys(("int_ip", "ext_ip"), _check_ip),
+    "advertise_host": _check_advertised_host,
+    "archive": _check_archive,
+    "archive_checksum": _require_pattern(
         r"sha256:[0-9a-fA-F]{64}", "sha256: and 64 hexadecimal digits, as sha256sum prints them"
     ),
     "certificates": lambda value, _windows: "" if value.strip() else "is empty",
-    "cluster_dns": _matches(rf"(?=.{{1,253}}$){DNS_NAME}", "a DNS name"),
-    "exporter_port": _exporter_port,
-    "name": _matches(
-        r"(?!(?i:manager|watchdog)$)[A-Za-z0-9][A-Za-z0-9._-]{0,39}", "a name for a file but the manager's"
+    "cluster_dns": _require_pattern(rf"(?=.{{1,253}}$){DNS_NAME}", "a DNS name"),
+    "exporter_port": _check_exporter_port,
+    "name": _require_pattern(
+        r"(?!(?i:manager|watchdog)$)[A-Za-z0-9][A-Za-z0-9._-]{0,39}", "a file name other than manager or watchdog"
     ),
-    "nameservers": _nameservers,
+    "nameservers": _check_nameservers,
     "run_dir": lambda value, _windows: path_problem(value, windows=False),
-    "turn": _turn,
+    "turn": _check_hooks,
 }
 _MARKUP = re.compile(r"\b[A-Z]\((?:[\w.]+#\w+:)?((?:\\.|[^)\\])*)\)")
 
 
-def _documented() -> dict[str, t.Any]:
-    """The options of the role preflight, by which Ansible checks the inventory before a plan is made."""
+def _read_specs() -> dict[str, t.Any]:
+    """Read the options of the role preflight, by which Ansible checks the inventory before a plan is made."""
     path = Path(__file__).parents[3] / "roles/preflight/meta/argument_specs.yml"
     loader = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
     specs: dict[str, t.Any] = yaml.load(path.read_text("utf-8"), loader)  # noqa: S506 (both are safe)
@@ -186,16 +188,16 @@ def _documented() -> dict[str, t.Any]:
 
 
 _NOTHING = {"eventstore_nodes": {"type": "list", "description": "", "options": {}}}
-_SAID: t.Mapping[str, t.Any] = _documented() if HAS_YAML else _NOTHING
-VARIABLES: t.Mapping[str, Spec] = {name: said for name, said in _SAID.items() if name.startswith(PREFIX)}
-# What an item of eventstore_nodes can say; where it is silent the machine's variable holds.
-NODE_VARIABLES: t.Mapping[str, Spec] = _SAID["eventstore_nodes"]["options"]
+_SPECS: t.Mapping[str, t.Any] = _read_specs() if HAS_YAML else _NOTHING
+VARIABLES: t.Mapping[str, Spec] = {name: spec for name, spec in _SPECS.items() if name.startswith(PREFIX)}
+# The keys of an item of eventstore_nodes; for a key that it lacks, the machine's variable applies.
+NODE_VARIABLES: t.Mapping[str, Spec] = _SPECS["eventstore_nodes"]["options"]
 
-# What there is from 20.6 on in place of a variable for 3.x to 5.x.
+# A variable for 3.x to 5.x -> the variable that replaces it from 20.6 on.
 _MODERN = {"int_tcp_port": "replication_port", "int_http_port": "node_port", "ext_http_port": "node_port"}
 
 # Their values are in no text, and the plan is made without them.
-SECRETS = frozenset(name for name, said in VARIABLES.items() if said.get("no_log"))
+SECRETS = frozenset(name for name, spec in VARIABLES.items() if spec.get("no_log"))
 MODERN = tuple(name for name in VARIABLES if _MANAGERS.get(name.removeprefix(PREFIX)) is False)
 _PYTHON_TYPES: dict[str, tuple[type, str]] = {
     "str": (str, "a string"),
@@ -207,9 +209,9 @@ _PYTHON_TYPES: dict[str, tuple[type, str]] = {
 
 
 def nearest(name: str, names: t.Iterable[str]) -> str:
-    """The nearest of ``names``, "" if none is near."""
+    """Return the one of ``names`` that is most like ``name``; "" if none is near."""
     # The prefix all have in common would make everything near.
-    by_rest = {each.replace(PREFIX, "", 1): each for each in names}
+    by_rest = {known.replace(PREFIX, "", 1): known for known in names}
     close = difflib.get_close_matches(name.replace(PREFIX, "", 1), by_rest, n=1, cutoff=0.7)
     return by_rest[close[0]] if close else ""
 
@@ -220,31 +222,33 @@ def read_machine(host: str, variables: t.Mapping[str, t.Any], problems: list[Pro
     windows = connection in ("winrm", "psrp") or variables.get("ansible_shell_type") in ("powershell", "cmd")
     given = {name: value for name, value in variables.items() if name.startswith(PREFIX) and value is not None}
     given[versions.NAME] = versions.read(given.get(versions.NAME, versions.UNSAID))
-    found = [*_unknown("", given, VARIABLES)]
-    values: dict[str, t.Any] = {name: said.get("default") for name, said in VARIABLES.items()}
+    own_problems = [*_check_names("", given, VARIABLES)]
+    values: dict[str, t.Any] = {name: spec.get("default") for name, spec in VARIABLES.items()}
     values |= _ON_WINDOWS if windows else {}
     values |= {
-        name: _read(name, said, given[name], windows, found, name) for name, said in VARIABLES.items() if name in given
+        name: _read(name, spec, given[name], windows, own_problems, name)
+        for name, spec in VARIABLES.items()
+        if name in given
     }
     # A number or a boolean goes to a program as a compose file gives it.
     values["eventstore_environment"] = {
         name: str(value).lower() if isinstance(value, (bool, int, float)) else value
         for name, value in values["eventstore_environment"].items()
     }
-    values["eventstore_nodes"] = _read_nodes(values["eventstore_nodes"], windows, found)
+    values["eventstore_nodes"] = _read_nodes(values["eventstore_nodes"], windows, own_problems)
     if "eventstore_int_ip" not in given:
         values["eventstore_int_ip"] = str(variables.get("ansible_host") or host)
-    found += _derive(given, values, windows=windows)
-    others = list(_of_other_versions(given, values))
+    own_problems += _derive(given, values, windows=windows)
+    others = list(_find_other_versions_variables(given, values))
     version = values["eventstore_version"]
-    found += (
+    own_problems += (
         Problem("unknown-variable", f"{place} is for 20.6 and later, but eventstore_version is {version}", "Remove it")
         for place, name in others
         if not _MANAGERS[name]
     )
-    problems += (replace(problem, where=host) for problem in found)
+    problems += (replace(problem, where=host) for problem in own_problems)
     # Where a cluster of 5.x is brought to a later version, the plan of what runs needs them.
-    notes = tuple(_leftover(place, name) for place, name in others if _MANAGERS[name])
+    notes = tuple(_describe_leftover(place, name) for place, name in others if _MANAGERS[name])
     groups = tuple(variables.get("group_names") or ())
     return HostVariables(host, windows, connection == "local", values, groups, notes)
 
@@ -252,7 +256,7 @@ def read_machine(host: str, variables: t.Mapping[str, t.Any], problems: list[Pro
 def _derive(given: t.Container[str], values: dict[str, t.Any], *, windows: bool) -> t.Iterator[Problem]:
     """Set what follows from other variables where it is not set, and say where it cannot follow."""
     address, version = values["eventstore_int_ip"], values["eventstore_version"]
-    if "eventstore_int_ip" not in given and _ip(address, False):
+    if "eventstore_int_ip" not in given and _check_ip(address, False):
         kind = "an IPv6 address" if _is_ipv6(address) else "a name"
         text = f"eventstore_int_ip is not set, and {address!r}, to which Ansible connects, is {kind}"
         hint = "Set eventstore_int_ip to the machine's address inside the cluster, for example 192.168.1.11"
@@ -279,8 +283,10 @@ def _derive(given: t.Container[str], values: dict[str, t.Any], *, windows: bool)
         yield Problem("checksum-missing", text, hint)
 
 
-def _of_other_versions(given: t.Mapping[str, t.Any], values: dict[str, t.Any]) -> t.Iterator[tuple[str, str]]:
-    """Variables that are set and have no effect in this version: their place, and their name without the prefix."""
+def _find_other_versions_variables(
+    given: t.Mapping[str, t.Any], values: dict[str, t.Any]
+) -> t.Iterator[tuple[str, str]]:
+    """Yield the place and the unprefixed name of each variable that is set and has no effect in this version."""
     has_managers = server_traits.traits(values["eventstore_version"]).managers
     places = [(name, name.removeprefix(PREFIX)) for name, value in given.items() if value not in ([], {}, "")]
     for node in values["eventstore_nodes"]:
@@ -288,10 +294,10 @@ def _of_other_versions(given: t.Mapping[str, t.Any], values: dict[str, t.Any]) -
     return ((place, name) for place, name in places if _MANAGERS.get(name, has_managers) != has_managers)
 
 
-def _leftover(place: str, name: str) -> str:
+def _describe_leftover(place: str, name: str) -> str:
     meant = _MODERN.get(name, "")
     prefix = PREFIX if place.startswith(PREFIX) else ""
-    return f"{place} is for 3.x to 5.x and does nothing{f'; there is {prefix}{meant} now' if meant else ''}"
+    return f"{place} is for 3.x to 5.x and does nothing{f'; {prefix}{meant} replaces it' if meant else ''}"
 
 
 def _read_nodes(items: t.Any, windows: bool, problems: list[Problem]) -> list[dict[str, t.Any]]:
@@ -300,7 +306,7 @@ def _read_nodes(items: t.Any, windows: bool, problems: list[Problem]) -> list[di
     nodes: list[dict[str, t.Any]] = []
     for index, item in enumerate(items):
         place = f"eventstore_nodes[{index}]"
-        problems += _unknown(f"{place}.", item, NODE_VARIABLES)
+        problems += _check_names(f"{place}.", item, NODE_VARIABLES)
         node = {
             name: _read(name, NODE_VARIABLES[name], value, windows, problems, f"{place}.{name}")
             for name, value in item.items()
@@ -317,7 +323,7 @@ def _read_nodes(items: t.Any, windows: bool, problems: list[Problem]) -> list[di
     return nodes
 
 
-def _unknown(prefix: str, given: t.Iterable[str], known: t.Collection[str]) -> t.Iterator[Problem]:
+def _check_names(prefix: str, given: t.Iterable[str], known: t.Collection[str]) -> t.Iterator[Problem]:
     for name in given:
         if name not in known:
             meant = nearest(str(name), known)
@@ -332,7 +338,7 @@ def _read(name: str, spec: Spec, value: t.Any, windows: bool, problems: list[Pro
     problem = _check_type(spec, value) or (check(value, windows) if check else "")
     if not problem:
         return value
-    problems.append(Problem("wrong-value", f"{place} {problem}", _advice(spec, value, is_path=check is _path)))
+    problems.append(Problem("wrong-value", f"{place} {problem}", _advise(spec, value, is_path=check is _check_path)))
     return spec.get("default")
 
 
@@ -363,24 +369,24 @@ def _check_type(spec: Spec, value: t.Any) -> str:
     return ""
 
 
-def _advice(said: Spec, value: t.Any, *, is_path: bool = False) -> str:
-    if "choices" in said:
-        meant = nearest(str(value), said["choices"])
-        return f"Write {meant or 'one of ' + ', '.join(said['choices'])}"
+def _advise(spec: Spec, value: t.Any, *, is_path: bool = False) -> str:
+    if "choices" in spec:
+        meant = nearest(str(value), spec["choices"])
+        return f"Write {meant or 'one of ' + ', '.join(spec['choices'])}"
     if is_path and isinstance(value, str):
         return "Write the absolute path, and on Windows without quotes or in single ones: 'd:\\es-data'"
-    if said.get("type", "str") == "str" and isinstance(value, (int, float)):
+    if spec.get("type", "str") == "str" and isinstance(value, (int, float)):
         return "Put the value in quotes"
-    return _MARKUP.sub(lambda match: match[1].replace("\\\\", "\\"), said["description"])
+    return _MARKUP.sub(lambda match: match[1].replace("\\\\", "\\"), spec["description"])
 
 
 def differences(inventory: t.Sequence[HostVariables]) -> t.Iterator[Problem]:
-    """Cluster-wide variables that are not equal on all machines."""
-    for name in (f"{PREFIX}{each}" for each in _CLUSTER_WIDE):
-        hosts_by_value = grouped((str(each.values[name]), each.host) for each in inventory)
+    """Refuse cluster-wide variables that are not equal on all machines."""
+    for name in (f"{PREFIX}{suffix}" for suffix in _CLUSTER_WIDE):
+        hosts_by_value = grouped((str(variables.values[name]), variables.host) for variables in inventory)
         if len(hosts_by_value) > 1:
-            said = "; ".join(f"{value} on {', '.join(hosts)}" for value, hosts in hosts_by_value.items())
-            text = f"{name} differs between the machines: {said}"
+            shown = "; ".join(f"{value} on {', '.join(hosts)}" for value, hosts in hosts_by_value.items())
+            text = f"{name} differs between the machines: {shown}"
             yield Problem("not-cluster-wide", text, "Set the variable once, in the variables of the group")
 
 

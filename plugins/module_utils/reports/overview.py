@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""A cluster at a glance: one row for each database node with its machine's manager, for the terminal and the page."""
+"""A cluster at a glance, for the terminal and the HTML report: a row for each node, with its machine's manager."""
 
 from __future__ import annotations
 
@@ -28,11 +28,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.tables import W
 
 GOOD, BAD, DOUBTFUL, PLAIN = "good", "bad", "doubtful", "plain"
 
-_MACHINE = "<machine>"
+_HOST = "<host>"
 
 
 class Line(t.NamedTuple):
-    """A line of the terminal, and how good what it says is."""
+    """A line for the terminal, and the ``tone`` that colours it."""
 
     text: str
     tone: str = PLAIN
@@ -49,18 +49,18 @@ class Row:
     @property
     def tone(self) -> str:
         states = [tone(server) for server in (self.node, self.manager) if server is not None]
-        return next(each for each in (BAD, DOUBTFUL, GOOD) if each in states)
+        return next(worst for worst in (BAD, DOUBTFUL, GOOD) if worst in states)
 
 
 def tone(server: ServerFacts) -> str:
-    """Bad: it does not answer. Doubtful: it was not asked, or it is a database node that is not in sync."""
+    """Rate a server: bad if it does not answer; doubtful if it was not asked, or is a node that is not in sync."""
     if not server["answers"]:
         return BAD if server["asked"] or not server["is_alive"] else DOUBTFUL
     return GOOD if server.get("in_sync", True) or server.get("state") == REPLICA else DOUBTFUL
 
 
 def state(server: ServerFacts) -> str:
-    """The state that the server reports; for a server that was not asked, whether others see it alive."""
+    """Return the state that the server reports; for a server that was not asked, whether others see it alive."""
     if server["answers"]:
         return str(server.get("state", "up"))
     if server["asked"]:
@@ -69,12 +69,12 @@ def state(server: ServerFacts) -> str:
 
 
 def lag(node: MemberFacts) -> int | None:
-    """Bytes behind the leader; None if unknown, as of a node that does not answer."""
+    """Return the bytes that a node is behind the leader; None if unknown, as for a node that does not answer."""
     return node["lag_bytes"] if node["answers"] else None
 
 
 def is_hidden(gossip: ClusterFacts) -> bool:
-    """Whether nothing is known of the cluster, as no node is reached or no certificate is trusted."""
+    """Tell whether nothing is known of the cluster, because no node is reached or no certificate is trusted."""
     return QUORUM_UNKNOWN in (problem["code"] for problem in gossip.get("problems", ()))
 
 
@@ -83,7 +83,7 @@ def verdict(gossip: ClusterFacts) -> str:
 
 
 def counts(gossip: ClusterFacts) -> str:
-    """How many nodes are in sync, how many are needed and how many may be lost."""
+    """Describe how many nodes are in sync, how many are needed and how many may be lost."""
     if is_hidden(gossip):
         is_unreached = any(sweep.is_unreached(view["error"], view["text"]) for view in gossip.get("views", ()))
         is_mistrusted = any(view["error"] in tls.MISTRUSTED for view in gossip.get("views", ()))
@@ -94,9 +94,9 @@ def counts(gossip: ClusterFacts) -> str:
 
 
 def rows(gossip: ClusterFacts) -> list[Row]:
-    """The rows, machine by machine in the order of the facts."""
-    nodes = grouped((_machine(member), member) for member in gossip["members"])
-    managers = {_machine(manager): manager for manager in gossip["managers"]}
+    """Return the rows, machine by machine in the order of the facts."""
+    nodes = grouped((_name_machine(member), member) for member in gossip["members"])
+    managers = {_name_machine(manager): manager for manager in gossip["managers"]}
     found: list[Row] = []
     for machine in dict.fromkeys([*nodes, *managers]):
         own = nodes.get(machine, [])
@@ -105,69 +105,76 @@ def rows(gossip: ClusterFacts) -> list[Row]:
     return found
 
 
-def _machine(server: ServerFacts) -> str:
+def _name_machine(server: ServerFacts) -> str:
     return str(server["host"] or Endpoint.parse(server["address"], names=True).host)
 
 
 def table(gossip: ClusterFacts, plan: Plan, *, brief: bool = False) -> list[Line]:
-    """The facts ``es_gossip`` about a planned cluster, for a terminal of ``WIDTH`` columns.
+    """Format the facts ``es_gossip`` of a planned cluster for a terminal of ``WIDTH`` columns.
 
     ``brief``: without the commands for further checks.
     """
     first = Line(f"{plan['cluster_name']} {verdict(gossip)}, {counts(gossip)}", GOOD if gossip["has_quorum"] else BAD)
-    found = rows(gossip)
+    shown = rows(gossip)
     address = "address" if server_traits.traits(plan["version"]).one_http_port else "external"
     head = ("machine", "role", "state", address, "lag", "free", "version", "manager")
     known = roles(plan)
-    cells = [_cells(row, {} if set(known.values()) == {"voting"} else known) for row in found]
+    cells = [_format_cells(row, {} if set(known.values()) == {"voting"} else known) for row in shown]
     wanted = [name not in ("role", "free", "manager") or any(column) for name, *column in zip(head, *cells)]
-    texts = columns([tuple(itertools.compress(each, wanted)) for each in (head, *cells)], WIDTH)
-    tones = [PLAIN, *(PLAIN if row.tone == GOOD else row.tone for row in found)]
-    return [first, *map(Line, texts, tones), *_problems(gossip), *map(Line, next_lines(gossip, plan, brief=brief))]
+    texts = columns([tuple(itertools.compress(line, wanted)) for line in (head, *cells)], WIDTH)
+    tones = [PLAIN, *(PLAIN if row.tone == GOOD else row.tone for row in shown)]
+    return [
+        first,
+        *map(Line, texts, tones),
+        *_format_problems(gossip),
+        *map(Line, next_lines(gossip, plan, brief=brief)),
+    ]
 
 
 def sentence(gossip: ClusterFacts, done: str) -> list[Line]:
-    """The same without the table, for a play that has found a healthy cluster and changed nothing; ``done``: by it."""
-    return [*_problems(gossip), Line(f"{done}; it {verdict(gossip)}, {counts(gossip)}", GOOD)]
+    """Format the state without the table, for a play that changed nothing in a healthy cluster; ``done`` opens it."""
+    return [*_format_problems(gossip), Line(f"{done}; it {verdict(gossip)}, {counts(gossip)}", GOOD)]
 
 
 def is_new(gossip: ClusterFacts, running: t.Mapping[str, bool]) -> bool:
-    """Whether no server runs, as before the first deployment. Silence does not tell that: only a refusal does, or a
-    look at the machine. ``running``: whether a server runs, for the machines that the play has looked at.
+    """Tell whether no server runs, as before the first deployment.
+
+    Silence does not show that: only a refused connection does, or a check on the machine. ``running``: whether a server
+    runs, for the machines that the play has checked.
     """
     if any(running.values()) or any(server["answers"] for server in (*gossip["members"], *gossip["managers"])):
         return False
     return all(view["error"] == sweep.REFUSED or view["host"] in running for view in gossip["views"])
 
 
-def _problems(gossip: ClusterFacts) -> list[Line]:
-    """One line for a problem, with all places that have it; advice is only doubtful."""
+def _format_problems(gossip: ClusterFacts) -> list[Line]:
+    """Return one line for each problem, with all places that have it; advice is only doubtful."""
     codes = {f"- {problem['code']}": DOUBTFUL if problem["code"] in ADVICE else BAD for problem in gossip["problems"]}
     return [Line(line, codes[line.partition(":")[0]]) for line in problem_lines(gossip["problems"])]
 
 
-def _cells(row: Row, roles: t.Mapping[str, str]) -> Cells:
+def _format_cells(row: Row, roles: t.Mapping[str, str]) -> Cells:
     node, manager = row.node, row.manager
-    said = f"{state(manager)} {_near(manager['address'], node)}" if manager else ""
+    manager_cell = f"{state(manager)} {_shorten_address(manager['address'], node)}" if manager else ""
     if node is None:
-        return (row.machine, "", "", "", "", "", "", said)
+        return (row.machine, "", "", "", "", "", "", manager_cell)
     behind = lag(node)
     shown = "" if behind is None else size(behind)
     role = roles.get(node["name"], "")
     free = node["free_bytes"]
     room = "" if free is None else size(free)
-    return (row.machine, role, state(node), node["address"], shown, room, node["es_version"], said)
+    return (row.machine, role, state(node), node["address"], shown, room, node["es_version"], manager_cell)
 
 
-def _near(address: str, node: MemberFacts | None) -> str:
-    """The address; only its port where the node's has the same host."""
+def _shorten_address(address: str, node: MemberFacts | None) -> str:
+    """Return the address, or only its port if the node's address has the same host."""
     own = Endpoint.parse(address, names=True)
     same = node is not None and Endpoint.parse(node["address"], names=True).host == own.host
     return f":{own.port}" if same else address
 
 
 def certificate_table(results: t.Mapping[str, t.Mapping[str, t.Any]], now: float) -> list[str]:
-    """The certificate of each machine, and which nodes accept it; ``results``: of es_certificates with state tried."""
+    """Format each machine's certificate and the nodes that accept it. ``results``: of es_certificates, state tried."""
     cells = [("machine", "days left", "certificate", "accepted by")]
     refusals = []
     for machine, result in results.items():
@@ -175,9 +182,9 @@ def certificate_table(results: t.Mapping[str, t.Mapping[str, t.Any]], now: float
         if not shown:
             cells.append((machine, "-", "none", "-"))
             continue
-        ends = datetime.strptime(shown["not_after"], "%Y-%m-%dT%H:%M:%SZ").replace(tzinfo=timezone.utc).timestamp()
+        expires = datetime.strptime(shown["not_after"], "%Y-%m-%dT%H:%M:%SZ").replace(tzinfo=timezone.utc).timestamp()
         accepting = ", ".join(name.partition("/")[0] for name, why in answers.items() if not why)
-        days = str(int((ends - now) // 86400))
+        days = str(int((expires - now) // 86400))
         cells.append((machine, days, ", ".join(shown["names"]), accepting or ("none" if answers else "-")))
         refusals += [f"- {name} and {machine}: {name} {why}" for name, why in answers.items() if why]
         refusals += [f"- {machine}: {result['fault']}"] if result.get("fault") else []
@@ -186,18 +193,18 @@ def certificate_table(results: t.Mapping[str, t.Mapping[str, t.Any]], now: float
 
 
 def next_lines(gossip: ClusterFacts, plan: Plan, *, brief: bool = False) -> list[str]:
-    """Commands for further checks: a server that answers, a manager before a node, and the logs; what was not asked."""
+    """Return lines for further checks: a command that queries a server, the logs, and what was not asked."""
     unseen = [("disks, projections", "not asked without eventstore_admin_password")] if gossip.get("needs_user") else []
     if brief:
         return columns(unseen) if unseen else []
     known = gossip["managers"] if plan["mode"] == "managers" else []
     answering = next((server for server in [*known, *gossip["members"]] if server["answers"]), None)
-    asked = _curl(plan, answering["address"]) if answering else "no server answers; see the logs"
-    return columns([("state of the cluster", asked), *_logs(plan), *unseen])
+    asked = _format_curl(plan, answering["address"]) if answering else "no server answers; see the logs"
+    return columns([("state of the cluster", asked), *_list_log_directories(plan), *unseen])
 
 
-def _curl(plan: Plan, address: str) -> str:
-    """The command that shows the gossip of a server."""
+def _format_curl(plan: Plan, address: str) -> str:
+    """Return the command that shows the gossip of a server."""
     if not plan["tls"]:
         return f"curl http://{address}/gossip?format=json"
     asked = Endpoint.parse(address, names=True)
@@ -207,20 +214,20 @@ def _curl(plan: Plan, address: str) -> str:
     return f"curl --cacert <(cat {plan['tls']['ca']}/*.crt){there} https://{known}/gossip"
 
 
-def _logs(plan: Plan) -> list[Cells]:
-    """Where the logs are, once for the machines that have them in the same place."""
-    said = []
+def _list_log_directories(plan: Plan) -> list[Cells]:
+    """Return the directories of the logs, once for all machines that have them in the same place."""
+    directories = []
     for host, machine in plan["hosts"].items():
         paths = [machine["manager"]["options"]["Log"]] if machine["manager"] else []
         paths += [node["log"] or "the server's default directory" for node in machine["nodes"]]
-        said.append((" ".join(dict.fromkeys(_without_name(path, host) for path in paths)), host))
-    places = grouped(said)
+        directories.append((" ".join(dict.fromkeys(_mask_host(path, host) for path in paths)), host))
+    places = grouped(directories)
     return [(f"logs on {', '.join(hosts)}" if len(places) > 1 else "logs", paths) for paths, hosts in places.items()]
 
 
-def _without_name(path: str, host: str) -> str:
-    """The path with ``<machine>`` for a directory that has the machine's name."""
-    return "/".join(_MACHINE if part == host else part for part in path.split("/"))
+def _mask_host(path: str, host: str) -> str:
+    """Return the path with ``<host>`` in place of a directory that has the machine's name."""
+    return "/".join(_HOST if part == host else part for part in path.split("/"))
 
 
 __all__ = [

@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""A cluster without quorum: which nodes have data and how far each log goes, which are missing, which to start first.
+"""Plan the recovery of a cluster without quorum: which nodes have data, how much, and which to start first.
 
 A write that was acknowledged is on a majority of the nodes. So where a majority of them has its data, one of them has
 every such write, and servers elect the one that has come furthest. A node whose directory was emptied counts for the
 servers' majority and not for this one: that is how acknowledged writes are lost. Two new nodes made a new cluster, and
-a new one with an outdated one elected the latter; the newest node then cut its log (3.4.0, 5.0.11 and 26.1.0).
+a new one with an outdated one elected the latter; the newest node then truncated its log (3.4.0, 5.0.11 and
+26.1.0).
 """
 
 from __future__ import annotations
@@ -31,7 +32,7 @@ Looks = t.Mapping[str, t.Mapping[str, t.Any]]  # machine -> what es_preflight re
 
 @dataclass(frozen=True)
 class Position:
-    """How far the files of one node have come; ``epoch`` is -1 where there is none."""
+    """The progress of one node's files; ``epoch`` is -1 if there is none."""
 
     name: str
     host: str
@@ -64,7 +65,7 @@ class Survey:
 
 
 def new_nodes(gossip: t.Mapping[str, t.Any], plan: Plan, looks: Looks) -> Problem | None:
-    """Why the new nodes of a plan must not be started; None if they may be."""
+    """Return why the new nodes of a plan must not be started; None if they may be."""
     nodes = identity.seen(looks)
     has_data = {name: nodes[name].get("has_data") if name in nodes else None for name in roles(plan)}
     voting = voters(plan)
@@ -76,9 +77,10 @@ def new_nodes(gossip: t.Mapping[str, t.Any], plan: Plan, looks: Looks) -> Proble
 
 
 def recover(gossip: ClusterFacts, plan: Plan, checkpoints: Checkpoints) -> dict[str, t.Any]:
-    """``lines`` that explain, ``order``: machines to start before there is quorum, ``last``: after; or ``problems``.
+    """Plan a recovery from the ``checkpoints`` of all machines that could be reached.
 
-    ``checkpoints``: of all machines that could be reached.
+    The result has ``lines`` that explain it, the machines to start before there is quorum (``order``) and after it
+    (``last``), and ``problems``, with which none is started.
     """
     name = plan["cluster_name"]
     answer: dict[str, t.Any] = {"lines": [], "order": [], "last": [], "problems": []}
@@ -91,7 +93,7 @@ def recover(gossip: ClusterFacts, plan: Plan, checkpoints: Checkpoints) -> dict[
     states = {member["name"]: member["state"] for member in gossip["members"] if member["answers"]}
     lines = [
         f"{name} {'may have' if is_hidden(gossip) else 'has'} no quorum: {needed} of {size} nodes must be in sync",
-        *(_line(position, states, survey.ranked[0]) for position in survey.ranked),
+        *(_describe_position(position, states, survey.ranked[0]) for position in survey.ranked),
         *(f"{node}: MISSING, its machine is unreachable" for node in survey.missing),
     ]
     if len(full) < needed:
@@ -137,32 +139,36 @@ def _report_writes_at_risk(plan: Plan, survey: Survey, size: int) -> Problem:
         "writes-at-risk",
         f"nothing was started: {len(survey.with_data)} of {size} nodes have data, but a majority is needed, because "
         f"the other nodes alone may have acknowledged a write: {', '.join(others)}",
-        _way_on(plan, survey.with_data, survey.missing, size),
+        _advise(plan, survey.with_data, survey.missing, size),
     )
 
 
 def _read_position(host: str, node: str, files: t.Mapping[str, str]) -> Position:
-    """Read how far a log goes after the next start. An epoch in the part that is cut no longer counts."""
-    log_end = find_log_end(_number(files.get(WRITER, ""), 0), _number(files.get(TRUNCATE, ""), -1))
-    epoch = _number(files.get(EPOCH, ""), -1)
+    """Read how far a log goes after the next start. An epoch in the truncated part no longer counts."""
+    log_end = find_log_end(
+        _decode_checkpoint(files.get(WRITER, ""), 0), _decode_checkpoint(files.get(TRUNCATE, ""), -1)
+    )
+    epoch = _decode_checkpoint(files.get(EPOCH, ""), -1)
     return Position(f"{host}/{node}", host, epoch if epoch <= log_end else -1, log_end)
 
 
-def _number(content: str, otherwise: int) -> int:
+def _decode_checkpoint(content: str, otherwise: int) -> int:
     data = base64.b64decode(content)
     return int.from_bytes(data, "little", signed=True) if len(data) == 8 else otherwise
 
 
-def _line(each: Position, states: t.Mapping[str, str], first: Position) -> str:
-    state = states.get(each.name, "does not answer")
-    if not each.has_data:
-        return f"{each.name}: {state}, NO DATA"
-    behind = f", {first.writer - each.writer} bytes less than {first.name}" if each.writer < first.writer else ""
-    return f"{each.name}: {state}, epoch at {each.epoch}, log up to {each.writer}{behind}"
+def _describe_position(position: Position, states: t.Mapping[str, str], first: Position) -> str:
+    state = states.get(position.name, "does not answer")
+    if not position.has_data:
+        return f"{position.name}: {state}, NO DATA"
+    behind = (
+        f", {first.writer - position.writer} bytes less than {first.name}" if position.writer < first.writer else ""
+    )
+    return f"{position.name}: {state}, epoch at {position.epoch}, log up to {position.writer}{behind}"
 
 
-def _way_on(plan: Plan, full: t.Sequence[Position], missing: t.Sequence[str], size: int) -> str:
-    """What to do; where some nodes have data, never a new cluster without them."""
+def _advise(plan: Plan, full: t.Sequence[Position], missing: t.Sequence[str], size: int) -> str:
+    """Return the remedy for too few nodes with data. If some have data, it is never a new cluster without them."""
     site = "playbook eventstore.cluster.site"
     back = "Start these machines, or restore a backup on all machines"
     if not full:
@@ -170,18 +176,18 @@ def _way_on(plan: Plan, full: t.Sequence[Position], missing: t.Sequence[str], si
     # As many nodes as a majority has: each election needs all of them, so it is won by the one that has most.
     hosts = _list_hosts(full)
     for host in [name.partition("/")[0] for name in voters(plan)]:
-        if host not in hosts and _voters_on(plan, hosts) < quorum(size):
+        if host not in hosts and _count_voters(plan, hosts) < quorum(size):
             hosts.append(host)
-    if _voters_on(plan, hosts) != quorum(size):
+    if _count_voters(plan, hosts) != quorum(size):
         return back
     return (
-        f"{back}. If their data are lost for good, the other nodes can copy those of {full[0].name}: run {site} with "
-        f"--limit {','.join(hosts)} -e quorum_until=quorum -e new_cluster={plan['cluster_name']}, and then "
+        f"{back}. If their data are permanently lost, the other nodes can copy those of {full[0].name}: run {site} "
+        f"with --limit {','.join(hosts)} -e quorum_until=quorum -e new_cluster={plan['cluster_name']}, and then "
         "without them"
     )
 
 
-def _voters_on(plan: Plan, hosts: t.Collection[str]) -> int:
+def _count_voters(plan: Plan, hosts: t.Collection[str]) -> int:
     return sum(name.partition("/")[0] in hosts for name in voters(plan))
 
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""The end of a play for its reader: advice, pending restarts, the turns of a roll; and why it fails."""
+"""The summary at the end of a play: advice, pending restarts, the restarts that were done, and why the play fails."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def summary(
     not_met: str,
     version: bool,
 ) -> Summary:
-    """Of a play with these hosts, of which ``left`` have not failed: advice, pending restarts, turns and its outcome.
+    """Summarise a play on ``hosts``, of which ``left`` have not failed: advice, restarts and the outcome.
 
     ``done``: what it has done, such as deployed; ``not_met``: why the cluster is not as it should be; ``version``:
     whether nodes of another version are a failure.
@@ -83,13 +83,13 @@ def _name_absent_nodes(gossip: Facts, hosts: t.Container[str]) -> list[str]:
 
 
 def note_lines(notes: t.Mapping[str, t.Sequence[str]]) -> list[str]:
-    """Advice about machines, each line once with the machines that it is about."""
+    """Format advice about machines, each line once with the machines that it is about."""
     hosts = grouped((line, host) for host, lines in notes.items() for line in lines)
     return [f"- {', '.join(names)}: {line.rstrip('.')}." for line, names in hosts.items()]
 
 
 def outcome(plan: Plan, done: str, hosts: t.Sequence[str], left: t.Sequence[str], *, check: bool) -> list[str]:
-    """What a playbook has done (``deployed``) of what it was to do: its hosts, and those that are left of them."""
+    """Say on which machines a playbook has done its work (``done``: deployed). ``left``: the hosts without failure."""
     name, machines = plan["cluster_name"], [host for host in plan["hosts"] if not plan["hosts"][host]["leaving"]]
     missing = [host for host in machines if host in hosts and host not in left]
     excluded = [host for host in machines if host not in hosts]
@@ -107,22 +107,22 @@ def outcome(plan: Plan, done: str, hosts: t.Sequence[str], left: t.Sequence[str]
 
 
 def two_databases(nodes: t.Mapping[str, t.Mapping[str, t.Any]], plan: Plan) -> Problem | None:
-    """Two databases under the name of one cluster, and how to keep either. ``nodes``: as es_preflight has seen them."""
-    found = _group_by_database(nodes)
-    if len(found) < 2:
+    """Report two databases with one cluster's name, and how to keep either. ``nodes``: as es_preflight saw them."""
+    groups = _group_by_database(nodes)
+    if len(groups) < 2:
         return None
     shown = []
-    for description, names in found.items():
+    for description, names in groups.items():
         logs = ", ".join(f"{name} (log up to {nodes[name]['log_end']})" for name in names)
         history = identity.history_in(description)
         is_restored = history not in (identity.ORIGINAL, identity.ANY_HISTORY)
         shown.append(f"{logs}, with the history of the restore {history}" if is_restored else logs)
     return Problem(
         identity.TWO,
-        f"{len(found)} databases have the name {plan['cluster_name']}: one on {'; another on '.join(shown)}. A node "
+        f"{len(groups)} databases have the name {plan['cluster_name']}: one on {'; another on '.join(shown)}. A node "
         "that joins nodes with another database deletes its own events",
         "Keep the one with the events that clients need. "
-        + ". ".join(_way_to_keep(names, found, plan) for names in found.values()),
+        + ". ".join(_advise_to_keep(names, groups, plan) for names in groups.values()),
     )
 
 
@@ -140,9 +140,9 @@ def _group_by_database(nodes: t.Mapping[str, t.Mapping[str, t.Any]]) -> dict[str
     return grouped((group_of[name], name) for name in described)
 
 
-def _way_to_keep(names: t.Sequence[str], found: dict[str, list[str]], plan: Plan) -> str:
+def _advise_to_keep(names: t.Sequence[str], groups: dict[str, list[str]], plan: Plan) -> str:
     others = ",".join(
-        dict.fromkeys(name.partition("/")[0] for each in found.values() if each is not names for name in each)
+        dict.fromkeys(name.partition("/")[0] for group in groups.values() if group is not names for name in group)
     )
     keep, cluster = f"To keep that of {', '.join(names)}", plan["cluster_name"]
     if len({*names} & {*voters(plan)}) >= plan["quorum_size"]:

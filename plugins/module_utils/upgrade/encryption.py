@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Nodes that do not speak as the plan says: those of 5.x, and from 20.6 on those with TLS among those without.
+"""Detect nodes that use another protocol than planned: those of 5.x, and from 20.6 on those with or without TLS.
 
 Both are a full stop. Measured on 23.10.6: a node with TLS and nodes without do not find each other, so that one by one
 the cluster would lose its quorum; after a full stop, in either direction, every acknowledged write was there.
@@ -22,7 +22,8 @@ Looks = t.Mapping[str, t.Mapping[str, t.Any]]  # machine -> what es_preflight re
 CERTIFICATES, INSECURE = "certificates", "insecure"
 _BEFORE = {
     CERTIFICATES: "Prepare the clients: they need TLS, the CA's certificate, and a user with a password",
-    INSECURE: "Close the network: without TLS there are no users, and who reaches a node can read and delete all data",
+    INSECURE: "Close the network: without TLS there are no users, and anyone who reaches a node can read and delete "
+    "all data",
 }
 _NOTES = {
     CERTIFICATES: "If there are no users yet, admin and ops get the password changeit: run playbook users after it",
@@ -31,64 +32,68 @@ _NOTES = {
 
 
 def as_it_runs(plan: Plan, looks: Looks) -> dict[str, str]:
-    """``version`` or ``tls`` with which the nodes that run were planned, if they are asked in another way; else empty.
+    """Return the ``version`` or ``tls`` of the running nodes if they must be queried differently than planned.
 
     Once a machine has started as planned no node that speaks otherwise may run, so the plan holds.
     """
-    versions = {each for look in looks.values() for each in look.get("last_versions", {}).values()}
+    versions = {version for look in looks.values() for version in look.get("last_versions", {}).values()}
     if not versions or not _has_tls(plan["version"]):
         return {}
     if not any(map(_has_tls, versions)):
         return {"version": str(max(map(Version.parse, versions)))}
-    before = set(_modes(looks).values())
-    return {"tls": before.pop()} if before and _wanted(plan) not in before else {}
+    before = set(_read_modes(looks).values())
+    return {"tls": before.pop()} if before and _get_planned_mode(plan) not in before else {}
 
 
 def changing(plan: Plan, looks: Looks) -> list[str]:
-    """The nodes that ran with TLS last and are to run without, or the other way round."""
-    return [name for name, mode in _modes(looks).items() if _has_tls(plan["version"]) and mode != _wanted(plan)]
+    """Return the nodes that last ran with TLS and are to run without, or the other way round."""
+    return [
+        name
+        for name, mode in _read_modes(looks).items()
+        if _has_tls(plan["version"]) and mode != _get_planned_mode(plan)
+    ]
 
 
 def problems(plan: Plan, looks: Looks) -> t.Iterator[Problem]:
-    """Why nothing may be written while nodes run: a crash would start one of them alone in the other mode."""
+    """Refuse to write a change of TLS while nodes run: a crash would start one of them alone in the other mode."""
     nodes = seen(looks)
     names = [name for name in changing(plan, looks) if nodes[name]["running"]]
     if names:
         yield Problem(
             "tls-changes",
-            f"eventstore_tls is {_wanted(plan)}, but {', '.join(names)} run{'' if len(names) > 1 else 's'} with"
-            f"{'out' if plan['tls'] else ''} TLS, and cannot form one cluster with nodes of the other kind",
+            f"eventstore_tls is {_get_planned_mode(plan)}, but {', '.join(names)} run{'' if len(names) > 1 else 's'} "
+            f"with{'out' if plan['tls'] else ''} TLS, and cannot form one cluster with nodes of the other kind",
             "Nothing was changed. To change all nodes together, run playbook eventstore.cluster.full_stop_upgrade: no "
             "client can read or write until they run again",
         )
 
 
 def hop(plan: Plan, looks: Looks) -> dict[str, t.Any]:
-    """The full stop that changes TLS, as ``report.upgrade`` gives those that change the version; empty if none does."""
+    """Return the full stop that changes TLS, in the form of the hops of ``report.upgrade``; empty if none is needed."""
     names = changing(plan, looks)
     if not names:
         return {}
     return {
         "from": plan["version"],
         "to": plan["version"],
-        "tls": _modes(looks)[names[0]],
+        "tls": _read_modes(looks)[names[0]],
         "mode": STOP_ALL,
         "nodes": names,
-        "before": [_BEFORE[_wanted(plan)]],
+        "before": [_BEFORE[_get_planned_mode(plan)]],
         "one_way": [],
-        "notes": [_NOTES[_wanted(plan)]],
+        "notes": [_NOTES[_get_planned_mode(plan)]],
         "inferred": "",
         "measured": "on and off with 23.10.6 on three real nodes: 3309 acknowledged writes, none lost",
         "sources": [],
     }
 
 
-def _wanted(plan: Plan) -> str:
+def _get_planned_mode(plan: Plan) -> str:
     return CERTIFICATES if plan["tls"] else INSECURE
 
 
-def _modes(looks: Looks) -> dict[str, str]:
-    """Node -> what eventstore_tls was when its file was written; without those that had no choice."""
+def _read_modes(looks: Looks) -> dict[str, str]:
+    """Map each node to the eventstore_tls with which its file was written; nodes up to 5.x are left out."""
     return {
         f"{host}/{node['name']}": INSECURE if node["insecure"] else CERTIFICATES
         for host, look in looks.items()

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Which version a service was started in last, as its provider left it on the disk. Nothing need run for that."""
+"""Read the version that a service last ran from the files of its provider. Nothing has to run for that."""
 
 from __future__ import annotations
 
@@ -25,24 +25,28 @@ NODE_EXECUTABLE = "--node-executable"
 
 
 def version_of(command: t.Sequence[str]) -> str:
-    """The version whose directory the database node's program is in; empty if it is in none."""
+    """Return the version whose directory holds the database node's program; "" if it is in none."""
     program = dict(zip(command, command[1:])).get(NODE_EXECUTABLE) or (command[0] if command else "")
     return next(filter(release, reversed(PurePosixPath(program).parts[:-1])), "")
 
 
 def last_versions(machine: InspectedMachine) -> dict[str, str]:
-    """Service -> version, of the services of a machine's plan for which it is known."""
+    """Map each service of a machine's plan to the version that it last ran, where that is known."""
     found = {}
     for service in units(machine):
-        commands = (_command(machine, name) for name in _names(machine, service["service"]))
-        version = next(filter(None, map(version_of, commands)), "") or _stopped_in(machine) or _only_possible(machine)
+        commands = (_read_command(machine, name) for name in _list_service_names(machine, service["service"]))
+        version = (
+            next(filter(None, map(version_of, commands)), "")
+            or _read_version_before_full_stop(machine)
+            or _infer_from_software(machine)
+        )
         if version:
             found[service["service"]] = version
     return found
 
 
 def problems(found: t.Mapping[str, str], version: str) -> t.Iterator[Problem]:
-    """The services that last ran another version than the planned one. ``found``: service -> that version."""
+    """Refuse services that last ran another version than the planned one. ``found``: service -> that version."""
     for service, last in found.items():
         if last != version:
             yield Problem(
@@ -54,13 +58,13 @@ def problems(found: t.Mapping[str, str], version: str) -> t.Iterator[Problem]:
             )
 
 
-def _names(machine: InspectedMachine, service: str) -> list[str]:
-    """The service, and the manager that ran its node before there were none."""
+def _list_service_names(machine: InspectedMachine, service: str) -> list[str]:
+    """Return the name of the service, and that of the manager that ran its node up to 5.x."""
     managers = (service.removesuffix(f"-{node['name']}") for node in machine["nodes"] if not machine["manager"])
     return list(dict.fromkeys([service, *managers]))
 
 
-def _command(machine: InspectedMachine, service: str) -> list[str]:
+def _read_command(machine: InspectedMachine, service: str) -> list[str]:
     if systemd.runs(machine["provider"]):
         return systemd.installed_command(service)
     record = Record.read(Path(machine["run_dir"]) / f"{service}.pid")
@@ -68,7 +72,7 @@ def _command(machine: InspectedMachine, service: str) -> list[str]:
 
 
 def waiting(machine: MachinePlan) -> list[Path]:
-    """Configuration files of the planned version next to those in use that are not yet what is in use."""
+    """Return the staged files of the planned version that differ from the files in use."""
     version = os.path.basename(machine["software"]["home"])
     files = [(Path(f"{service['config']}.{version}"), Path(service["config"])) for service in servers(machine)]
     return [
@@ -77,20 +81,22 @@ def waiting(machine: MachinePlan) -> list[Path]:
 
 
 def full_stop_mark(machine: MachinePlan) -> Path:
-    """The file that is there from when a healthy cluster may be stopped for the planned version until that runs."""
+    """Return the file that exists from the start of a full stop of a healthy cluster until the new version runs."""
     first = machine["nodes"][0]["config"] if machine["nodes"] else f"{machine['config_dir']}/left"
     return Path(f"{first}.{ntpath.basename(machine['software']['home'])}.full-stop")
 
 
-def _stopped_in(machine: InspectedMachine) -> str:
-    """The version from which an interrupted full stop came: the managers of 5.x are removed before a node starts."""
+def _read_version_before_full_stop(machine: InspectedMachine) -> str:
+    """Return the version before an interrupted full stop, which removes the managers of 5.x before a node starts."""
     mark = full_stop_mark(machine)
     version = mark.read_text("utf-8").partition(" ")[0] if mark.is_file() else ""
     return version if release(version) else ""
 
 
-def _only_possible(machine: MachinePlan) -> str:
-    """A plain process leaves no trace after a boot, but data that are there were not written by what is not there.
+def _infer_from_software(machine: MachinePlan) -> str:
+    """Infer the last version from the installed ones, if there are data and the planned version is not installed.
+
+    A plain process leaves no other trace after a boot.
 
     Without configuration, playbook remove has run, which keeps the data and removes the version that had them.
     """

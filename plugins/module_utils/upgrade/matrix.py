@@ -41,9 +41,9 @@ class Edge:
 
 @dataclass(frozen=True)
 class Crossing:
-    """What a step passes that begins before ``reached`` and ends in it.
+    """A change that affects each step which begins before ``reached`` and ends in it.
 
-    ``one_way``: what cannot be undone then, ``going_back``: what it would cost; both not from ``prepared`` versions.
+    ``one_way``: what cannot be undone then, ``going_back``: the cost of a rollback; neither from ``prepared``.
     ``windows``: of machines with Windows. ``managers``: of clusters with managers. ``clusters``: of more than one
     node.
     """
@@ -74,7 +74,7 @@ _5_0_6 = "release notes of 5.0.6 (2020-02-19)"
 _20_6 = "release notes of 20.6.0 (2020-06-08)"
 _GUIDE = "upgrade guide of {}"
 
-_NO_DOCUMENT = "no document describes the upgrade to this patch release; releases before and after it roll"
+_NO_DOCUMENT = "no document describes the upgrade to this patch release; those before and after it are rolling"
 _LATER_5_0 = (
     "the posts on 5.0.2 to 5.0.6 say that the usual rolling upgrade is enough; no document for later ones was found"
 )
@@ -87,8 +87,8 @@ _NEWEST = Version.parse(SERIES[-1].newest)
 _UNKNOWN = Span(Version(_NEWEST.major, _NEWEST.minor + 1, 0), Version.parse(_ANY))
 
 
-def _seen(start: str, end: str, writes: int) -> str:
-    """What was seen on three real servers, with a writer during a roll."""
+def _describe_measurement(start: str, end: str, writes: int) -> str:
+    """Describe a hop that was measured on three real servers, with a writer during the upgrade."""
     return f"{start} -> {end} on three real nodes: {writes} acknowledged writes, none lost"
 
 
@@ -117,7 +117,7 @@ EDGES: tuple[Edge, ...] = (
         span("4.1.0", "4.1.3"),
         ROLLING,
         (_4_1_0,),
-        "the post mentions the index and no procedure; the posts on 4.1.3 and 4.1.4 roll",
+        "the post mentions the index and no procedure; the posts on 4.1.3 and 4.1.4 use a rolling upgrade",
     ),
     Edge(series("4.1"), span("4.1.0", "4.1.3"), ROLLING, (_4_1_0,), _NO_DOCUMENT),
     Edge(span("4.0.0", "4.1.3"), span("4.1.3", "4.1.4"), MASTER_LAST, (_4_1_3,)),
@@ -130,20 +130,27 @@ EDGES: tuple[Edge, ...] = (
     Edge(series("5.0"), span("5.0.1", "5.0.7"), MASTER_LAST, (_5_0_6,)),
     Edge(series("5.0"), span("5.0.7", "5.0.12"), MASTER_LAST, (_5_0_6,), _LATER_5_0),
     Edge(series("5.0"), series("20.6"), STOP_ALL, (_20_6,)),
-    Edge(series("5.0"), series("20.10"), STOP_ALL, (_20_6,), measured=_seen("5.0.11", "20.10.6", 6615)),
-    Edge(series("5.0"), series("22.10"), STOP_ALL, measured=_seen("5.0.11", "22.10.5", 6615)),
+    Edge(series("5.0"), series("20.10"), STOP_ALL, (_20_6,), measured=_describe_measurement("5.0.11", "20.10.6", 6615)),
+    Edge(series("5.0"), series("22.10"), STOP_ALL, measured=_describe_measurement("5.0.11", "22.10.5", 6615)),
     *_build_rolling_edges(to="21.10", starts=["20.10"], guide="22.10"),
     *_build_rolling_edges(
-        to="22.10", starts=["20.10", "21.10", "22.6"], measured={"20.10": _seen("20.10.6", "22.10.5", 9571)}
+        to="22.10",
+        starts=["20.10", "21.10", "22.6"],
+        measured={"20.10": _describe_measurement("20.10.6", "22.10.5", 9571)},
     ),
     *_build_rolling_edges(
-        to="23.10", starts=["21.10", "22.10", "23.6"], measured={"22.10": _seen("22.10.5", "23.10.6", 5557)}
+        to="23.10",
+        starts=["21.10", "22.10", "23.6"],
+        measured={"22.10": _describe_measurement("22.10.5", "23.10.6", 5557)},
     ),
-    Edge(series("20.10"), series("23.10"), MASTER_LAST, measured=_seen("20.10.6", "23.10.6", 6480)),
+    Edge(series("20.10"), series("23.10"), MASTER_LAST, measured=_describe_measurement("20.10.6", "23.10.6", 6480)),
     *_build_rolling_edges(
         to="24.10",
         starts=["21.10", "22.10", "23.10", "24.2", "24.6"],
-        measured={"22.10": _seen("22.10.5", "24.10.4", 3266), "23.10": _seen("23.10.6", "24.10.4", 10973)},
+        measured={
+            "22.10": _describe_measurement("22.10.5", "24.10.4", 3266),
+            "23.10": _describe_measurement("23.10.6", "24.10.4", 10973),
+        },
     ),
     *_build_rolling_edges(to="25.0", starts=["22.10", "23.10", "24.10"]),
     *_build_rolling_edges(to="25.1", starts=["22.10", "23.10", "24.10", "25.0"]),
@@ -151,20 +158,23 @@ EDGES: tuple[Edge, ...] = (
     *_build_rolling_edges(
         to="26.1",
         starts=["22.10", "23.10", "24.10", "25.0", "25.1"],
-        measured={"22.10": _seen("22.10.5", "26.1.0", 2718), "24.10": _seen("24.10.4", "26.1.0", 6460)},
+        measured={
+            "22.10": _describe_measurement("22.10.5", "26.1.0", 2718),
+            "24.10": _describe_measurement("24.10.4", "26.1.0", 6460),
+        },
     ),
     Edge(series("26.0"), series("26.1"), MASTER_LAST, inferred="the guide of 26.1 names 25.1 and not 26.0"),
     Edge(series("22.10"), series("22.10"), MASTER_LAST, (_GUIDE.format("22.10"),)),
     *(
-        Edge(series(each), series(each), MASTER_LAST, inferred=_NO_PATCHES)
-        for each in ("20.6", "20.10", "21.10", "23.10", "24.10", "25.0", "25.1", "26.0", "26.1")
+        Edge(series(name), series(name), MASTER_LAST, inferred=_NO_PATCHES)
+        for name in ("20.6", "20.10", "21.10", "23.10", "24.10", "25.0", "25.1", "26.0", "26.1")
     ),
     # Every later series, also one that is only a row of SERIES, or not even that.
     Edge(
         Span(series("26.0").first, _UNKNOWN.first),
         span("26.2.0", _ANY),
         MASTER_LAST,
-        inferred="all upgrades from 21.10 on roll",
+        inferred="all upgrades from 21.10 on are rolling upgrades",
     ),
 )
 
@@ -187,7 +197,7 @@ CROSSINGS: tuple[Crossing, ...] = (
         span("4.0.0", _ANY),
         _4_0_0,
         one_way="versions older than 3.9.4 treat its records as a corrupt database",
-        going_back="to 3.9.4 only; the vendor documents no way back to older versions",
+        going_back="to 3.9.4 only; the vendor documents no rollback to older versions",
     ),
     Crossing(
         span("4.1.0", _ANY),
@@ -231,8 +241,8 @@ CROSSINGS: tuple[Crossing, ...] = (
     Crossing(
         span("20.6.0", _ANY),
         _20_6,
-        before="Switch on what clients use, as both are off by default: EnableAtomPubOverHTTP: true for HTTP, and "
-        "EnableExternalTcp: true for TCP",
+        before="Enable the protocols that clients use, as both are off by default: EnableAtomPubOverHTTP: true for "
+        "HTTP, and EnableExternalTcp: true for TCP",
     ),
     Crossing(
         span("20.6.0", _ANY),
@@ -300,31 +310,31 @@ WAYPOINTS: tuple[Version, ...] = tuple(sorted(map(Version.parse, _STATIONS)))
 
 
 def edge(start: Version, end: Version) -> Edge | None:
-    """The edge that allows this step; one that a document has before one that is inferred."""
+    """Return the edge that allows this step; a documented one wins over an inferred one."""
     if start in _UNKNOWN and start.series == end.series and start < end:
         return Edge(series(start.series), series(start.series), MASTER_LAST, inferred=_NO_PATCHES)
-    found = [each for each in EDGES if start in each.starts and end in each.ends and start < end]
-    return min(found, key=lambda each: bool(each.inferred), default=None)
+    found = [known for known in EDGES if start in known.starts and end in known.ends and start < end]
+    return min(found, key=lambda known: bool(known.inferred), default=None)
 
 
 def long_term(version: Version) -> Version | None:
-    """The newest long-term release before a version that is of no long-term series; else None."""
-    if any(each.series == version.series for each in WAYPOINTS):
+    """Return the newest long-term release before a version that is of no long-term series; else None."""
+    if any(waypoint.series == version.series for waypoint in WAYPOINTS):
         return None
-    return max(each for each in WAYPOINTS if each < version)
+    return max(waypoint for waypoint in WAYPOINTS if waypoint < version)
 
 
 def crossings(start: Version, end: Version) -> t.Iterator[Crossing]:
-    """What a step between the two passes."""
-    for each in CROSSINGS:
-        if start < each.reached.first and end in each.reached:
-            is_open = each.prepared is not None and start in each.prepared
-            yield replace(each, one_way="", going_back="") if is_open else each
+    """Yield the crossings that a step between the two versions passes."""
+    for crossing in CROSSINGS:
+        if start < crossing.reached.first and end in crossing.reached:
+            is_open = crossing.prepared is not None and start in crossing.prepared
+            yield replace(crossing, one_way="", going_back="") if is_open else crossing
 
 
 def is_known(version: Version) -> bool:
-    """Whether any document leads to this version."""
-    return any(version in each.ends for each in EDGES)
+    """Tell whether any document leads to this version."""
+    return any(version in known.ends for known in EDGES)
 
 
 __all__ = [

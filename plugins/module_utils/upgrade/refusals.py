@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Whether a hop may begin: what no document allows, what the machines cannot do, and what the operator has not said."""
+"""Decide whether a hop may begin, by the vendor's documents, the state of the machines and the operator's consent."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ Facts = t.Mapping[str, t.Any]
 
 @dataclass(frozen=True)
 class Asked:
-    """What the operator has asked for, as filter es_upgrade_check documents it."""
+    """The operator's request, as filter es_upgrade_check documents it."""
 
     stop_all: bool = False
     accept: str = ""
@@ -41,8 +41,8 @@ class Reason(t.NamedTuple):
 
 
 def check(gossip: ClusterFacts, plan: Plan, looks: t.Mapping[str, Facts], asked: Asked) -> dict[str, t.Any]:
-    """``hop``: the next one, empty if there is none; ``lines``: the way; ``refusal``: why not, or empty."""
-    # In a full stop any node may be silent: what is not well is refused, and all are stopped in any case.
+    """Return the next ``hop`` (empty if there is none), the route as ``lines``, and the ``refusal`` (or "")."""
+    # In a full stop any node may be silent: an unhealthy cluster is refused, and all nodes are stopped anyway.
     silent = looks if asked.stop_all else stopped(looks)
     last = {host: looks[host].get("last_versions", {}) for host in silent}
     way = report.upgrade(gossip, plan, plan["version"], stopped=last, start=asked.start, shortest=asked.shortest)
@@ -78,7 +78,7 @@ def _find_reasons(
     hop = hops[0]
     yield from _check_single_change(plan, looks, hops)
     if hop["mode"] != STOP_ALL:
-        yield from _certificates(gossip, plan)
+        yield from _check_certificates(gossip, plan)
         yield from _check_quorum(gossip, plan)
     elif asked.stop_all and not begun(looks):
         yield from _check_health(gossip, plan, hop)
@@ -100,7 +100,7 @@ def _check_single_change(plan: Plan, looks: t.Mapping[str, Facts], hops: t.Seque
     hop = hops[0]
     if len(hops) > 1:
         yield Reason(
-            f"{plan['version']} is {len(hops)} hops away, and each is its own run",
+            f"{plan['version']} is {len(hops)} hops away, and each hop needs a separate run",
             f"Set eventstore_version to {hop['to']} first, with its archive",
         )
     names = encryption.changing(plan, looks)
@@ -123,7 +123,7 @@ def _check_health(gossip: ClusterFacts, plan: Plan, hop: Facts) -> t.Iterator[Re
         yield Reason(
             f"{plan['cluster_name']} is not healthy, and a full stop begins only when every node is seen to have every "
             "acknowledged write",
-            "Put this right first; if the cluster was stopped: playbook eventstore.cluster.start with -e "
+            "Fix this first; if the cluster was stopped: playbook eventstore.cluster.start with -e "
             f"eventstore_version={hop['from']}.{_format_problems(gossip)}",
         )
 
@@ -139,9 +139,11 @@ def _check_playbook(plan: Plan, hop: Facts, asked: Asked) -> t.Iterator[Reason]:
     stops_all = hop["mode"] == STOP_ALL
     down = f"all nodes of {name} have to be stopped together, and no client can read or write until they run again"
     if stops_all and not asked.stop_all:
-        yield Reason(f"this hop cannot roll: {down}", "Run playbook eventstore.cluster.full_stop_upgrade")
+        yield Reason(f"this hop needs a full stop: {down}", "Run playbook eventstore.cluster.full_stop_upgrade")
     if asked.stop_all and not stops_all:
-        yield Reason("this hop can roll, so that clients can go on", "Run playbook eventstore.cluster.rolling_upgrade")
+        yield Reason(
+            "this hop allows a rolling upgrade, without downtime", "Run playbook eventstore.cluster.rolling_upgrade"
+        )
     if stops_all and asked.stop_cluster != name:
         yield Reason(down, f"To stop the cluster on purpose, type its name: -e stop_cluster={name}")
 
@@ -156,8 +158,8 @@ def _check_acceptance(plan: Plan, hop: Facts, asked: Asked) -> t.Iterator[Reason
         )
 
 
-def _certificates(gossip: ClusterFacts, plan: Plan) -> t.Iterator[Reason]:
-    """A node of 24.2 or later would be alone among nodes that serve such certificates, regardless of the files.
+def _check_certificates(gossip: ClusterFacts, plan: Plan) -> t.Iterator[Reason]:
+    """Refuse served certificates that lack a key usage: a node of 24.2 or later would be alone among their nodes.
 
     The files that the machines get are checked by es_certificates.
     """
@@ -173,7 +175,7 @@ def _certificates(gossip: ClusterFacts, plan: Plan) -> t.Iterator[Reason]:
         if view["certificate"] and view["name"] in servers
     }
     found = [f"{name} (without {' and '.join(usages)})" for name, usages in missing.items() if usages]
-    lacking = {each for usages in missing.values() for each in usages}
+    lacking = {usage for usages in missing.values() for usage in usages}
     if found:
         yield Reason(
             f"nodes of {plan['version']} refuse other nodes whose certificate lacks a key usage, and these nodes serve "

@@ -46,7 +46,7 @@ def upgrade(
     start: str = "",
     shortest: bool = False,
 ) -> dict[str, t.Any]:
-    """``hops`` and ``lines`` to read; ``problems`` where it is refused, and then the others are empty.
+    """Return the route as ``hops`` and as ``lines`` to read; if it is refused, both are empty next to ``problems``.
 
     ``stopped``: machines whose nodes need not answer -> service -> the version that it ran last. Where that is not
     known, it is ``start``; without it, the oldest one of all. ``shortest``: fewer hops, though more of them stop all
@@ -58,7 +58,7 @@ def upgrade(
     silent = [member for member in members if not member["es_version"]]
     missing = [member for member in silent if member["host"] not in stopped]
     if missing or not members:
-        return _refuse(_unknown(missing).facts(), *gossip["problems"])
+        return _refuse(_report_unknown_version(missing).facts(), *gossip["problems"])
     try:
         running = _find_versions(plan, members, stopped, start, target)
         if isinstance(running, Problem):
@@ -80,35 +80,35 @@ def _find_versions(
     versions = {member["name"]: member["es_version"] for member in members if member["es_version"]}
     silent = [member for member in members if not member["es_version"]]
     for member in silent:
-        versions[member["name"]] = _last(plan, member["name"], stopped[member["host"]])
+        versions[member["name"]] = _find_last_version(plan, member["name"], stopped[member["host"]])
     unknown = [member for member in silent if not versions[member["name"]]]
     assumed = start or routes.oldest(filter(None, versions.values()))
     if unknown and not start and assumed in ("", str(Version.parse(target, where="upgrade_to"))):
-        return _unknown(unknown)
+        return _report_unknown_version(unknown)
     return versions | {member["name"]: assumed for member in unknown}
 
 
 def _describe_route(
     route: routes.Route, members: t.Sequence[MemberFacts], gossip: ClusterFacts, plan: Plan
 ) -> dict[str, t.Any]:
-    hops = [_hop_facts(hop, plan) for hop in route.hops]
+    hops = [_describe_hop(hop, plan) for hop in route.hops]
     if hops:
-        lines = [*_head(route, members, gossip, plan), *_body(route, hops, plan)]
+        lines = [*_format_head(route, members, gossip, plan), *_format_body(route, hops, plan)]
     else:
         lines = [f"{plan['cluster_name']} runs {route.target} on every node; there is nothing to do"]
     return {"hops": hops, "lines": lines, "problems": []}
 
 
-def _last(plan: Plan, name: str, versions: t.Mapping[str, str]) -> str:
-    """The version that a node ran last: its own that service, or of its machine's manager."""
+def _find_last_version(plan: Plan, name: str, versions: t.Mapping[str, str]) -> str:
+    """Return the version that a node last ran: that of its own service, or of its machine's manager."""
     host, _slash, node = name.partition("/")
     machine = plan["hosts"][host]
-    own = (each for each in machine["nodes"] if each["name"] == node)
+    own = (planned for planned in machine["nodes"] if planned["name"] == node)
     service = machine["manager"] or next(own, {"service": ""})
     return versions.get(service["service"], "")
 
 
-def _unknown(silent: t.Sequence[MemberFacts]) -> Problem:
+def _report_unknown_version(silent: t.Sequence[MemberFacts]) -> Problem:
     who = ", ".join(f"{member['name']} ({member['address']})" for member in silent) or "no database node"
     text = f"no route was planned, because these nodes do not report their version: {who}"
     hint = (
@@ -128,81 +128,83 @@ def _is_relevant(crossing: matrix.Crossing, plan: Plan) -> bool:
     return plan["cluster_size"] > 1 or not crossing.clusters
 
 
-def _hop_facts(hop: routes.Hop, plan: Plan) -> dict[str, t.Any]:
+def _describe_hop(hop: routes.Hop, plan: Plan) -> dict[str, t.Any]:
     passed = [crossing for crossing in hop.crossings if _is_relevant(crossing, plan)]
     return {
         "from": str(hop.start),
         "to": str(hop.end),
         "mode": hop.edge.mode,
         "nodes": list(hop.nodes),
-        "before": list(dict.fromkeys(each.before for each in passed if each.before)),
+        "before": list(dict.fromkeys(crossing.before for crossing in passed if crossing.before)),
         "one_way": [
-            {"since": str(each.reached.first), "text": each.one_way, "going_back": each.going_back}
-            for each in passed
-            if each.one_way
+            {"since": str(crossing.reached.first), "text": crossing.one_way, "going_back": crossing.going_back}
+            for crossing in passed
+            if crossing.one_way
         ],
         "notes": [
             *(f"{defect.text}. {defect.hint}" for defect in defects(hop.end)),
-            *(each.note for each in passed if each.note),
+            *(crossing.note for crossing in passed if crossing.note),
             *(["No upgrade guide names this hop; it is known only from what was measured"] * hop.edge.is_only_measured),
         ],
         "inferred": hop.edge.inferred,
         "measured": hop.edge.measured,
-        "sources": list(dict.fromkeys([*hop.edge.sources, *(each.source for each in passed)])),
+        "sources": list(dict.fromkeys([*hop.edge.sources, *(crossing.source for crossing in passed)])),
     }
 
 
-def _head(route: routes.Route, members: t.Sequence[MemberFacts], gossip: ClusterFacts, plan: Plan) -> t.Iterator[str]:
-    """The whole way, and what speaks against its beginning now."""
-    yield from _wrapped(f"{plan['cluster_name']} from {route.hops[0].start} to {route.target} {_count(route.hops)}")
+def _format_head(
+    route: routes.Route, members: t.Sequence[MemberFacts], gossip: ClusterFacts, plan: Plan
+) -> t.Iterator[str]:
+    """Yield the lines about the whole route, and the reasons not to begin it now."""
+    yield from _wrap(f"{plan['cluster_name']} from {route.hops[0].start} to {route.target} {_format_count(route.hops)}")
     running = ((route.running[member["name"]], f"{member['name']} ({member['state']})") for member in members)
     for version, names in grouped(running).items():
-        yield from _wrapped(f"{version} runs on {', '.join(names)}")
+        yield from _wrap(f"{version} runs on {', '.join(names)}")
     supported_longer = matrix.long_term(route.target)
     if supported_longer:
-        yield from _wrapped(f"{route.target} gets fixes for months only; {supported_longer} is a long-term release")
+        yield from _wrap(f"{route.target} gets fixes for months only; {supported_longer} is a long-term release")
     if plan["cluster_size"] > 1 and server_traits.has(str(route.target), "26.0.0"):
-        yield from _wrapped(licence.LAST_WITHOUT)
+        yield from _wrap(licence.LAST_WITHOUT)
     if route.interrupted:
         yield "An upgrade was interrupted; hop 1 finishes it"
     if not gossip["healthy"]:
         yield "NOT NOW: the cluster is not healthy. Fix this before the first hop:"
         for line in problem_lines(problem for problem in gossip["problems"] if problem["code"] not in ADVICE):
-            yield from _wrapped(line)
+            yield from _wrap(line)
     if gossip["quorum_size"] == gossip["cluster_size"] and not all(hop.stops_all for hop in route.hops):
         size = gossip["cluster_size"]
-        yield from _wrapped(f"NO NODE TO SPARE: quorum needs all {size}, so a rolling hop stops writes for each node")
+        yield from _wrap(f"NO NODE TO SPARE: quorum needs all {size}, so a rolling hop stops writes for each node")
 
 
-def _count(hops: t.Sequence[routes.Hop]) -> str:
+def _format_count(hops: t.Sequence[routes.Hop]) -> str:
     stops = sum(hop.stops_all for hop in hops)
     count = "in 1 hop" if len(hops) == 1 else f"in {len(hops)} hops"
     return f"{count}, {stops} of them with all nodes down" if stops else f"{count}, never all nodes down"
 
 
-def _body(route: routes.Route, hops: t.Sequence[HopFacts], plan: Plan) -> t.Iterator[str]:
+def _format_body(route: routes.Route, hops: t.Sequence[HopFacts], plan: Plan) -> t.Iterator[str]:
     for number, hop in enumerate(hops, start=1):
         yield from ("", f"Hop {number} of {len(hops)}: {hop['from']} -> {hop['to']}, {MODES[hop['mode']]}")
         if len(hop["nodes"]) < len(route.running):
-            yield from _wrapped(f"  nodes     {', '.join(hop['nodes'])}; the others already run {hop['to']}", 12)
+            yield from _wrap(f"  nodes     {', '.join(hop['nodes'])}; the others already run {hop['to']}", 12)
         yield from hop_lines(hop, plan)
     if route.alternative:
-        steps = [str(route.alternative[0].start), *(f"{hop.end}{_remark(hop)}" for hop in route.alternative)]
-        yield from ("", *_wrapped(f"Or {_count(route.alternative)}: {' -> '.join(steps)}"))
-    found = configuration.findings(plan["hosts"], route.hops[0].start, [hop.end for hop in route.hops])
+        steps = [str(route.alternative[0].start), *(f"{hop.end}{_format_remark(hop)}" for hop in route.alternative)]
+        yield from ("", *_wrap(f"Or {_format_count(route.alternative)}: {' -> '.join(steps)}"))
+    findings = configuration.findings(plan["hosts"], route.hops[0].start, [hop.end for hop in route.hops])
     yield from ("", "Configuration:")
-    for each in found or ["each of these versions knows every planned option"]:
-        yield from _wrapped(f"  {each}", 4)
+    for finding in findings or ["each of these versions knows every planned option"]:
+        yield from _wrap(f"  {finding}", 4)
     yield from ("", ONLY_PLANNED)
 
 
-def _remark(hop: routes.Hop) -> str:
+def _format_remark(hop: routes.Hop) -> str:
     remarks = ["stop all"] * hop.stops_all + ["in no guide"] * hop.edge.is_only_measured
     return f" ({', '.join(remarks)})" if remarks else ""
 
 
 def hop_lines(hop: HopFacts, plan: Plan) -> t.Iterator[str]:
-    """What has to be known before a hop."""
+    """Yield the lines that an operator has to read before a hop."""
     told = []
     for step in hop["before"]:
         told.append(("before", step))
@@ -214,16 +216,16 @@ def hop_lines(hop: HopFacts, plan: Plan) -> t.Iterator[str]:
                 told.append(("", f"{server.host}: {index}"))
     for change in hop["one_way"]:
         told.append(("ONE WAY", f"from {change['since']} on: {change['text']}"))
-        told.append(("go back", change["going_back"]))
+        told.append(("rollback", change["going_back"]))
     told += [("note", note) for note in hop["notes"]]
     told += [("inferred", hop["inferred"]), ("measured", hop["measured"]), ("source", "; ".join(hop["sources"]))]
     for label, text in told:
         if text:
-            yield from _wrapped(f"  {label:9} {text}", 12)
+            yield from _wrap(f"  {label:9} {text}", 12)
 
 
-def _wrapped(text: str, indent: int = 2) -> list[str]:
-    """Lines that fit next to what Ansible puts before them; paths stay whole."""
+def _wrap(text: str, indent: int = 2) -> list[str]:
+    """Wrap a line so that it fits next to Ansible's prefix; paths stay whole."""
     return textwrap.wrap(text, 72, subsequent_indent=" " * indent, break_long_words=False, break_on_hyphens=False)
 
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""From the versions that run to a target: the steps that the vendor's documents allow, or why there is no route."""
+"""Find the route from the running versions to a target, by the steps that the vendor's documents allow."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ class Route:
 def plan_route(
     running: t.Mapping[str, str], target: str, *, down: t.Collection[str] = (), shortest: bool = False
 ) -> Route:
-    """The route of the nodes (name -> the version it says) to ``target``; UpgradeError where no document allows one.
+    """Plan the route of the nodes (name -> version) to ``target``; raise UpgradeError if no document allows one.
 
     ``down``: those that do not run, and have the version that they ran last. ``shortest``: that with the fewest hops.
     """
@@ -59,17 +59,17 @@ def plan_route(
     nodes = {name: Version.parse(version, where=name) for name, version in running.items()}
     newer = {name: version for name, version in nodes.items() if version > end}
     if newer:
-        raise _downgrade(newer, end)
+        raise _refuse_downgrade(newer, end)
     if set(nodes.values()) != {end} and not matrix.is_known(end):
-        raise UpgradeError(f"no known upgrade document leads to {end}{_newest(end)}", hint=_ASK)
+        raise UpgradeError(f"no known upgrade document leads to {end}{_name_newest(end)}", hint=_ASK)
     versions = sorted(set(nodes.values()))
-    interrupted = _interrupted(nodes, versions, down)
+    interrupted = _find_interrupted_hop(nodes, versions, down)
     start = versions[-1]
-    ways = [*_ways(start, end, tuple(nodes))]
+    ways = [*_list_routes(start, end, tuple(nodes))]
     if not ways:
-        raise _no_way(start, end)
-    best = min(ways, key=lambda way: (_cost(way), _age(way)))
-    fewest = min(ways, key=lambda way: (len(way), _cost(way), _age(way)))
+        raise _refuse_unreachable(start, end)
+    best = min(ways, key=lambda way: (_rate_cost(way), _rate_age(way)))
+    fewest = min(ways, key=lambda way: (len(way), _rate_cost(way), _rate_age(way)))
     return Route(
         running=nodes,
         target=end,
@@ -80,17 +80,17 @@ def plan_route(
 
 
 def oldest(versions: t.Iterable[str]) -> str:
-    """The oldest of them, empty if there is none; UpgradeError for what is no release."""
+    """Return the oldest of the versions, or "" if there is none; raise UpgradeError for one that is no release."""
     return str(min(map(Version.parse, versions), default=""))
 
 
-def _interrupted(
+def _find_interrupted_hop(
     nodes: t.Mapping[str, Version], versions: t.Sequence[Version], down: t.Collection[str]
 ) -> tuple[Hop, ...]:
-    """The step to finish first where two versions run side by side; nothing where there is one."""
+    """Return the hop to finish first if two versions run side by side; nothing if there is one version."""
     if len(versions) == 1:
         return ()
-    who = _who(nodes)
+    who = _describe_versions(nodes)
     if len(versions) > 2:
         raise UpgradeError(
             f"{len(versions)} versions run at the same time: {who}. No hop allows more than two",
@@ -100,34 +100,36 @@ def _interrupted(
     allowed = matrix.edge(start, end)
     if allowed is None:
         raise UpgradeError(f"two versions run at the same time: {who}. No document allows that", hint=_ASK)
-    if allowed.mode == matrix.STOP_ALL and not set(_running(nodes, start)) <= set(down):
+    if allowed.mode == matrix.STOP_ALL and not set(_list_nodes_of(nodes, start)) <= set(down):
         raise UpgradeError(
             f"two versions run at the same time: {who}. They cannot form one cluster ({', '.join(allowed.sources)})",
             hint=f"Stop those with {start} (playbook stop with --limit), then run playbook full_stop_upgrade to {end}",
         )
-    return (Hop(start, end, allowed, _running(nodes, start)),)
+    return (Hop(start, end, allowed, _list_nodes_of(nodes, start)),)
 
 
-def _who(nodes: t.Mapping[str, Version]) -> str:
-    return "; ".join(f"{', '.join(_running(nodes, each))} {each}" for each in sorted(set(nodes.values())))
+def _describe_versions(nodes: t.Mapping[str, Version]) -> str:
+    return "; ".join(
+        f"{', '.join(_list_nodes_of(nodes, version))} {version}" for version in sorted(set(nodes.values()))
+    )
 
 
-def _running(nodes: t.Mapping[str, Version], version: Version) -> tuple[str, ...]:
-    return tuple(name for name, each in nodes.items() if each == version)
+def _list_nodes_of(nodes: t.Mapping[str, Version], version: Version) -> tuple[str, ...]:
+    return tuple(name for name, running in nodes.items() if running == version)
 
 
-def _ways(start: Version, end: Version, nodes: tuple[str, ...] = ()) -> t.Iterator[tuple[Hop, ...]]:
-    """All ways, over the newest releases in between. They are short, so all are compared."""
+def _list_routes(start: Version, end: Version, nodes: tuple[str, ...] = ()) -> t.Iterator[tuple[Hop, ...]]:
+    """Yield all routes over the newest releases in between. They are short, so all are compared."""
     if start == end:
         yield ()
-    for station in (*(each for each in matrix.WAYPOINTS if start < each < end), end):
+    for station in (*(waypoint for waypoint in matrix.WAYPOINTS if start < waypoint < end), end):
         allowed = matrix.edge(start, station)
         if allowed:
-            yield from ((Hop(start, station, allowed, nodes), *way) for way in _ways(station, end, nodes))
+            yield from ((Hop(start, station, allowed, nodes), *way) for way in _list_routes(station, end, nodes))
 
 
-def _cost(way: t.Sequence[Hop]) -> tuple[int, ...]:
-    """How often all nodes stop, how many steps are in no document, how many there are, and how many are inferred."""
+def _rate_cost(way: t.Sequence[Hop]) -> tuple[int, ...]:
+    """Rate a route by its full stops, then its undocumented hops, its length, and its inferred hops."""
     return (
         sum(hop.stops_all for hop in way),
         sum(hop.edge.is_only_measured for hop in way),
@@ -136,28 +138,34 @@ def _cost(way: t.Sequence[Hop]) -> tuple[int, ...]:
     )
 
 
-def _age(way: t.Sequence[Hop]) -> list[tuple[int, ...]]:
-    """The least for the newest releases."""
+def _rate_age(way: t.Sequence[Hop]) -> list[tuple[int, ...]]:
+    """Return a sort key that is smallest for the route with the newest releases."""
     return [tuple(-number for number in hop.end) for hop in way]
 
 
-def _newest(version: Version) -> str:
-    newest = max((each for each in matrix.WAYPOINTS if each.series == version.series), default=None)
+def _name_newest(version: Version) -> str:
+    newest = max((waypoint for waypoint in matrix.WAYPOINTS if waypoint.series == version.series), default=None)
     return f"; of {version.series} it knows {newest}" if newest else ""
 
 
-def _downgrade(newer: t.Mapping[str, Version], end: Version) -> UpgradeError:
-    passed = (each for each in matrix.CROSSINGS if each.one_way and end < each.reached.first <= max(newer.values()))
-    costs = [f"from {each.reached.first} on {each.one_way}; going back: {each.going_back}" for each in passed]
-    known = f". Known ways back: {'. '.join(costs)}" if costs else ""
+def _refuse_downgrade(newer: t.Mapping[str, Version], end: Version) -> UpgradeError:
+    passed = (
+        crossing
+        for crossing in matrix.CROSSINGS
+        if crossing.one_way and end < crossing.reached.first <= max(newer.values())
+    )
+    costs = [
+        f"from {crossing.reached.first} on {crossing.one_way}; rollback: {crossing.going_back}" for crossing in passed
+    ]
+    known = f". Known rollbacks: {'. '.join(costs)}" if costs else ""
     return UpgradeError(
-        f"{end} would be a downgrade, which is never planned: {_who(newer)}{known}",
+        f"{end} would be a downgrade, which is never planned: {_describe_versions(newer)}{known}",
         hint="Plan a version that is not older than any running one, or ask the vendor",
     )
 
 
-def _no_way(start: Version, end: Version) -> UpgradeError:
-    reachable = [each for each in matrix.WAYPOINTS if each > start and any(_ways(start, each))]
+def _refuse_unreachable(start: Version, end: Version) -> UpgradeError:
+    reachable = [waypoint for waypoint in matrix.WAYPOINTS if waypoint > start and any(_list_routes(start, waypoint))]
     later = ", ".join(map(str, reachable))
     known = f"the documents allow the steps from it to {later}" if reachable else "no document starts from it"
     return UpgradeError(f"no upgrade document allows the step from {start} to {end}; {known}", hint=_ASK)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Where each machine is in the middle of an upgrade, whether it can go on, and what an operator can do where not."""
+"""Report the state of each machine during an upgrade, whether it can go on, and if not, what the operator can do."""
 
 from __future__ import annotations
 
@@ -18,21 +18,21 @@ Facts = t.Mapping[str, t.Any]
 def status(
     gossip: ClusterFacts, plan: Plan, hop: Facts, looks: t.Mapping[str, Facts], failures: t.Mapping[str, str]
 ) -> dict[str, t.Any]:
-    """What filter es_upgrade_status returns.
+    """Return the result of filter es_upgrade_status.
 
     ``hop``: as it was planned, empty if all nodes had the version. ``looks``: machine -> what was seen on it, of all
     that can be reached. ``failures``: machine -> why it failed.
     """
-    versions = {each["name"]: each["es_version"] for each in gossip["members"] if each["es_version"]}
+    versions = {member["name"]: member["es_version"] for member in gossip["members"] if member["es_version"]}
     running = [name for name, version in versions.items() if is_release(version, plan["version"])]
     problems = [f"{host}: {why}" for host, why in failures.items()]
     problems += _check_machines(plan, hop, looks, versions)
-    machines = [f"{host} {_where(looks.get(host), failures.get(host))}" for host in plan["hosts"]]
+    machines = [f"{host} {_describe_machine(looks.get(host), failures.get(host))}" for host in plan["hosts"]]
     upgrading = list(dict.fromkeys(name.partition("/")[0] for name in hop.get("nodes", ())))
     others = [host for host in plan["hosts"] if host not in upgrading]
     return {
         "problems": problems,
-        "lines": [*machines, *_next(plan, hop, looks, running)],
+        "lines": [*machines, *_advise(plan, hop, looks, running)],
         "running": running,
         "upgrading": upgrading,
         "first": [] if running else [*others, *upgrading][:1],
@@ -56,17 +56,17 @@ def _check_machines(
 
 
 def stopped(looks: t.Mapping[str, Facts]) -> list[str]:
-    """Machines where no planned service runs; an interrupted turn leaves one."""
+    """Return the machines on which no planned service runs; an interrupted upgrade leaves one."""
     return [host for host, look in looks.items() if not look["running"]]
 
 
 def begun(looks: t.Mapping[str, Facts]) -> bool:
-    """Whether a full stop was interrupted: it began from a healthy cluster, and machines are stopped."""
+    """Tell whether a full stop was interrupted: it began from a healthy cluster, and machines are stopped."""
     return bool(stopped(looks)) and any(look.get("full_stop_begun") for look in looks.values())
 
 
 def left_out(plan: Plan, looks: t.Collection[str]) -> str:
-    """Why an upgrade cannot go on with these machines only; empty if they are all."""
+    """Return the refusal of an upgrade that would leave out machines; "" if ``looks`` has all of them."""
     missing = ", ".join(sorted(set(plan["hosts"]) - set(looks)))
     return missing and (
         f"Not upgraded: {missing} would be left out, and an upgrade takes all machines. No node was stopped. Run it"
@@ -74,7 +74,7 @@ def left_out(plan: Plan, looks: t.Collection[str]) -> str:
     )
 
 
-def _where(look: Facts | None, failure: str | None) -> str:
+def _describe_machine(look: Facts | None, failure: str | None) -> str:
     if not look:
         return "is unreachable"
     started = ", ".join(sorted(set(look["last_versions"].values()))) or "an unknown version"
@@ -82,30 +82,31 @@ def _where(look: Facts | None, failure: str | None) -> str:
     return f"{state}; it has failed" if failure else state
 
 
-def _next(plan: Plan, hop: Facts, looks: t.Mapping[str, Facts], running: t.Sequence[str]) -> t.Iterator[str]:
+def _advise(plan: Plan, hop: Facts, looks: t.Mapping[str, Facts], running: t.Sequence[str]) -> t.Iterator[str]:
+    """Yield the operator's choices after a failure: to go on, and after a full stop perhaps to roll back."""
     yield "Next: fix the cause, and run the same command again. It continues from here"
     if not hop or hop["mode"] != STOP_ALL:
         return
     if hop["from"] == hop["to"]:
         if not running:
             yield (
-                f"Or go back: set eventstore_tls to {hop['tls']} again, and run playbook eventstore.cluster.site with "
-                f"-e release_hold={','.join(plan['hosts'])}. It writes the files of all machines and starts them"
+                f"Or roll back: set eventstore_tls to {hop['tls']} again, and run playbook eventstore.cluster.site "
+                f"with -e release_hold={','.join(plan['hosts'])}. It writes the files of all machines and starts them"
             )
         return
     untouched = [host for host, look in looks.items() if set(look["last_versions"].values()) == {hop["from"]}]
     started = {name.partition("/")[0] for name in running}
     touched = [host for host in plan["hosts"] if host not in untouched or host in started]
     nodes = sum(len(plan["hosts"][host]["nodes"]) for host in untouched)
-    changes = [f"{change['text']}; going back: {change['going_back']}" for change in hop["one_way"]]
+    changes = [f"{change['text']}; rollback: {change['going_back']}" for change in hop["one_way"]]
     # What the later family has no use for, such as managers, was removed.
     playbook = "start" if _has_managers(hop["from"]) == _has_managers(hop["to"]) else "site"
     if running or nodes < plan["quorum_size"]:
-        yield f"A return to {hop['from']} is not planned: {hop['to']} was started on {', '.join(touched)}"
+        yield f"A rollback to {hop['from']} is not planned: {hop['to']} was started on {', '.join(touched)}"
         yield from changes
         return
     yield (
-        f"Or return to {hop['from']}, because no leader of {hop['to']} was elected: playbook "
+        f"Or roll back to {hop['from']}, because no leader of {hop['to']} was elected: playbook "
         f"eventstore.cluster.{playbook} with -e eventstore_version={hop['from']} --limit {','.join(untouched)} "
         f"-e release_hold={','.join(untouched)}"
     )

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Until when the vendor supports a version, and which known defects it has.
+"""The end of the vendor's support for each series, and the known defects of each version.
 
 Sources: the release schedule and the release notes in the vendor's repository. A long-term release is supported for at
 least two years, and for two more months to upgrade; any other one until the next release. Nothing is known of 3.x to
@@ -23,7 +23,7 @@ _NEWEST = {series.name: Version.parse(series.newest) for series in SERIES}
 
 
 class Defect(t.NamedTuple):
-    """``versions``: those that have it, each up to the release that no longer does."""
+    """A known defect. ``versions``: the spans that have it, each up to the release that fixes it."""
 
     text: str
     versions: tuple[Span, ...]
@@ -40,7 +40,7 @@ DEFECTS = (
         (span("25.1.0", "25.1.1"),),
     ),
     Defect(
-        'a follower can fail to join with "Data sizes violation", which ends a roll',
+        'a follower can fail to join with "Data sizes violation", which stops a rolling restart or upgrade',
         (span("25.1.0", "25.1.3"), span("26.0.0", "26.0.1")),
     ),
     Defect(
@@ -57,7 +57,7 @@ DEFECTS = (
 
 
 def ends(series: str) -> date | None:
-    """The last day for which support is promised; None if it is not known."""
+    """Return the last day for which support of a series is promised; None if it is not known."""
     if series in LONG_TERM:
         return RELEASED[series].replace(year=RELEASED[series].year + 2)
     later = [day for day in RELEASED.values() if series in RELEASED and day > RELEASED[series]]
@@ -65,7 +65,7 @@ def ends(series: str) -> date | None:
 
 
 def problems(versions: t.Iterable[str], today: date) -> t.Iterator[Problem]:
-    """Advice about the versions that nodes run, as they say them."""
+    """Yield advice about the versions that nodes report: the end of support, and known defects."""
     for version in sorted({version for version in map(release, versions) if version}):
         end = ends(version.series)
         if end and today > end - SOON:
@@ -77,7 +77,7 @@ def problems(versions: t.Iterable[str], today: date) -> t.Iterator[Problem]:
 
 
 def defects(version: Version) -> t.Iterator[Problem]:
-    """The known defects of a version, each with the next release that does not have it."""
+    """Yield the known defects of a version, each with the next release that does not have it."""
     for defect in DEFECTS:
         if any(version in affected for affected in defect.versions):
             # The release notes name a fix in 22.10.6, which has no tag.

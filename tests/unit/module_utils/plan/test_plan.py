@@ -375,7 +375,7 @@ def test_no_machines():
 
 def test_variables_are_sound():
     for name, said in [*VARIABLES.items(), *NODE_VARIABLES.items()]:
-        description = table._advice({**said, "type": ""}, None)
+        description = table._advise({**said, "type": ""}, None)
         assert description.endswith("." if "choices" not in said else said["choices"][-1])
         assert not re.search(r"\b[A-Z]\(", description)  # errors show it; ansible-doc alone reads markup
         assert said.get("type", "str") in ("str", "int", "bool", "list", "dict")
@@ -486,7 +486,7 @@ def _assert_reads_back(kind, version, options):
     assert list(items) == list(options)
     for name, wanted in options.items():
         read = values.parse(known.find(name), document.joined(items[name]), known.traits)
-        assert ([str(each) for each in read] if isinstance(read, tuple) else read) == wanted
+        assert ([str(item) for item in read] if isinstance(read, tuple) else read) == wanted
 
 
 JSON = st.recursive(

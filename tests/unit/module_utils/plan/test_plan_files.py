@@ -10,7 +10,7 @@ HOSTS = {f"node{n}": {"eventstore_int_ip": f"192.168.1.1{n}"} for n in (1, 2, 3)
 
 
 def paths(host, **how):
-    return [(each["kind"], each["path"], "nodes" in each) for each in files(host, **how)]
+    return [(entry["kind"], entry["path"], "nodes" in entry) for entry in files(host, **how)]
 
 
 @pytest.mark.parametrize(
@@ -27,7 +27,7 @@ def test_the_files_of_a_machine(how, folder, suffix, lists):
         ("database", f"{folder}/database.yaml{suffix}", False),
         ("manager", f"{folder}/manager.yaml{suffix}", lists),
     ]
-    assert [each["options"] for each in files(planned, **how)] == [
+    assert [entry["options"] for entry in files(planned, **how)] == [
         planned["nodes"][0]["options"],
         planned["manager"]["options"],
     ]

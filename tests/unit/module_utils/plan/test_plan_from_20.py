@@ -246,7 +246,7 @@ def test_variables_of_5_x_are_left_for_the_plan_of_what_runs_and_told():
     nodes = {"eventstore_nodes": [{"name": "database", "ext_tcp_port": 3113}]}
     made = planned(group={**SEEDS, **group}, node1=nodes)
     assert made["hosts"]["node1"]["notes"] == [
-        "eventstore_int_http_port is for 3.x to 5.x and does nothing; there is eventstore_node_port now",
+        "eventstore_int_http_port is for 3.x to 5.x and does nothing; eventstore_node_port replaces it",
         "eventstore_nameservers is for 3.x to 5.x and does nothing",
         "ext_tcp_port of database in eventstore_nodes is for 3.x to 5.x and does nothing",
     ]

@@ -322,7 +322,7 @@ WRONG = [
     pytest.param(
         machines(node2={"eventstore_nodes": [{"name": "Manager"}]}),
         ["wrong-value"],
-        ["the manager's"],
+        ["other than manager or watchdog"],
         "",
         id="reserved name",
     ),
@@ -1084,7 +1084,7 @@ WRONG = [
     pytest.param(
         machines({**TODAY, **database(DisableGossipOnHttp=True)}),
         ["gossip-hidden"] * 3,
-        ["does not tell the state of the cluster"],
+        ["hides the state of the cluster"],
         "Remove DisableGossipOnHttp",
         id="no gossip over HTTP",
     ),
@@ -1119,7 +1119,7 @@ WRONG = [
     pytest.param(
         machines({**TODAY, **database(TcpPlugin={"EnableExternalTcp": True})}),
         ["no-licence"] * 3,
-        ["TcpPlugin needs a licence", "end by itself"],
+        ["TcpPlugin needs a licence", "and then exit"],
         "Licensing",
         id="no licence",
     ),

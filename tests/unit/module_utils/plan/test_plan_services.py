@@ -28,11 +28,11 @@ def test_a_manager_is_the_one_service_of_its_machine_and_has_the_files_of_its_no
 
 def test_without_a_manager_each_database_node_is_a_service_with_its_own_file():
     found = es_services(machine(eventstore_cluster_mode="nodes", **TWO_NODES))
-    assert [each["name"] for each in found] == ["es-cluster1-a", "es-cluster1-b"]
-    assert {each["kind"] for each in found} == {"database"}
-    assert {each["executable"] for each in found} == {"/opt/eventstore/3.4.0/eventstored"}
-    assert [each["files"] for each in found] == [["/etc/eventstore/a.yaml"], ["/etc/eventstore/b.yaml"]]
-    assert [each["arguments"] for each in found] == [[], []]
+    assert [service["name"] for service in found] == ["es-cluster1-a", "es-cluster1-b"]
+    assert {service["kind"] for service in found} == {"database"}
+    assert {service["executable"] for service in found} == {"/opt/eventstore/3.4.0/eventstored"}
+    assert [service["files"] for service in found] == [["/etc/eventstore/a.yaml"], ["/etc/eventstore/b.yaml"]]
+    assert [service["arguments"] for service in found] == [[], []]
     assert "/var/lib/eventstore-b" not in found[0]["writable"]
 
 

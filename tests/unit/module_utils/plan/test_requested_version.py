@@ -75,7 +75,7 @@ def test_yaml_is_not_blamed_for_a_series_that_there_is_not():
 def test_without_a_version_the_plan_is_that_of_clusters_that_were_deployed_so():
     made = planned(None)
     assert (made["version"], made["version_said"], made["problems"]) == ("3.4.0", False, [])
-    assert "not set, so 3.4.0 is taken" in versions.note("3.4.0", said=False)
+    assert "not set, so 3.4.0 is assumed" in versions.note("3.4.0", said=False)
     refused = versions.refusal(made, SILENT, {"es1": {"last_versions": {}}})
     assert (refused.code, refused.hint) == ("no-version", "Write it, such as eventstore_version: 26.0.4")
 

@@ -72,9 +72,9 @@ def test_machines_that_leave_are_stopped_in_between():
     step = scaling.next_step(smaller, gossip(), seen(5, 5, 5, 5, 5))
     assert (step["action"], step["host"], step["services"]) == ("stop", "es4", ["es-cluster1-database"])
     assert step["way"] == [
-        "stop es4/database for good: writes go on",
+        "stop es4/database permanently: writes go on",
         "restart es2/database with ClusterSize 3: writes go on",
-        "stop es5/database for good: writes go on, but until the next steps are done, the cluster can lose no node",
+        "stop es5/database permanently: writes go on, but until the next steps are done, the cluster can lose no node",
         "make es2/database leader: writes pause for an election",
         "restart es1/database with ClusterSize 3: writes go on",
         "restart es3/database with ClusterSize 3: writes go on",
@@ -102,7 +102,7 @@ def test_replicas_come_and_go_first():
     made = plan(machines, with_leaving=True)
     assert scaling.next_step(made, gossip(), seen(3, 3, 3, 0, 3))["way"] == [
         "start es4/database, which copies all data: writes go on",
-        "stop es5/database for good: writes go on",
+        "stop es5/database permanently: writes go on",
     ]
     step = scaling.next_step(made, gossip(), seen(3, 3, 3, 3, 3))
     assert (step["action"], step["host"], step["after"]["cluster_size"]) == ("stop", "es5", 3)

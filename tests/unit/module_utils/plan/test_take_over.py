@@ -106,7 +106,7 @@ def test_nodes_of_hand_made_units_have_the_names_of_these() -> None:
     running = {host: [node(host)] for host in ADDRESSES}
     running["n1"] += [node("n1", name="es@2", config="/srv/2/eventstore.conf", unit="es@2.service", options=second)]
     adopted, _unknown = adopt(running, "orders")
-    names = [each["name"] for each in adopted["eventstore"]["hosts"]["n1"]["eventstore_nodes"]]
+    names = [item["name"] for item in adopted["eventstore"]["hosts"]["n1"]["eventstore_nodes"]]
     assert names == ["database", "es-2"]
 
 
@@ -134,7 +134,9 @@ class Cluster:
         return take_over(made, self.machines, self.gossip, **typed)
 
     def said(self, **typed: str) -> str:
-        return "\n".join(f"{each['where']}: {each['text']}. {each['hint']}" for each in self.plan(**typed)["problems"])
+        return "\n".join(
+            f"{problem['where']}: {problem['text']}. {problem['hint']}" for problem in self.plan(**typed)["problems"]
+        )
 
 
 def two_on_n1() -> Cluster:
@@ -263,7 +265,7 @@ def test_all_reasons_are_said_at_once(cluster: Cluster) -> None:
     ]
     cluster.gossip["members"][2]["in_sync"] = False
     said = cluster.said()
-    for words in ("n1/database: no service of systemd runs", "n2: the disk is full", "not in sync: n3/database"):
+    for words in ("n1/database: no systemd service runs", "n2: the disk is full", "not in sync: n3/database"):
         assert words in said
     assert "the node runs" not in said  # what is taken over holds the ports, rightly
 

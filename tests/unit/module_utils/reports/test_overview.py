@@ -117,10 +117,10 @@ def test_without_managers_there_is_no_column_for_them():
 def test_a_replica_has_its_role_and_is_in_order_though_it_does_not_vote():
     facts, plan = cluster(3, managers=False), planned("host1", "host2", "host3", mode="nodes")
     plan |= {"version": "24.10.4"}
-    for each in plan["hosts"].values():
-        each["manager"] = None
-    for each in facts["members"]:
-        each["name"] = f"{each['host']}/database"
+    for machine in plan["hosts"].values():
+        machine["manager"] = None
+    for member in facts["members"]:
+        member["name"] = f"{member['host']}/database"
     facts["members"][2] |= {"state": "ReadOnlyReplica", "in_sync": False}
     assert table(facts, plan)[1].text == "machine  state            address        lag  version"
     plan["hosts"]["host3"]["nodes"][0]["role"] = "read_only"
@@ -149,9 +149,9 @@ def test_over_tls_the_authority_and_the_name_in_the_certificate_belong_to_the_co
 
 def test_several_nodes_of_a_machine_have_a_line_each_and_the_manager_one():
     facts = cluster(3)
-    for each, name in zip(facts["members"], ("host1/first", "host1/second", "host3/first")):
-        each |= {"name": name, "host": name.partition("/")[0]}
-    facts["managers"] = [each for each in facts["managers"] if each["host"] != "host2"]
+    for member, name in zip(facts["members"], ("host1/first", "host1/second", "host3/first")):
+        member |= {"name": name, "host": name.partition("/")[0]}
+    facts["managers"] = [manager for manager in facts["managers"] if manager["host"] != "host2"]
     assert [(row.machine, bool(row.manager)) for row in rows(facts)] == [
         ("host1/first", True),
         ("host1/second", False),
@@ -184,7 +184,7 @@ def test_a_cluster_that_does_not_answer_points_to_the_logs():
 def test_logs_in_the_same_place_are_named_once_also_where_the_machine_is_in_the_path():
     facts = cluster(3)
     assert table(facts, planned("host1", "host2", logs="/lab/{}/log"))[-1].text == (
-        "logs                  /lab/<machine>/log/manager /lab/<machine>/log"
+        "logs                  /lab/<host>/log/manager /lab/<host>/log"
     )
     plan = planned("host1", "host2", "host3")
     plan["hosts"]["host2"] = {"manager": None, "nodes": [{"name": "database", "role": "voting", "log": None}]}

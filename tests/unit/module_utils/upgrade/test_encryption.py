@@ -24,10 +24,10 @@ def looks(*insecure, version="23.10.6", running=True):
     return {
         host: {
             "last_versions": {"es-cluster1-database": version} if version else {},
-            "nodes": [{"name": "database", "running": running, "cluster_size": 3, "insecure": each}],
+            "nodes": [{"name": "database", "running": running, "cluster_size": 3, "insecure": is_insecure}],
             "running": [{}] if running else [],
         }
-        for host, each in zip(HOSTS, insecure)
+        for host, is_insecure in zip(HOSTS, insecure)
     }
 
 
@@ -71,7 +71,7 @@ def gossip(version="23.10.6"):
     members = [
         {"name": f"{host}/database", "host": host, "address": "", "state": "Leader", "is_alive": True} for host in HOSTS
     ]
-    members = [{**each, "es_version": version} for each in members]
+    members = [{**member, "es_version": version} for member in members]
     facts = {"members": members, "problems": [], "healthy": True, "has_quorum": True}
     return {**facts, "quorum_size": 2, "cluster_size": 3}
 

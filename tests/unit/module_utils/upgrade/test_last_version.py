@@ -69,7 +69,7 @@ def unpack(machine, *versions):
 
 
 def told(machine):
-    return [problem.text for problem in preflight._last_version(machine, last_version.last_versions(machine))]
+    return [problem.text for problem in preflight._check_last_version(machine, last_version.last_versions(machine))]
 
 
 def record(machine, version):

@@ -30,7 +30,7 @@ NAMED = Asked(stop_all=True, stop_cluster="cluster1")
 
 def planned(**variables):
     hosts = {host: {"eventstore_int_ip": f"192.168.1.1{n}", **variables} for n, host in enumerate(HOSTS, 1)}
-    return plan({host: {"eventstore_version": "4.1.4", **each} for host, each in hosts.items()})
+    return plan({host: {"eventstore_version": "4.1.4", **values} for host, values in hosts.items()})
 
 
 PLAN = planned()
@@ -45,7 +45,7 @@ LATER = planned(eventstore_version="24.10.4", eventstore_discovery="seeds")
 def serving(*usages):
     """Healthy nodes over TLS, of which the second one serves a certificate for these usages."""
     given = {"node1": USAGES, "node2": usages, "node3": USAGES}
-    views = [{"name": f"{host}/database", "certificate": {"usages": each}} for host, each in given.items()]
+    views = [{"name": f"{host}/database", "certificate": {"usages": served}} for host, served in given.items()]
     return {**HEALTHY, "views": [*views, {"name": "10.0.0.9:2113", "certificate": {"usages": []}}]}
 
 
@@ -75,8 +75,8 @@ REFUSED = [
     ),
     (begin(gossip=DOWN), ["cluster1 has no quorum", "eventstore.cluster.recover", "- behind: "]),
     (begin([STOP], gossip=SICK, asked=NAMED), ["is not healthy", "eventstore_version=4.0.3", "- behind: "]),
-    (begin([STOP]), ["cannot roll", "eventstore.cluster.full_stop_upgrade"]),
-    (begin(asked=Asked(stop_all=True)), ["can roll", "eventstore.cluster.rolling_upgrade"]),
+    (begin([STOP]), ["needs a full stop", "eventstore.cluster.full_stop_upgrade"]),
+    (begin(asked=Asked(stop_all=True)), ["allows a rolling upgrade", "eventstore.cluster.rolling_upgrade"]),
     (begin([STOP], asked=Asked(stop_all=True, stop_cluster="other")), ["-e stop_cluster=cluster1"]),
     (begin([DOORS]), ["before this hop (1)", "undone after it (1)", "-e upgrade_accept=4.1.4"]),
     (begin([DOORS], asked=Asked(accept="4.1.3")), ["-e upgrade_accept=4.1.4"]),

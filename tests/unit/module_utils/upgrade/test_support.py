@@ -11,7 +11,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import 
 
 
 def told(version: str, today: date) -> list[tuple[str, str]]:
-    return [(each.code, each.text) for each in support.problems([version, version, ""], today)]
+    return [(problem.code, problem.text) for problem in support.problems([version, version, ""], today)]
 
 
 @pytest.mark.parametrize(

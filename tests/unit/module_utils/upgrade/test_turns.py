@@ -35,7 +35,7 @@ def machines(**watched):
     """As the role services registers results: a skipped item, one that was not restarted, and the restart."""
     idle = [{"skipped": True}, {"changed": False, "watched": None}]
     return {
-        host: {"services_results": {"results": [*idle, *({"watched": each} for each in found)]}}
+        host: {"services_results": {"results": [*idle, *({"watched": span} for span in found)]}}
         for host, found in watched.items()
     }
 
@@ -56,7 +56,7 @@ def test_the_table_has_each_turn_in_its_order_and_the_whole():
     assert second.startswith("node1 ")
     assert "were leader at the same time for 1.6 s: acknowledged writes of this time may be lost" in second
     assert {line.index("node1/database") for line in (first,)} == {head.index("leader then")}
-    assert last == "after the last turn, 5 s: nothing"
+    assert last == "after the last restart, 5 s: nothing"
     assert whole.startswith("2 restarts in 90 s; whether clients could write was not measured")
 
 

@@ -46,7 +46,7 @@ def test_the_target_is_read_as_people_write_it():
 
 def test_a_known_defect_of_the_next_version_is_told_once():
     said = text(gossip(*["24.10.14"] * 3), "25.1.1", planned(eventstore_version="24.10.14", eventstore_tls="insecure"))
-    assert said.count('25.1.1: a follower can fail to join with "Data sizes violation", which ends a roll') == 1
+    assert said.count('25.1.1: a follower can fail to join with "Data sizes violation", which stops a rolling') == 1
     assert said.count("Upgrade to 25.1.3 or later") == 1
 
 
@@ -77,8 +77,8 @@ def test_every_hop_is_told_with_what_cannot_be_undone_before_it_is_done():
     said = text(gossip(*["3.4.0.0"] * 3), "20.10.6")
     assert said.startswith("cluster1 from 3.4.0 to 20.10.6 in 5 hops, 1 of them with all nodes down 3.4.0")
     places = [
-        said.index(each)
-        for each in (
+        said.index(part)
+        for part in (
             "3.4.0 runs on node1/database (Master), node2/database (Slave)",
             "Hop 1 of 5: 3.4.0 -> 3.9.4, rolling before Back up the index of every node node1: /var/lib/eventstore/in",
             "ONE WAY from 3.9.4 on: older versions cannot read the index",
@@ -88,7 +88,7 @@ def test_every_hop_is_told_with_what_cannot_be_undone_before_it_is_done():
             "Hop 3 of 5: 4.0.3 -> 4.1.4, rolling, followers first, leader last before Back up the index",
             "before Stop all projections",
             "Hop 4 of 5: 4.1.4 -> 5.0.11",
-            "go back a full rebuild of the index",
+            "rollback a full rebuild of the index",
             "Hop 5 of 5: 5.0.11 -> 20.10.6, STOP ALL nodes, upgrade, start all",
             "note There are no managers",
             "Or in 4 hops, 2 of them with all nodes down: 3.4.0 -> 4.0.3 (stop all) -> 4.1.4",
@@ -254,7 +254,7 @@ def test_a_reference_in_the_environment_changes_its_meaning_with_5_0(start, end,
     made = planned()
     made["hosts"]["node2"]["nodes"][0]["environment"] = {"EVENTSTORE_EXT_IP": "${env:HOST_IP}", "OTHER": "${env:X}"}
     said = text(gossip(*[start] * 3), end, made)
-    assert ("the environment variable EVENTSTORE_EXT_IP was the text ${env:HOST_IP}" in said) == told
+    assert ("the environment variable EVENTSTORE_EXT_IP was the string ${env:HOST_IP}" in said) == told
     assert "OTHER" not in said
 
 

@@ -65,8 +65,8 @@ CELLS = [
     ("26.1.0", "26.2.0", MASTER_LAST, INFERRED),
     ("26.0.3", "27.0.1", MASTER_LAST, INFERRED),
     *(
-        (f"{each}.0", f"{each}.1", MASTER_LAST, INFERRED)
-        for each in ("20.6", "20.10", "23.10", "24.10", "26.1", "26.2")
+        (f"{name}.0", f"{name}.1", MASTER_LAST, INFERRED)
+        for name in ("20.6", "20.10", "23.10", "24.10", "26.1", "26.2")
     ),
 ]
 
@@ -119,13 +119,13 @@ def test_no_cell(start, end):
 
 def test_the_table_above_has_every_edge():
     used = {id(edge(Version.parse(start), Version.parse(end))) for start, end, *_rest in CELLS + ONLY_MEASURED}
-    patches = [each for each in EDGES if each.starts == each.ends and not each.sources]
-    assert [each for each in EDGES if id(each) not in used and each not in patches] == []
+    patches = [known for known in EDGES if known.starts == known.ends and not known.sources]
+    assert [known for known in EDGES if id(known) not in used and known not in patches] == []
 
 
-@pytest.mark.parametrize("each", EDGES)
-def test_an_edge_has_a_source_or_says_what_speaks_for_it(each):
-    assert each.sources or each.inferred or each.measured
+@pytest.mark.parametrize("known", EDGES)
+def test_an_edge_has_a_source_or_says_what_speaks_for_it(known):
+    assert known.sources or known.inferred or known.measured
 
 
 @pytest.mark.parametrize(("start", "end", "writes"), MEASURED)
@@ -146,11 +146,11 @@ def test_what_no_guide_has_but_was_measured_is_the_way_only_where_it_is_asked_fo
     assert not any(hop.edge.is_only_measured for hop in route.hops)
 
 
-@pytest.mark.parametrize("each", CROSSINGS)
-def test_what_cannot_be_undone_says_what_going_back_costs(each):
-    assert bool(each.one_way) == bool(each.going_back)
-    assert each.source
-    assert each.before or each.one_way or each.note
+@pytest.mark.parametrize("crossing", CROSSINGS)
+def test_what_cannot_be_undone_says_what_going_back_costs(crossing):
+    assert bool(crossing.one_way) == bool(crossing.going_back)
+    assert crossing.source
+    assert crossing.before or crossing.one_way or crossing.note
 
 
 def hops(running, target):
@@ -211,7 +211,7 @@ def test_path(running, target, expected):
 def test_a_later_series_than_any_known_one_has_to_be_accepted():
     first, last = plan_route({"node1": "22.10.5"}, "27.0.0").hops
     assert (str(first.end), str(last.end)) == ("26.0.4", "27.0.0")
-    assert ["Read the vendor's upgrade guide" in each.before for each in last.crossings] == [False, True]
+    assert ["Read the vendor's upgrade guide" in crossing.before for crossing in last.crossings] == [False, True]
 
 
 def test_a_series_that_is_not_known_yet_rolls_to_its_own_patch_releases_only():
@@ -292,7 +292,7 @@ def test_refused(running, target, message):
 )
 def test_projections_are_stopped_before_4_1_3_and_5_0_1_are_passed(running, target, stop_projections):
     (hop,) = plan_route({"node1": running}, target).hops
-    assert any(each.before.startswith("Stop all projections") for each in hop.crossings) == stop_projections
+    assert any(crossing.before.startswith("Stop all projections") for crossing in hop.crossings) == stop_projections
 
 
 @pytest.mark.parametrize(
@@ -314,7 +314,7 @@ def test_projections_are_stopped_before_4_1_3_and_5_0_1_are_passed(running, targ
 )
 def test_what_cannot_be_undone(running, target, doors):
     (hop,) = plan_route({"node1": running}, target).hops
-    assert [str(each.reached.first) for each in hop.crossings if each.one_way] == doors
+    assert [str(crossing.reached.first) for crossing in hop.crossings if crossing.one_way] == doors
 
 
 @pytest.mark.parametrize(
@@ -335,15 +335,15 @@ def test_what_a_failed_machine_would_lose_on_its_way_back(start, end, is_lost):
 
 def test_a_full_stop_to_4_0_passes_both_doors():
     (hop,) = plan_route({"node1": "3.4.0"}, "4.0.3").alternative
-    assert [str(each.reached.first) for each in hop.crossings if each.one_way] == ["3.9.4", "4.0.0"]
+    assert [str(crossing.reached.first) for crossing in hop.crossings if crossing.one_way] == ["3.9.4", "4.0.0"]
 
 
 def test_a_downgrade_over_one_door_tells_that_one():
     with pytest.raises(UpgradeError) as refused:
         plan_route({"node1": "5.0.11", "node2": "4.1.4"}, "4.1.4")
     assert refused.value.problem == (
-        "4.1.4 would be a downgrade, which is never planned: node1 5.0.11. Known ways back: from 5.0.0 on it writes "
-        "version 2 of the file indexmap, which 4.x cannot read; going back: a full rebuild of the index; the notes "
+        "4.1.4 would be a downgrade, which is never planned: node1 5.0.11. Known rollbacks: from 5.0.0 on it writes "
+        "version 2 of the file indexmap, which 4.x cannot read; rollback: a full rebuild of the index; the notes "
         "mention a workaround without describing it"
     )
 
@@ -374,7 +374,7 @@ def test_every_way_is_made_of_edges_goes_up_and_ends_at_the_target(running, targ
                 assert now[name] == hop.start < hop.end
                 now[name] = hop.end
             assert any(
-                hop.start in each.starts and hop.end in each.ends and each.mode == hop.edge.mode for each in EDGES
+                hop.start in known.starts and hop.end in known.ends and known.mode == hop.edge.mode for known in EDGES
             )
             assert len(set(now.values())) == 1
         assert set(now.values()) == {target}
@@ -394,7 +394,7 @@ def test_a_hotfix_comes_after_its_release_and_before_the_next():
 
 def test_what_5_0_leaves_open_without_a_user():
     """As measured on 5.0.11, where GET /elections is 404."""
-    (note,) = (each.note for each in CROSSINGS if each.note.startswith("Without a user"))
+    (note,) = (crossing.note for crossing in CROSSINGS if crossing.note.startswith("Without a user"))
     assert all(
         open_path in note
         for open_path in ("/gossip", "/info", "/ping", "/stats", "/stats/replication", "/stats/tcp", "/web")

@@ -74,7 +74,7 @@ def test_the_first_machine_failed_and_the_others_can_go_back():
     assert "start with -e eventstore_version=3.4.0 --limit node2,node3" in lines[4]
     assert "node1 may have opened its database with 4.0.3" in lines[5]
     assert "preflight_last_version=3.4.0" in lines[5]
-    assert lines[6:] == ["it writes records; going back: to 3.9.4 only"]
+    assert lines[6:] == ["it writes records; rollback: to 3.9.4 only"]
 
 
 def test_a_full_stop_that_changes_tls_alone_goes_back_with_the_option():
@@ -109,6 +109,6 @@ def test_all_are_stopped_and_untouched():
 )
 def test_no_way_back_is_promised(answers, looks):
     lines = status(*answers, looks=looks)["lines"]
-    assert any("A return to 3.4.0 is not planned" in line for line in lines)
+    assert any("A rollback to 3.4.0 is not planned" in line for line in lines)
     assert not any("--limit" in line for line in lines)
-    assert lines[-1] == "it writes records; going back: to 3.9.4 only"
+    assert lines[-1] == "it writes records; rollback: to 3.9.4 only"
