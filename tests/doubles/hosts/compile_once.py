@@ -24,9 +24,9 @@ def compile_once(path: str, source: bytes) -> types.CodeType:
     except (OSError, EOFError, ValueError):
         code = _compile_source(path, source)
         if os.access(CACHE, os.W_OK):
-            with open(f"{kept}.{os.getpid()}", "wb") as stream:
-                marshal.dump(code, stream)
-            os.replace(stream.name, kept)
+            with open(f"{kept}.{os.getpid()}", "wb") as copy:
+                marshal.dump(code, copy)
+            os.replace(copy.name, kept)
     _imp._fix_co_filename(code, path)  # type: ignore[attr-defined]
     return code
 
