@@ -165,8 +165,10 @@ def writers(directory: str, pids: t.Iterable[int]) -> dict[int, list[str]]:
         for path in (os.path.join(folder, name) for name in files):
             with contextlib.suppress(OSError):  # a chunk that was replaced in the meantime
                 names[_inode(path)] = path
+    if not names:
+        return {}
     found: dict[int, set[str]] = {}
-    for pid in pids if names else ():
+    for pid in pids:
         for opened in open_files(pid, names):
             if opened.writes:
                 found.setdefault(pid, set()).add(names[opened.inode])

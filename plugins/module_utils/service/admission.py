@@ -112,7 +112,7 @@ class Admission:
 
     def _inherit(self, place: data.Place) -> str:
         """Find the history of the data that an empty node will copy from the others."""
-        others = list(self._describe_nodes(place)[1].values())
+        others = list(self._describe_nodes(place).others.values())
         found = {identity.history_in(other) for other in others if isinstance(other, str)} - {identity.ANY_HISTORY}
         if len(found) == 1:
             return found.pop()
@@ -135,8 +135,10 @@ class Admission:
         if cluster.has_quorum and len(cluster.in_sync) == len(cluster.nodes):
             history.record(place.config, directory, mark._replace(history=str(known.pop())))
 
-    def _describe_nodes(self, place: data.Place) -> tuple[dict[str, t.Any], dict[str, t.Any]]:
-        return joining.known_data(self._cluster, self.name_nodes([place])) if self._cluster else ({}, {})
+    def _describe_nodes(self, place: data.Place) -> joining.KnownData:
+        if not self._cluster:
+            return joining.KnownData(own={}, others={})
+        return joining.known_data(self._cluster, self.name_nodes([place]))
 
     def _check_version(self, place: data.Place) -> Problem | None:
         mark, version = history.read_mark(place.db), self._running.options.version
@@ -155,7 +157,7 @@ class Admission:
             return None
         description = f"{found.identity}/{history.read_history(place.config, place.db)}"
         problem = joining.other_database(cluster, self.name_nodes([place]), description)
-        others = self._describe_nodes(place)[1]
+        others = self._describe_nodes(place).others
         is_alone = cluster.data and others and all(other is None for other in others.values())
         if problem or cluster.new or not is_alone or not history.is_exchanged(place.config, place.db):
             return problem

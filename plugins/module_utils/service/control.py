@@ -82,7 +82,7 @@ class Control:
             cluster.introduce(known)
 
     def bring_to(self, state: str) -> Outcome:
-        """``started``, ``restarted``, ``reloaded``, ``installed``, ``stopped`` or ``absent``; ServiceError if not."""
+        """Bring the service to ``state``, a choice of the option of that name; raise ServiceError if that fails."""
         present = None if state in ("stopped", "reloaded") else state != "absent"
         with contextlib.ExitStack() as held:
             if not self._check_mode:
@@ -90,39 +90,49 @@ class Control:
             result = Outcome()
             active, main = self._provider.is_active(), self._provider.pid()
             pids = self.running.pids()
-            ends, stops, starts = states.steps(state, is_up=main is not None, runs=active or bool(pids))
+            steps = states.steps(state, is_up=main is not None, runs=active or bool(pids))
             self._refuse_contradictions(main, pids)
             comes_back = state == "stopped" and bool(self._cluster and self._cluster.hold)
             if comes_back or state in ("started", "restarted"):
                 self._admission.refuse_held()
-            if starts:
-                self._refuse_obstacles(result, pids, stops=stops)
-                if stops and not self._start_empty:  # of the nodes that a boot has refused
-                    self._refuse_strays()
-            elif comes_back and stops:
-                self._refuse_obstacles(None, pids, stops=stops)
-            if not ends:
+            self._refuse_start(result, pids, steps, comes_back=comes_back)
+            if not steps.ends:
                 self.prepare(result, present=present)
-            permitted = permission.Permission()
-            if stops:
-                after = "stopped\n" if ends else "running, started again\n"
-                result.change(self._definition.name, "running\n", after)
-                permitted = self._stop_with_permission(result, held, comes_back=comes_back)
-            elif comes_back:
-                self._admission.hold()
-            elif starts:
-                result.change(self._definition.name, "stopped\n", "running\n")
-            if ends:  # what is to go is removed after the stop
+            permitted = self._take_down(result, held, steps, comes_back=comes_back)
+            if steps.ends:  # what is to go is removed after the stop
                 self.install(result, present=present, enabled=self._enabled)
             if state == "absent":
                 self._leave_notes(result)
-            if starts:
-                self.begin(result, permitted, joins=not stops or self._start_empty)
+            if steps.starts:
+                self.begin(result, permitted, joins=not steps.stops or self._start_empty)
             elif main is not None and state == "started":
                 self._or_empty(result, lambda: self._check_running(result, main), joins=True)
             elif state == "reloaded":
                 self._reload(result, main)
             return result
+
+    def _refuse_start(self, result: Outcome, pids: t.Sequence[int], steps: states.Steps, *, comes_back: bool) -> None:
+        """Raise ServiceError if a start would fail: that of this task, or a later one if the service ``comes_back``."""
+        if steps.starts:
+            self._refuse_obstacles(result, pids, stops=steps.stops)
+            if steps.stops and not self._start_empty:  # of the nodes that a boot has refused
+                self._refuse_strays()
+        elif comes_back and steps.stops:
+            self._refuse_obstacles(None, pids, stops=True)
+
+    def _take_down(
+        self, result: Outcome, held: contextlib.ExitStack, steps: states.Steps, *, comes_back: bool
+    ) -> permission.Permission:
+        """Stop the service and hold its nodes, as far as the steps ask for it, and add its new state to the diff."""
+        if steps.stops:
+            after = "stopped\n" if steps.ends else "running, started again\n"
+            result.change(self._definition.name, "running\n", after)
+            return self._stop_with_permission(result, held, comes_back=comes_back)
+        if comes_back:
+            self._admission.hold()
+        elif steps.starts:
+            result.change(self._definition.name, "stopped\n", "running\n")
+        return permission.Permission()
 
     def _stop_with_permission(
         self, result: Outcome, held: contextlib.ExitStack, *, comes_back: bool
@@ -153,7 +163,9 @@ class Control:
     def _leave_notes(self, result: Outcome) -> None:
         """End the holds of a service that is removed, and note where its data are, as its configuration goes next."""
         self._admission.release(result)
-        for place in () if self._check_mode else self.running.places():
+        if self._check_mode:
+            return
+        for place in self.running.places():
             if place.config and not place.in_memory and not data.noted(place.config) and data.find(place.db):
                 data.note(place.config, os.path.realpath(place.db))
 
@@ -215,44 +227,25 @@ class Control:
             )
 
     def _refuse_obstacles(self, result: Outcome | None, members: t.Sequence[int], *, stops: bool) -> None:
-        """Raise ServiceError if it could not start. Without ``result`` that is later, after work on its data."""
+        """Raise ServiceError if the service could not start. Without ``result`` it starts after work on its data."""
         definition = self._definition
         if self.running.effective:
             readiness.contact(self.running.effective)  # which refuses a port of 0
         problems = self._provider.obstacles(check_mode=self._check_mode)
-        program = Path(definition.program)
-        if not program.is_absolute():
-            problems.append(f"the executable {program} is not an absolute path")
-        elif not program.is_file():
-            if not self._check_mode:  # an earlier task may bring it
-                problems.append(f"the executable {program} does not exist")
-        elif definition.program == definition.argv[0] and not os.access(program, os.X_OK):
-            problems.append(f"the executable {program} is not executable (chmod 0755 {program})")
+        problems += self._check_program()
         # What is not stopped before is in the way, but for nodes that outlived a manager: the next one adopts them.
         own = {pid for pid in members if stops or (definition.kind == "manager" and not process_tree.is_manager(pid))}
         nodes = self.running.nodes_to_be()
-        manager = [(self.running.config, self.running.effective)] if definition.kind == "manager" else []
-        for config, effective in [*manager, *((node.config, node.effective) for node in nodes)]:
-            if effective:
-                problems += readiness.obstacles(effective, name=definition.name, config=config, own=own)
-        # The server itself refuses no second process on its database.
-        problems += [
-            f"{procfs.describe(pid)} runs with a configuration file of {definition.name}; stop it, or use "
-            "state: restarted"
-            for pid in self.running.with_same_files()
-            if pid not in own
-        ]
+        problems += self._check_ports(nodes, own)
+        problems += self._check_other_processes(own)
         for node in nodes:
             problems += readiness.data_used_by_others(node.db, config=node.config, own=own)
             if node.effective and not (result and self._check_mode):  # an earlier task may bring the files
                 problems += filter(None, [readiness.certificate_fault(node.effective)])
         problems += self._surplus(stops=stops)
-        problems += self._lost_data(result) if result else []
-        if definition.is_dotnet:
-            from ansible_collections.eventstore.cluster.plugins.module_utils.config import keyed
-
-            found = keyed.other_options(self.running.options, os.path.dirname(definition.program))
-            problems += [f"{each.where}: {each.text}. {each.hint}" for each in found]
+        if result:
+            problems += self._lost_data(result)
+        problems += self._check_other_options()
         if problems:
             raise ServiceError(
                 "; ".join(dict.fromkeys(problems)),
@@ -261,6 +254,47 @@ class Control:
             )
         if not stops:
             self._refuse_new()
+
+    def _check_program(self) -> list[str]:
+        """Report an executable that cannot be run."""
+        definition = self._definition
+        program = Path(definition.program)
+        if not program.is_absolute():
+            return [f"the executable {program} is not an absolute path"]
+        if not program.is_file():  # in check mode, an earlier task may bring it
+            return [] if self._check_mode else [f"the executable {program} does not exist"]
+        if definition.program == definition.argv[0] and not os.access(program, os.X_OK):
+            return [f"the executable {program} is not executable (chmod 0755 {program})"]
+        return []
+
+    def _check_ports(self, nodes: t.Sequence[data.Place], own: t.Container[int]) -> list[str]:
+        """Report the ports on which the manager or a node could not listen. The ``own`` processes free theirs."""
+        name, running = self._definition.name, self.running
+        problems = []
+        if self._definition.kind == "manager" and running.effective:
+            problems += readiness.obstacles(running.effective, name=name, config=running.config, own=own)
+        for node in nodes:
+            if node.effective:
+                problems += readiness.obstacles(node.effective, name=name, config=node.config, own=own)
+        return problems
+
+    def _check_other_processes(self, own: t.Container[int]) -> list[str]:
+        """Report other processes with the service's files: the server refuses no second process on its database."""
+        return [
+            f"{procfs.describe(pid)} runs with a configuration file of {self._definition.name}; stop it, or use "
+            "state: restarted"
+            for pid in self.running.with_same_files()
+            if pid not in own
+        ]
+
+    def _check_other_options(self) -> list[str]:
+        """Report options that a node from 20.6 on would read from other files than its own."""
+        if not self._definition.is_dotnet:
+            return []
+        from ansible_collections.eventstore.cluster.plugins.module_utils.config import keyed
+
+        problems = keyed.other_options(self.running.options, os.path.dirname(self._definition.program))
+        return [f"{problem.where}: {problem.text}. {problem.hint}" for problem in problems]
 
     def _refuse_new(self) -> None:
         """ServiceError if nodes without data could outvote others. Next to nodes with data, they are started later."""
@@ -504,9 +538,10 @@ class Control:
 
         def end(pids: list[int]) -> list[int]:
             # A manager takes its nodes along; of one that crashed they are still there.
-            for pid in set(pids) - asked if main not in pids else ():
-                asked.add(pid)
-                _signal(pid, signal.SIGTERM)
+            if main not in pids:
+                for pid in set(pids) - asked:
+                    asked.add(pid)
+                    _signal(pid, signal.SIGTERM)
             return pids
 
         def observe() -> list[int]:
@@ -526,12 +561,13 @@ class Control:
             signal.alarm(0)  # see StopPolicy
         timeout_s = self._definition.timeout_s
         waited = wait_until(observe, is_over, timeout_s=timeout_s)
-        for pid in waited.last if not waited.ok else ():
-            result.warnings.append(
-                f"{self._definition.name}: {procfs.describe(pid)} did not end within {timeout_s:g} s and was killed"
-            )
-            _signal(pid, signal.SIGKILL)
         if not waited.ok:
+            for pid in waited.last:
+                process = procfs.describe(pid)
+                result.warnings.append(
+                    f"{self._definition.name}: {process} did not end within {timeout_s:g} s and was killed"
+                )
+                _signal(pid, signal.SIGKILL)
             waited = wait_until(observe, is_over, timeout_s=KILL_TIMEOUT_S)
         if not waited.ok:
             left = ", ".join(procfs.describe(pid) for pid in waited.last) or self._provider.status()

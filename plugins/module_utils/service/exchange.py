@@ -187,21 +187,38 @@ class Exchange(Change):
 
 
 def _mismatch(last: Run, coming: Run, config: str, *, is_back: bool) -> ServiceError | None:
-    """Why the ``coming`` start, with the file ``config``, would not continue the ``last`` run."""
+    """Explain why the ``coming`` start, with the file ``config``, would not continue the ``last`` run; else None."""
+    where = config or coming.service
+    return (
+        _compare_data(last, coming, where, is_back=is_back)
+        or _compare_index(last, coming, where, is_back=is_back)
+        or _compare_versions(last, coming, is_back=is_back)
+    )
+
+
+def _compare_data(last: Run, coming: Run, where: str, *, is_back: bool) -> ServiceError | None:
     is_written = is_back or coming.directory  # in check mode, the collection's own file is not there yet
     if last.directory and is_written and not _is_same_path(last.directory, coming.directory):
         remedy = f"Set Db: {last.directory} there" if is_back else f"Set eventstore_data_dir: {last.directory}"
         return ServiceError(
             f"the node has its data in {last.directory}, and Db is {coming.directory or 'not known'}",
-            where=config or coming.service,
+            where=where,
             hint=f"Nothing was stopped. {remedy}",
         )
+    return None
+
+
+def _compare_index(last: Run, coming: Run, where: str, *, is_back: bool) -> ServiceError | None:
     if is_back and last.directory and last.index and not _is_same_path(last.index, coming.index):
         return ServiceError(
             f"the node has its index in {last.index}, and Index is {coming.index}",
-            where=config or coming.service,
+            where=where,
             hint=f"Nothing was stopped. Set Index: {last.index} there",
         )
+    return None
+
+
+def _compare_versions(last: Run, coming: Run, *, is_back: bool) -> ServiceError | None:
     if is_back and not (last.version and coming.version):
         return ServiceError(
             f"the program of {coming.service if last.version else last.service} does not tell its version",

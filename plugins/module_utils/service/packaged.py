@@ -224,23 +224,24 @@ def forgotten(place: data.Place, known: t.Iterable[Service] | None = None) -> li
     """The databases of such services, stopped, that a node at this place would begin a new one beside."""
     if place.in_memory or data.noted(place.config) or data.find(place.db):
         return []
-    stopped = (each for each in (services() if known is None else known) if each.pid is None)
+    stopped = [other for other in (services() if known is None else known) if other.pid is None]
     kept = data.noted_beside(place.config)  # by nodes that were taken over
-    found = [
-        (each, data.find(each.directory))
-        for each in stopped
-        if each.directory and os.path.realpath(each.directory) not in kept
-    ]
-    return [
-        Problem(
-            "packaged-data",
-            f"{each.title} has a database in {there.directory}, and {place.name} would begin a new one in {place.db}",
-            f"To keep the data, start {each.unit} again on all machines, then run {TAKE_OVER}. If no one needs them, "
-            f"move {each.config or each.fragment} away",
-        )
-        for each, there in found
-        if there and there.writer > 0
-    ]
+    problems = []
+    for other in stopped:
+        if not other.directory or os.path.realpath(other.directory) in kept:
+            continue
+        there = data.find(other.directory)
+        if there and there.writer > 0:
+            text = (
+                f"{other.title} has a database in {there.directory}, and {place.name} would begin a new one in "
+                f"{place.db}"
+            )
+            hint = (
+                f"To keep the data, start {other.unit} again on all machines, then run {TAKE_OVER}. If no one needs "
+                f"them, move {other.config or other.fragment} away"
+            )
+            problems.append(Problem("packaged-data", text, hint))
+    return problems
 
 
 __all__ = [

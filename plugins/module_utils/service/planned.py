@@ -102,7 +102,9 @@ def problems(machine: MachinePlan) -> t.Iterator[Problem]:
     """What such a service has to do with the nodes that are planned here, where it does not run itself."""
     known = packaged.services() if machine["nodes"] else []
     for found in known:
-        for node in machine["nodes"] if found.pid is None else ():
+        if found.pid is not None:
+            continue
+        for node in machine["nodes"]:
             yield from packaged.forgotten(place(node), [found]) or _second(found, node, known)
 
 

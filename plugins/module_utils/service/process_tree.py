@@ -199,18 +199,24 @@ def _names(text: str, path: str) -> list[str]:
 def _option_sets(
     kind: str, names: t.Iterable[str], environment: t.Mapping[str, str], arguments: t.Iterable[str], executable: str
 ) -> list[OptionSet]:
-    """The options among which a server finds most of what it was given; nothing says which version a process is."""
-    found = {name.lower() for name in names}
-    found |= {match[1].replace("_", "").lower() for match in map(_VARIABLE.match, environment) if match}
-    found |= {re.sub("[-_]", "", word.partition("=")[0]).lower() for word in arguments if word.startswith("-")}
+    """Choose the option sets that know the most of a server's options: nothing says which version a process is."""
+    given = _normalize_names(names, environment, arguments)
     newest = option_set(kind, VERSIONS[-1])  # it has all options of those before
-    if kind == "manager" or (not executable and all(map(newest.find, found))):
+    if kind == "manager" or (not executable and all(map(newest.find, given))):
         return [newest]
-    later = [each for each in reversed(server_traits.SAMPLES) if not server_traits.traits(each).managers]
-    sets = [newest, *(option_set(kind, each) for each in later)]
-    sets = [each for each in sets if each.traits.executable == executable] or sets
-    known = {options: sum(1 for name in found if options.find(name)) for options in sets}
+    later = [version for version in reversed(server_traits.SAMPLES) if not server_traits.traits(version).managers]
+    sets = [newest, *(option_set(kind, version) for version in later)]
+    sets = [options for options in sets if options.traits.executable == executable] or sets
+    known = {options: sum(1 for name in given if options.find(name)) for options in sets}
     return [options for options in known if known[options] == max(known.values())]
+
+
+def _normalize_names(names: t.Iterable[str], environment: t.Mapping[str, str], arguments: t.Iterable[str]) -> set[str]:
+    """Return the option names of a file, an environment and a command line in one spelling."""
+    given = {name.lower() for name in names}
+    given |= {match[1].replace("_", "").lower() for match in map(_VARIABLE.match, environment) if match}
+    given |= {re.sub("[-_]", "", word.partition("=")[0]).lower() for word in arguments if word.startswith("-")}
+    return given
 
 
 _VARIABLE = re.compile(f"(?:{'|'.join(server_traits.traits(server_traits.SAMPLES[-1]).prefixes)})_*(.+)", re.IGNORECASE)

@@ -52,34 +52,44 @@ _PATH = re.compile("Db|Index|Log|.+(File|Path|Config)")
 
 
 def servers(ip: str, elsewhere: list[str] | None = None) -> list[RunningServer]:
-    """The servers with ``ip`` as theirs, managers last. Nothing secret is in them.
+    """Find the servers that have the address ``ip``, managers last. The result has no secrets.
 
     ``elsewhere`` gets the address of each other server; an empty one for a service that has none in its options.
     """
-    found: dict[str, RunningServer] = {}
+    by_path: dict[str, RunningServer] = {}
     for pid in sorted(procfs.all_pids()):
         others = planned.service_of(pid)
         path = process_tree.config_file(pid) or (others.unit if others else "")
         # A server may be several processes, of which the first was started by the service or by the manager.
-        if path and path not in found and not procfs.is_of_container(pid) and not process_tree.only_looks(pid):
-            effective = _started_with(pid, others) if others else None
-            options = _of_others(others, effective) if others else _options(path)
-            if not process_tree.is_manager(pid):
-                # From 25.0 on, where a node without the option Db has its data depends on which directories there are.
-                directory = data.used_by(pid)
-                on_command_line = None if others else process_tree.effective_of(pid)
-                options = {
-                    **({"Db": directory} if directory else {}),
-                    **options,
-                    **(_given(on_command_line, [layers.COMMAND_LINE]) if on_command_line else {}),
-                }
-            if ip in _hosts(options):
-                with contextlib.suppress(FileNotFoundError):  # the process has just ended
-                    found[path] = _server(pid, path, options, others, effective)
-            elif elsewhere is not None:
-                address = options.get(next(iter(addresses.ports(options).values())).ip) or options.get("NodeIp")
-                elsewhere += [str(address or "")] if address or others else []
-    return sorted(found.values(), key=lambda server: (server["kind"] == "manager", server["config"]))
+        if not path or path in by_path or procfs.is_of_container(pid) or process_tree.only_looks(pid):
+            continue
+        effective = _started_with(pid, others) if others else None
+        options = _gather_options(pid, path, others, effective)
+        if ip in _hosts(options):
+            with contextlib.suppress(FileNotFoundError):  # the process has just exited
+                by_path[path] = _server(pid, path, options, others, effective)
+        elif elsewhere is not None:
+            address = options.get(next(iter(addresses.ports(options).values())).ip) or options.get("NodeIp")
+            if address or others:
+                elsewhere.append(str(address or ""))
+    return sorted(by_path.values(), key=lambda server: (server["kind"] == "manager", server["config"]))
+
+
+def _gather_options(
+    pid: int, path: str, others: packaged.Service | None, effective: Effective | None
+) -> dict[str, t.Any]:
+    """Return the options of a process, from its file or its foreign service, and from its command line."""
+    options = _of_others(others, effective) if others else _options(path)
+    if process_tree.is_manager(pid):
+        return options
+    # From 25.0 on, where a node without the option Db has its data depends on which directories there are.
+    directory = data.used_by(pid)
+    if directory:
+        options = {"Db": directory, **options}
+    on_command_line = None if others else process_tree.effective_of(pid)
+    if on_command_line:
+        options = {**options, **_given(on_command_line, [layers.COMMAND_LINE])}
+    return options
 
 
 def _hosts(options: t.Mapping[str, t.Any]) -> set[t.Any]:
@@ -249,7 +259,9 @@ def printed(pid: int, logs: t.Iterable[str] = ()) -> Effective | None:
     It is in the journal, or in files below ``logs``.
     """
     started = procfs.started_at(pid)
-    for text in _texts(pid, started, logs) if started else ():
+    if not started:
+        return None
+    for text in _texts(pid, started, logs):
         with contextlib.suppress(ConfigError):  # a part of the list
             return whatif.read(text)
     return None

@@ -12,13 +12,25 @@ PRESENT = ("started", "restarted", "installed")
 STOPS = ("stopped", "restarted", "absent")
 
 
-def steps(state: str, *, is_up: bool, runs: bool) -> tuple[bool, bool, bool]:
-    """Whether the service is not to run after ``state``, whether something runs that must end, and whether to start it.
+class Steps(t.NamedTuple):
+    """The steps to a state.
 
-    ``is_up``: the service itself runs; ``runs``: anything of it runs, or is about to.
+    ``ends``: the service is not to run afterwards. ``stops``: something runs that must be stopped. ``starts``: the
+    service must be started.
+    """
+
+    ends: bool
+    stops: bool
+    starts: bool
+
+
+def steps(state: str, *, is_up: bool, runs: bool) -> Steps:
+    """Work out the steps that bring a service to ``state``.
+
+    ``is_up``: the service itself runs; ``runs``: any of its processes runs, or is about to.
     """
     starts = state == "restarted" or (state == "started" and not is_up)
-    return state in ("stopped", "absent"), runs and state in STOPS, starts
+    return Steps(ends=state in ("stopped", "absent"), stops=runs and state in STOPS, starts=starts)
 
 
 @dataclass
@@ -43,4 +55,4 @@ class Outcome:
         self.after += f"{what}:\n{after}" if after else ""
 
 
-__all__ = ["PRESENT", "STOPS", "Outcome", "steps"]
+__all__ = ["PRESENT", "STOPS", "Outcome", "Steps", "steps"]

@@ -80,12 +80,38 @@ def unit(definition: Definition, environment_file: Path | None, *, is_drop_in: b
     # An empty value empties a list.
     empty = "PIDFile=\nEnvironment=\nEnvironmentFile=\nExecStart=\n" if is_drop_in else ""
     install = "" if is_drop_in else "\n[Install]\nWantedBy=multi-user.target\n"
-    service = _service(definition, environment_file)
+    service = _render_service(definition, environment_file)
     return f"{MARK}[Unit]\n{about}{mounts}{limit}\n\n[Service]\n{empty}{service}{install}"
 
 
-def _service(definition: Definition, environment_file: Path | None) -> str:
-    lines = ["Type=simple"]
+def _render_service(definition: Definition, environment_file: Path | None) -> str:
+    """Return the directives of the section [Service]."""
+    lines = ["Type=simple", *_render_context(definition, environment_file), *_render_start(definition)]
+    if definition.kind == "manager":
+        # A manager that is stopped takes its nodes along itself. Of one that crashed the nodes have to live on: the
+        # next manager adopts them. With any other mode systemd would kill them first.
+        lines.append("KillMode=process")
+        # For the same reason not PrivateTmp: systemd empties that at each start, under the nodes that live on.
+        lines.append("TemporaryFileSystem=/tmp:mode=1777 /var/tmp:mode=1777")
+    elif definition.is_dotnet:
+        # The lock of the database can be a file in /tmp: a second node on it would not see the one of a private /tmp.
+        # An orderly stop can exit with 1, and one before HTTP answers with 143 (measured).
+        lines += ["PrivateTmp=no", "SuccessExitStatus=1 143"]
+    else:
+        lines.append("PrivateTmp=yes")
+    if definition.kind == "database" and definition.traits.sighup_reloads:
+        lines += ["ExecReload=", "ExecReload=/bin/kill -HUP $MAINPID"]
+    lines += [f"TimeoutStopSec={definition.timeout_s:g}", "LimitNOFILE=32768"]
+    if definition.writable:
+        lines += ["ProtectSystem=strict", f"ReadWritePaths={_list(_find_writable(definition))}"]
+    else:
+        lines.append("ProtectSystem=full")
+    return "\n".join(lines) + "\n" + _SANDBOX
+
+
+def _render_context(definition: Definition, environment_file: Path | None) -> list[str]:
+    """Return the directives for the account, the environment and the directories of the process."""
+    lines = []
     if definition.user:
         lines.append(f"User={definition.user}")
     if definition.group:
@@ -96,13 +122,16 @@ def _service(definition: Definition, environment_file: Path | None) -> str:
         # To the end of the line, with any spaces: systemd takes no quotes here.
         lines.append(f"WorkingDirectory={definition.directory.replace('%', '%%')}")
     own_dir = definition.own_dir
-    writable = list(definition.writable)
-    if own_dir and own_dir.parts[:2] == ("/", "run"):
+    if own_dir and _is_below_run(own_dir):
         # /run is empty after a boot, and a manager that was killed is to find its state file there.
         lines += [f"RuntimeDirectory={_quote(str(own_dir.relative_to('/run')))}", "RuntimeDirectoryMode=0750"]
         lines.append("RuntimeDirectoryPreserve=yes")
-    elif own_dir:
-        writable.append(str(own_dir))
+    return lines
+
+
+def _render_start(definition: Definition) -> list[str]:
+    """Return the directives that check the data, start the server, and restart it."""
+    lines = []
     if definition.kind == "database" and definition.config:
         # At boot nothing else keeps a node from an empty or another database: its disk may be away, and all others'.
         check = boot.make_check(definition.config)
@@ -112,31 +141,25 @@ def _service(definition: Definition, environment_file: Path | None) -> str:
     # A server that truncated its database exits 0 and wants to come back, so always.
     # One from 20.6 on takes seconds of the processor for each start, and exits without end on a wrong option.
     pause_s = 5 if definition.is_dotnet else 1
-    lines += [f"ExecStart={exec_start(definition.argv)}", "Restart=always", f"RestartSec={pause_s}"]
-    if definition.kind == "manager":
-        # A manager that is stopped takes its nodes along itself. Of one that crashed the nodes have to live on: the
-        # next manager adopts them. With any other mode systemd would kill them first.
-        lines.append("KillMode=process")
-        # For the same reason not PrivateTmp: systemd empties that at each start, under the nodes that live on.
-        lines.append("TemporaryFileSystem=/tmp:mode=1777 /var/tmp:mode=1777")
-    elif definition.is_dotnet:
-        # The lock of the database can be a file in /tmp: a second node on it would not see the one of a private /tmp.
-        # An orderly stop can end with 1, and one before HTTP answers with 143 (measured).
-        lines += ["PrivateTmp=no", "SuccessExitStatus=1 143"]
-        writable.append("/tmp")  # noqa: S108
-        # Newer ones keep it in the account's home. That of the vendor's package is its directory of logs.
+    return [*lines, f"ExecStart={exec_start(definition.argv)}", "Restart=always", f"RestartSec={pause_s}"]
+
+
+def _find_writable(definition: Definition) -> list[str]:
+    """Return the directories that the sandbox must let the service write to."""
+    writable = list(definition.writable)
+    if definition.own_dir and not _is_below_run(definition.own_dir):
+        writable.append(str(definition.own_dir))
+    if definition.is_dotnet:
+        writable.append("/tmp")  # noqa: S108 -- for the lock of the database
+        # Newer nodes keep the lock in the account's home. That of the vendor's package is its directory of logs.
         home = accounts.open_home(definition.user) if definition.traits.lock_in_home else ""
-        writable += [home] if home and not any(Path(home).is_relative_to(path) for path in writable) else []
-    else:
-        lines.append("PrivateTmp=yes")
-    if definition.kind == "database" and definition.traits.sighup_reloads:
-        lines += ["ExecReload=", "ExecReload=/bin/kill -HUP $MAINPID"]
-    lines += [f"TimeoutStopSec={definition.timeout_s:g}", "LimitNOFILE=32768"]
-    if definition.writable:
-        lines += ["ProtectSystem=strict", f"ReadWritePaths={_list(writable)}"]
-    else:
-        lines.append("ProtectSystem=full")
-    return "\n".join(lines) + "\n" + _SANDBOX
+        if home and not any(Path(home).is_relative_to(path) for path in writable):
+            writable.append(home)
+    return writable
+
+
+def _is_below_run(directory: Path) -> bool:
+    return directory.parts[:2] == ("/", "run")
 
 
 def _list(paths: t.Iterable[str]) -> str:
@@ -197,6 +220,15 @@ def unit_of(pid: int) -> str:
     return name
 
 
+class _FileChange(t.NamedTuple):
+    """A file of a unit and its content before and after; None where the file does not exist."""
+
+    path: Path
+    before: str | None
+    after: str | None
+    mode: int
+
+
 class SystemdProvider(Provider):
     """One service as a unit, whose jobs systemd does one after the other.
 
@@ -222,8 +254,9 @@ class SystemdProvider(Provider):
 
     def install(self, result: Outcome, *, present: bool | None, enabled: bool | None, check_mode: bool) -> None:
         files, starts = self._file_changes(present), False if present is False else enabled
-        for path, before, after, _mode in files:
-            result.change(str(path), self._shown(path, before), self._shown(path, after, before))
+        for file in files:
+            before, after = self._shown(file.path, file.before), self._shown(file.path, file.after, file.before)
+            result.change(str(file.path), before, after)
         # A unit without an [Install] section can be neither enabled nor disabled; others start it, or no one.
         is_other = starts is not None and _BOOT.get(self._state["UnitFileState"]) is (not starts)
         if is_other:
@@ -233,22 +266,26 @@ class SystemdProvider(Provider):
         # A unit can be disabled as long as it is there, and enabled once it is.
         if is_other and not starts:
             self._systemctl("disable", self._id)
-        for path, _before, after, mode in files:
-            if after is None:
-                path.unlink()
+        self._write_files(files, is_removal=present is False)
+        if is_other and starts:
+            self._systemctl("enable", self._id)
+        self._state = self._show()
+
+    def _write_files(self, files: t.Sequence[_FileChange], *, is_removal: bool) -> None:
+        """Write or remove the files of the unit, and tell systemd."""
+        for file in files:
+            if file.after is None:
+                file.path.unlink()
             else:
-                path.parent.mkdir(exist_ok=True)
-                write(path, after, mode)
-        if present is False:
+                file.path.parent.mkdir(exist_ok=True)
+                write(file.path, file.after, file.mode)
+        if is_removal:
             with contextlib.suppress(OSError):  # not there, or others have drop-ins too
                 self._drop_in.parent.rmdir()
         if files:
             self._systemctl("daemon-reload")
-        if present is False and self._state["ActiveState"] == "failed":
+        if is_removal and self._state["ActiveState"] == "failed":
             self._systemctl("reset-failed", self._id)
-        if is_other and starts:
-            self._systemctl("enable", self._id)
-        self._state = self._show()
 
     def status(self) -> str:
         return f"{self._state['ActiveState']} ({self._state['SubState']})"
@@ -265,7 +302,7 @@ class SystemdProvider(Provider):
 
     def reasons(self, pid: int) -> list[str]:
         started = procfs.started_at(pid)
-        pending = [f"{path} would be written" for path, *_rest in self._file_changes(True)]
+        pending = [f"{file.path} would be written" for file in self._file_changes(True)]
         return pending + [
             f"{path} was written after pid {pid} was started"
             for path in (self._own_unit, self._drop_in, self._environment)
@@ -304,8 +341,8 @@ class SystemdProvider(Provider):
             return text is not None and not text.startswith(OURS)
         return True
 
-    def _file_changes(self, present: bool | None) -> list[tuple[Path, str | None, str | None, int]]:
-        """(path, text before, text after, mode) of each file of ours that is not as planned."""
+    def _file_changes(self, present: bool | None) -> list[_FileChange]:
+        """Return the files of this collection that differ from what is planned."""
         if present is None:
             return []
         text = variables = None
@@ -316,8 +353,8 @@ class SystemdProvider(Provider):
         wanted = [(self._environment, variables, 0o600), (self._drop_in, text if self._of_package else None, 0o644)]
         if not self._of_package:
             wanted.append((self._own_unit, text, 0o644))
-        found = [(path, read_if_exists(path), after, mode) for path, after, mode in wanted]
-        return [each for each in found if each[1] != each[2]]
+        files = [_FileChange(path, read_if_exists(path), after, mode) for path, after, mode in wanted]
+        return [file for file in files if file.before != file.after]
 
     def _shown(self, path: Path, text: str | None, other: str | None = None) -> str:
         """A text as a diff may have it: of variables only the names, and which lines are not as in ``other``."""

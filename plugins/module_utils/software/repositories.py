@@ -26,7 +26,9 @@ def fetch(package: str, folder: str, run: Run) -> str:
     by, name = program(), package.partition("=")[0]
     steps, pattern = _dnf(package, folder) if by == "dnf" else _apt(package)
     said = {} if by else {"": "there is neither apt-get nor dnf"}  # the last error of each kind of step
-    for step in steps if by else ():
+    if not by:
+        steps = []
+    for step in steps:
         status, output, errors = when_unlocked([by, *step], run, cwd=folder)
         found = glob.glob(os.path.join(glob.escape(folder), pattern))
         if status == 0 and not found and by == "dnf":  # it is installed, and there is nothing to do

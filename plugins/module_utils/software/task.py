@@ -7,6 +7,7 @@ from __future__ import annotations
 import os
 import tempfile
 import typing as t
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from ansible.module_utils.basic import AnsibleModule
@@ -56,6 +57,22 @@ RULES: dict[str, t.Any] = {
 }
 
 
+@dataclass
+class _Changes:
+    """The changes of one run.
+
+    ``needs``: the files that the action plugin has on the controller; out of check mode, it runs the module again with
+    them. ``entries``: the top-level names of a version that is new on this host; None if there is no new one.
+    """
+
+    directories: list[str]
+    programs: list[dict[str, str]]
+    needs: list[str] = field(default_factory=list)
+    leftovers: list[Path] = field(default_factory=list)
+    removed: list[Path] = field(default_factory=list)
+    entries: list[str] | None = None
+
+
 def run(module: AnsibleModule) -> dict[str, t.Any]:
     """Bring the version to its state; the result of the module."""
     usual = os.umask(0o022)  # a stricter one of root's would keep the service's user from the software
@@ -69,45 +86,69 @@ def _run(module: AnsibleModule) -> dict[str, t.Any]:
     params, is_check = module.params, module.check_mode
     home = _home(params)
     owner = accounts.numbers(params["owner"], params["group"], check_mode=is_check)
-    directories = _wrong_directories(params, owner)
-    programs = _wrong_programs(params)
+    changes = _Changes(directories=_wrong_directories(params, owner), programs=_wrong_programs(params))
     before = installed.versions(home.parent)
-    leftovers = installed.leftovers(home.parent)
-    if leftovers and not is_check:
+    changes.leftovers = installed.leftovers(home.parent)
+    if changes.leftovers and not is_check:
         installed.clear(home.parent)
-    # What the action plugin looks at on the controller; out of check mode, it comes again with it.
-    needs = [program["dest"] for program in programs if not params["remote_src"]]
-    entries, removed = None, []
-    if params["state"] == "absent":
-        removed = [home] if installed.is_removable(home, check_mode=is_check) else []
-    else:
-        given = params["src"] or params["url"] or params["package"] or params["copy_of"]
-        if not _is_there(params, home, given):
-            is_here = params["remote_src"] or not params["src"]
-            needs += [] if is_here else ["archive"]
-            entries = _bring(module, home) if is_here else []
-        removed = installed.superfluous(home, params["keep_versions"]) if given else []
-    if not is_check and not needs:
-        for path in removed:
-            installed.remove(path)
-        for directory in directories:
-            if directory == params["config_dir"]:
-                keep(directory, owner)
-            else:
-                give(directory, owner, params["directories"])
-        for program in programs:
-            installed.install(Path(program["src"]), Path(program["dest"]))
-    left = [str(path) for path in before if path not in removed]
-    after = {"versions": left, "programs": [program["dest"] for program in programs], "directories": directories}
-    if entries is not None:
-        after.update(versions=[*left, str(home)], entries=entries)
-    return {
-        "changed": entries is not None or bool(removed or leftovers or directories or programs),
-        "removed": [str(path) for path in removed],
-        "executable": str(home / params["executable"]),
-        "diff": {"before": {"versions": [*map(str, before)], "programs": [], "directories": []}, "after": after},
-        **({"needs": needs} if needs else {}),
+    if not params["remote_src"]:
+        changes.needs += [program["dest"] for program in changes.programs]
+    if params["state"] != "absent":
+        _provide_version(module, home, changes)
+    elif installed.is_removable(home, check_mode=is_check):
+        changes.removed = [home]
+    if not is_check and not changes.needs:
+        _apply(changes, params, owner)
+    return _report(changes, before, home, params["executable"])
+
+
+def _provide_version(module: AnsibleModule, home: Path, changes: _Changes) -> None:
+    """Install the version, or ask the controller for its archive; and choose the old versions to remove."""
+    params = module.params
+    source = params["src"] or params["url"] or params["package"] or params["copy_of"]
+    if not _is_there(params, home, source):
+        if params["remote_src"] or not params["src"]:
+            changes.entries = _bring(module, home)
+        else:
+            changes.needs.append("archive")
+            changes.entries = []
+    if source:
+        changes.removed = installed.superfluous(home, params["keep_versions"])
+
+
+def _apply(changes: _Changes, params: dict[str, t.Any], owner: tuple[int, int]) -> None:
+    """Remove versions, make the directories, and install the programs."""
+    for path in changes.removed:
+        installed.remove(path)
+    for directory in changes.directories:
+        if directory == params["config_dir"]:
+            keep(directory, owner)
+        else:
+            give(directory, owner, params["directories"])
+    for program in changes.programs:
+        installed.install(Path(program["src"]), Path(program["dest"]))
+
+
+def _report(changes: _Changes, before: t.Sequence[Path], home: Path, executable: str) -> dict[str, t.Any]:
+    """Return the result of the module. ``before``: the versions that were installed at the start of the run."""
+    is_new = changes.entries is not None
+    left = [str(path) for path in before if path not in changes.removed]
+    after: dict[str, t.Any] = {
+        "versions": left,
+        "programs": [program["dest"] for program in changes.programs],
+        "directories": changes.directories,
     }
+    if is_new:
+        after.update(versions=[*left, str(home)], entries=changes.entries)
+    result = {
+        "changed": is_new or bool(changes.removed or changes.leftovers or changes.directories or changes.programs),
+        "removed": [str(path) for path in changes.removed],
+        "executable": str(home / executable),
+        "diff": {"before": {"versions": [*map(str, before)], "programs": [], "directories": []}, "after": after},
+    }
+    if changes.needs:
+        result["needs"] = changes.needs
+    return result
 
 
 def _is_there(params: dict[str, t.Any], home: Path, given: str | None) -> bool:
@@ -133,8 +174,10 @@ def _wrong_directories(params: dict[str, t.Any], owner: tuple[int, int]) -> list
 
 def _wrong_programs(params: dict[str, t.Any]) -> list[dict[str, str]]:
     """Those of the programs that are not there, are others, or cannot be executed by everybody."""
+    if params["state"] != "present":
+        return []
     wrong = []
-    for program in params["programs"] if params["state"] == "present" else []:
+    for program in params["programs"]:
         path = Path(program["dest"])
         if not path.is_absolute():
             raise DistributionError(f"programs has {program['dest']!r}", hint="Write absolute paths")

@@ -73,7 +73,8 @@ def refusals(
     ``whole``: a majority is not enough, as the machine will be away for long: no other node may be away.
     """
     case = Case(history, stop, sizes)
-    asked = CONDITIONS if any(_votes(node) for node in case.stopped) or not case.stopped else OF_REPLICAS
+    stops_voter = any(_votes(node) for node in case.stopped) or not case.stopped
+    asked = CONDITIONS if stops_voter else REPLICA_CONDITIONS
     found = [problem for condition in asked for problem in condition(case)]
     return found or ([*_no_other_is_away(case)] if whole else [])
 
@@ -251,6 +252,7 @@ def _nothing_has_just_changed(case: Case) -> t.Iterator[Problem]:
 
 
 def _no_other_is_away(case: Case) -> t.Iterator[Problem]:
+    """Refuse while another node is away. Only ``whole`` asks for this, so it is not in CONDITIONS."""
     there = [*case.cluster.in_sync, *filter(_is_replica, case.cluster.nodes), *case.stopped]
     away = [node.name for node in case.cluster.asked if node not in there]
     if away:
@@ -273,7 +275,7 @@ CONDITIONS: tuple[t.Callable[[Case], t.Iterator[Problem]], ...] = (
 )
 
 # A read-only replica has no vote, so without it nothing is lost that is not lost already.
-OF_REPLICAS = CONDITIONS[:2]
+REPLICA_CONDITIONS = (_its_nodes_are_known, _its_nodes_belong_to_no_other_cluster)
 
 _REPAIR = "Restore the quorum first; playbook eventstore.cluster.status shows the problems"
 _WAIT = (
@@ -292,7 +294,7 @@ def _down(case: Case) -> str:
 __all__ = [
     "CONDITIONS",
     "NOT_SETTLED",
-    "OF_REPLICAS",
+    "REPLICA_CONDITIONS",
     "Case",
     "Stop",
     "fingerprint",

@@ -23,6 +23,13 @@ EMPTY = "start-empty"
 HasData = t.Mapping[str, t.Optional[bool]]
 
 
+class KnownData(t.NamedTuple):
+    """The data of each node by its name: the identity of its database, whether it has any, or None if not known."""
+
+    own: dict[str, t.Any]
+    others: dict[str, t.Any]
+
+
 def surplus(policy: StopPolicy, own: t.AbstractSet[Endpoint], cluster_size: int, before: int = 0) -> str:
     """Why a voting node must not start next to those that run; empty if it may, or if the operator says so.
 
@@ -35,15 +42,16 @@ def surplus(policy: StopPolicy, own: t.AbstractSet[Endpoint], cluster_size: int,
     return f"{problem.text}. {problem.hint}" if problem else ""
 
 
-def known_data(policy: StopPolicy, stop: conditions.Stop) -> tuple[dict[str, t.Any], dict[str, t.Any]]:
+def known_data(policy: StopPolicy, stop: conditions.Stop) -> KnownData:
     """What is known of the data of these nodes, and of all others: which database, whether any, or None."""
     own = {address for addresses in stop.nodes for address in addresses}
-    found: tuple[dict[str, t.Any], dict[str, t.Any]] = ({}, {})
+    known = KnownData(own={}, others={})
     for target in policy.targets:
         if target.kind != view.MANAGER:
             name = target.name or str(target.address)
-            found[not own & {target.address, target.internal}][name] = policy.data.get(name)
-    return found
+            side = known.own if own & {target.address, target.internal} else known.others
+            side[name] = policy.data.get(name)
+    return known
 
 
 def other_database(policy: StopPolicy, stop: conditions.Stop, database: str) -> Problem | None:
@@ -130,6 +138,7 @@ def refuse_empty(empty: t.Sequence[str], has_data: HasData, cluster: str) -> Pro
 __all__ = [
     "EMPTY",
     "HasData",
+    "KnownData",
     "known_data",
     "other_database",
     "refuse_empty",

@@ -96,7 +96,8 @@ class Asked(Permission):
         self._policy, self._stop = policy, stop
         self._where = f"{stop.service} of {policy.name}"
         self._size = max(policy.size, stop.cluster_size or 0, 1)
-        self._rest_s, self._wait_s = (max(policy.settle_s, REST_S), policy.wait_s) if waits else (0.0, 0.0)
+        self._rest_s = max(policy.settle_s, REST_S) if waits else 0.0
+        self._wait_s = policy.wait_s if waits else 0.0
         self._seconds = min(MAX_S, hold_s + self._rest_s + self._wait_s + LEASE_S)
         own = [address for addresses in stop.nodes for address in addresses]
         self._watch, self._claim = Watch(own), Claim(own)
