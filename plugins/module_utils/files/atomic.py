@@ -17,7 +17,7 @@ if t.TYPE_CHECKING:
 
 
 def read_text(path: str) -> str | None:
-    """The text of ``path`` with its line ends as they are; None if there is no such file."""
+    """Return the text of ``path`` with its line ends as they are; None if there is no such file."""
     try:
         if os.path.exists(path) and not os.path.isfile(path):
             kind = "a directory" if os.path.isdir(path) else "something other than a regular file"
@@ -49,7 +49,7 @@ def write(path: AnyPath, content: bytes, *, mode: int, owner: tuple[int, int] = 
 def staged(
     path: AnyPath, content: bytes, *, mode: int = 0o600, owner: tuple[int, int] = (-1, -1), durable: bool = True
 ) -> t.Iterator[str]:
-    """A file with this content next to ``path``, to be renamed to it; removed at the end where it is still there."""
+    """Yield a temporary file with this content next to ``path``; remove it at the end unless it was renamed."""
     directory, name = os.path.split(os.path.abspath(path))
     temporary = os.path.join(directory, f".{name}.{os.getpid()}.new")
     _remove(temporary)

@@ -27,7 +27,7 @@ _READ = os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC
 
 
 class Others(t.NamedTuple):
-    """Who is not trusted: everybody but root and the user of this process, or only the ``account`` of a service.
+    """The untrusted users: everybody but root and the user of this process, or only the ``account`` of a service.
 
     ``groups`` are those of that account. An account of -1 is ours, and no one is distrusted.
     """
@@ -37,17 +37,17 @@ class Others(t.NamedTuple):
 
     @classmethod
     def of(cls, uid: int, gid: int) -> Others:
-        """The account that services run under."""
+        """Return the account that services run under."""
         if os.geteuid() != 0 or uid in (-1, 0):
             return cls(-1)
         gids = {gid}
         with contextlib.suppress(KeyError):
             user = pwd.getpwuid(uid)
-            gids.update((user.pw_gid, *(each.gr_gid for each in grp.getgrall() if user.pw_name in each.gr_mem)))
+            gids.update((user.pw_gid, *(group.gr_gid for group in grp.getgrall() if user.pw_name in group.gr_mem)))
         return cls(uid, frozenset(gids))
 
     def may_replace_in(self, status: os.stat_result) -> bool:
-        """Whether one of them can put something else in the place of what lies in this directory."""
+        """Tell whether one of them can put something else in the place of what lies in this directory."""
         if self.account == -1:
             return False
         if self.may_have_made(status) if self.account is None else status.st_uid == self.account:
@@ -72,12 +72,15 @@ class _Walk:
         self.at = os.open("/", _STEP)
 
     def go(self, *, make: int | None) -> bool:
-        """Whether the directory is there, and ``at`` its descriptor; ``make``: the mode of a new one."""
+        """Walk to the directory, so that ``at`` is its descriptor; False if it is missing.
+
+        ``make``: the mode of a new one.
+        """
         while self._todo:
             self._is_safe = self._is_safe and not self._untrusted.may_replace_in(os.fstat(self.at))
             name = self._todo.pop()
             if name == ".." and not self._is_safe:
-                raise _refused(self._path, "a link on the way leads upwards from where another account can write")
+                raise _make_refusal(self._path, "a link on the way leads upwards from where another account can write")
             try:
                 self._step(name)
             except FileNotFoundError:
@@ -104,10 +107,10 @@ class _Walk:
         if not stat.S_ISLNK(status.st_mode):
             raise ServiceError("exists, but is not a directory", where=self._path, hint="Move it away")
         if self._untrusted.may_have_made(status) or not self._is_safe:
-            raise _refused(self._path, f"{name} is a link that another account could have created")
+            raise _make_refusal(self._path, f"{name} is a link that another account could have created")
         self._links += 1
         if self._links > MAX_LINKS:
-            raise _refused(self._path, f"more than {MAX_LINKS} links lead to it")
+            raise _make_refusal(self._path, f"more than {MAX_LINKS} links lead to it")
         target = os.readlink(name, dir_fd=self.at)
         if target.startswith("/"):
             os.close(self.at)
@@ -117,7 +120,7 @@ class _Walk:
 
 @contextlib.contextmanager
 def opened(path: str, untrusted: Others, *, make: int | None = None) -> t.Iterator[int | None]:
-    """A descriptor of the directory; None if it is not there. ``make``: make it with this mode, its parents 0755."""
+    """Yield a descriptor of the directory; None if it is missing. ``make``: make it with this mode, parents 0755."""
     walk = _Walk(path, untrusted)
     try:
         if not walk.go(make=make):
@@ -133,9 +136,9 @@ def opened(path: str, untrusted: Others, *, make: int | None = None) -> t.Iterat
 
 
 def is_given(path: str, owner: tuple[int, int], known: t.Collection[str]) -> bool:
-    """Whether the directory is there and the owner's; ServiceError if it may not become so.
+    """Tell whether the directory exists and belongs to the owner; raise ServiceError if it must not be given away.
 
-    It may not where another's things lie in it. ``known``: directories that lie in each other and are given one by one.
+    It must not if it holds another user's files. ``known``: nested directories, which are given one by one.
     """
     with opened(path, Others.of(*owner)) as descriptor:
         if descriptor is None:
@@ -155,7 +158,7 @@ def give(path: str, owner: tuple[int, int], known: t.Collection[str]) -> None:
 
 
 def is_kept(path: str, owner: tuple[int, int]) -> bool:
-    """Whether the directory is there, and the services' account can read it and not write to it."""
+    """Tell whether the directory is there, and the services' account can read it and not write to it."""
     with opened(path, Others.of(*owner)) as descriptor:
         return descriptor is not None and _is_kept(os.fstat(descriptor), owner)
 
@@ -197,12 +200,12 @@ def _refuse_foreign(descriptor: int, path: str, uid: int, known: t.Collection[st
             )
 
 
-def _refused(path: str, problem: str) -> ServiceError:
+def _make_refusal(path: str, problem: str) -> ServiceError:
     return ServiceError(
         problem,
         where=path,
-        hint="Nothing was done. Give the directory that it leads to, or remove it. A link of root's is followed where"
-        " only root can write",
+        hint="Nothing was done. Set the path to the link's target, or remove the link. A link of root's is followed"
+        " where only root can write",
     )
 
 

@@ -31,7 +31,7 @@ SHOWN_NAMES = 5
 
 
 class Survey(t.NamedTuple):
-    """What a directory holds, by paths in it: ``known`` files of a database, and the ``foreign`` rest."""
+    """The content of a directory, by relative paths: the ``known`` files of a database, and the ``foreign`` rest."""
 
     known: list[str]
     foreign: list[str]

@@ -17,27 +17,27 @@ MAX_BYTES = 1024 * 1024
 
 
 def unfinished(path: str) -> list[str]:
-    """The set that ``path`` is in, where a run has not come to its end: its files may be of two runs."""
-    noted = _read(_directory(path))
+    """Return the set that ``path`` belongs to, if a run did not finish it: its files may be of two runs."""
+    noted = _read(_find_directory(path))
     return noted if path in noted else []
 
 
 def begin(paths: t.Collection[str]) -> None:
     """Note a set on the disk, before the first of its files is replaced."""
-    for directory in sorted(set(map(_directory, paths))):
+    for directory in sorted(set(map(_find_directory, paths))):
         _write(directory, {*_read(directory), *paths})
 
 
 def end(paths: t.Collection[str]) -> None:
     """Remove the note, as all files are as planned."""
-    for directory in sorted(set(map(_directory, paths))):
+    for directory in sorted(set(map(_find_directory, paths))):
         noted = _read(directory)
         if noted:
             _write(directory, set(noted) - set(paths))
         atomic.clear(os.path.join(directory, NAME))
 
 
-def _directory(path: str) -> str:
+def _find_directory(path: str) -> str:
     return os.path.dirname(os.path.realpath(path))
 
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""The way to a file: root follows no link on it that another user made."""
+"""Checks the path to a file: root follows no link on it that another user made."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ MAX_LINKS = 40
 
 
 def refuse_planted_links(path: str) -> None:
-    """For root: ConfigError where the way to a file leads over a link that another user made."""
+    """Raise ConfigError if this is root and the path leads over a link that another user made."""
     if os.geteuid() != 0:
         return
     todo, at = steps(os.path.abspath(path)), "/"
@@ -34,7 +34,7 @@ def refuse_planted_links(path: str) -> None:
 
 
 def steps(path: str) -> list[str]:
-    """The names on the way, the last one first."""
+    """Return the names on the way, the last one first."""
     return [name for name in reversed(path.split("/")) if name not in ("", ".")]
 
 

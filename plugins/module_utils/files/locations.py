@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Where a directory really is. The text of a path does not tell: links and mounts give one directory many names."""
+"""Finds where a directory really is. A path does not tell: links and mounts give one directory many names."""
 
 from __future__ import annotations
 

@@ -36,7 +36,7 @@ def write_text(module: AnsibleModule, path: str, text: str, *, backup: bool) -> 
 
 
 def current(module: AnsibleModule, path: str, check: t.Callable[[str | None], object]) -> tuple[str | None, bool]:
-    """The text of the file, and whether it is damaged and may be replaced; the error of ``check`` if it may not."""
+    """Read a file, and tell whether it is damaged and may be replaced; if it may not, raise the error of ``check``."""
     refuse_planted_links(path)
     try:
         text = atomic.read_text(path)
@@ -56,41 +56,41 @@ def replace(module: AnsibleModule, files: t.Sequence[Desired]) -> list[dict[str,
 
     They are replaced one after the other. A run that is killed in between leaves a journal, and the next ends its work.
     """
-    for each in files:
-        directory = os.path.dirname(each.path)
+    for file in files:
+        directory = os.path.dirname(file.path)
         if not module.check_mode and not os.path.isdir(directory or "."):
             raise ConfigError(
                 f"the directory {directory} is missing",
-                where=each.path,
+                where=file.path,
                 hint="Nothing was written. Create the directory first",
             )
     if not files:
         return []
-    paths, changes = [each.path for each in files], [each.path for each in files if each.result["changed"]]
-    killed = sorted({path for each in files for path in journal.unfinished(each.path)})
+    paths, changes = [file.path for file in files], [file.path for file in files if file.result["changed"]]
+    killed = sorted({path for file in files for path in journal.unfinished(file.path)})
     if killed:
         module.warn(f"A run was killed, or failed, while it wrote {', '.join(killed)}: these files may not match")
     if module.check_mode:
-        results = [_replace(module, each) for each in files]
+        results = [_replace(module, file) for file in files]
     else:
-        with _os_errors(paths[0]):
+        with _translate_os_errors(paths[0]):
             journal.begin(changes if len(changes) > 1 else [])
-        results = [_replace(module, each) for each in files]
+        results = [_replace(module, file) for file in files]
         _clear(paths)
     results[0]["changed"] = results[0]["changed"] or any(path in killed for path in paths)
     return results
 
 
 def _clear(paths: t.Sequence[str]) -> None:
-    """All files are as planned: forget a run that was killed, and what it left."""
-    with _os_errors(paths[0]):
+    """Remove the journal and the temporary files of a killed run, now that all files are as planned."""
+    with _translate_os_errors(paths[0]):
         journal.end(paths)
         for path in map(os.path.realpath, paths):
             atomic.clear(path)
 
 
 @contextlib.contextmanager
-def _os_errors(path: str) -> t.Iterator[None]:
+def _translate_os_errors(path: str) -> t.Iterator[None]:
     try:
         yield
     except OSError as error:
@@ -116,7 +116,7 @@ def _replace(module: AnsibleModule, file: Desired) -> dict[str, t.Any]:
     elif wanted["mode"] is None and is_new:
         wanted["mode"] = "0644"
     if file.has_secret and wanted["group"] is None:
-        wanted["group"] = _group_of_readers(file.path)
+        wanted["group"] = _choose_reader_group(file.path)
     attributes: dict[str, t.Any] = {}
     result["changed"] = module.set_fs_attributes_if_different(wanted, result["changed"], diff=attributes)
     if module._diff:
@@ -127,8 +127,8 @@ def _replace(module: AnsibleModule, file: Desired) -> dict[str, t.Any]:
     return result
 
 
-def _group_of_readers(path: str) -> str | None:
-    """The group of the directory, for a file of root's: without others' rights the services could not read it."""
+def _choose_reader_group(path: str) -> str | None:
+    """Return the directory's group for a file of root's: the services need it once others lose permission."""
     directory = os.path.dirname(os.path.realpath(path))
     if os.geteuid() != 0 or not os.path.isdir(directory) or (os.path.exists(path) and os.stat(path).st_gid != 0):
         return None
@@ -149,12 +149,12 @@ def remove(module: AnsibleModule, path: str) -> dict[str, t.Any]:
 
 
 def removed(path: str, *, changed: bool) -> dict[str, t.Any]:
-    """The result of a task that removes a file."""
+    """Return the result of a task that removes a file."""
     return {"changed": changed, "path": path, "diff": [{"before": f"{path}\n" if changed else "", "after": ""}]}
 
 
 def left_alone(error: EventStoreError) -> EventStoreError:
-    """The error for a file that is damaged and may not be replaced."""
+    """Return the error for a file that is damaged and may not be replaced."""
     return type(error)(
         error.problem,
         where=error.where,

@@ -31,9 +31,9 @@ class Directory(t.NamedTuple):
 def look(paths: t.Sequence[str]) -> list[Directory]:
     """Find the directories that are there, the inner ones first; DistributionError if one cannot be removed."""
     mounted = locations.read_mount_points()
-    found = list(filter(None, (_look(path, mounted) for path in paths)))
-    ours = {directory.real for directory in found} | {f"{directory.real}/{INDEX}" for directory in found}
-    for directory in found:
+    directories = list(filter(None, (_look(path, mounted) for path in paths)))
+    ours = {directory.real for directory in directories} | {f"{directory.real}/{INDEX}" for directory in directories}
+    for directory in directories:
         foreign = sorted(mount for mount in mounted - ours if mount.startswith(f"{directory.real}/"))
         if foreign:
             raise DistributionError(
@@ -41,7 +41,10 @@ def look(paths: t.Sequence[str]) -> list[Directory]:
                 where=directory.path,
                 hint="Nothing was removed. Unmount it first, so that its content is not removed",
             )
-    return sorted({directory.real: directory for directory in found}.values(), key=lambda found: -len(found.real))
+    return sorted(
+        {directory.real: directory for directory in directories}.values(),
+        key=lambda directories: -len(directories.real),
+    )
 
 
 def remove(directory: Directory) -> None:

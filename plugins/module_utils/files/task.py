@@ -46,13 +46,14 @@ RULES: dict[str, t.Any] = {
 
 
 def run(module: t.Any, place: t.Any = posix) -> dict[str, t.Any]:
-    """``place``: the functions for the files of the host."""
+    """Do the task of es_config, and return its result. ``place``: the functions for the files of the host."""
     params = module.params
     if params["state"] == "absent":
         return dict(place.remove(module, params["path"]))
     files = wanted.desire_all(params, functools.partial(place.current, module))
-    for warning in (warning for each in files for warning in each.warnings):
-        module.warn(warning)
+    for file in files:
+        for warning in file.warnings:
+            module.warn(warning)
     return wanted.merged(params, place.replace(module, files))
 
 

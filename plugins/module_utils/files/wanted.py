@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""What a task makes of configuration files and of a watchdog file; modules and action plugins share it."""
+"""Computes the configuration files and the watchdog file that a task asks for; modules and action plugins share it."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ DAMAGED = "# Not shown: the file is damaged.\n"
 
 @dataclass(frozen=True)
 class Desired:
-    """``text`` of the file, ``result`` of the task about it, ``warnings``; ``has_secret``: not for everybody to read.
+    """A file as the task wants it, and the task's ``result`` for it. ``has_secret``: not everybody may read it.
 
     ``before`` and ``after`` are the texts without secrets, for a diff; ``before`` is of the file ``instead_of``.
     """
@@ -56,56 +56,56 @@ Current = t.Callable[[str, t.Callable[[t.Optional[str]], object]], tuple[t.Optio
 
 
 def desire_all(params: Params, current: Current) -> list[Desired]:
-    """All files of a task of es_config, none of which may be written if this raises.
+    """Return all files of a task of es_config, none of which may be written if this raises.
 
     ``current(path, check)``: the text that is there, and whether it is damaged and may be replaced.
     """
-    found: list[Desired] = []
-    for each in each_file(params):
-        path = each["path"]
-        keyed = option_set(each["kind"], each["version"]).keyed
+    files: list[Desired] = []
+    for file_params in each_file(params):
+        path = file_params["path"]
+        keyed = option_set(file_params["kind"], file_params["version"]).keyed
         before, damaged = current(path, functools.partial(_refuse_damaged, where=path, keyed=keyed))
-        found.append(desire(each, before, damaged=damaged))
-        in_use = path.removesuffix(f".{each['version']}")
+        files.append(desire(file_params, before, damaged=damaged))
+        in_use = path.removesuffix(f".{file_params['version']}")
         if before is None and not damaged and in_use != path:
-            found[-1] = _staged(found[-1], in_use, current)
-        if each.get("nodes") is not None:
-            listed = _watchdog_path(each, found[-1])
+            files[-1] = _diff_against(files[-1], in_use, current)
+        if file_params.get("nodes") is not None:
+            listed = _get_watchdog_path(file_params, files[-1])
             before, damaged = current(listed, functools.partial(refuse_damaged_watchdog, where=listed))
-            found.append(desire_watchdog(listed, each["nodes"], before, damaged=damaged))
-    paths = [each.path for each in found]
+            files.append(desire_watchdog(listed, file_params["nodes"], before, damaged=damaged))
+    paths = [file.path for file in files]
     for path in paths:
         if paths.count(path) > 1:
             raise ConfigError(
                 "two files have this path", where=path, hint="Nothing was written. Set a different path for each"
             )
-    return found
+    return files
 
 
 def merged(params: Params, results: t.Sequence[dict[str, t.Any]]) -> dict[str, t.Any]:
-    """The result of a task of es_config, from that of each file."""
+    """Return the result of a task of es_config, from that of each file."""
     if params.get("files") is None:
         return results[0]
     return {
-        "changed": any(each["changed"] for each in results),
-        "files": [{name: value for name, value in each.items() if name != "diff"} for each in results],
-        "diff": [difference for each in results for difference in each.get("diff", ())],
+        "changed": any(result["changed"] for result in results),
+        "files": [{name: value for name, value in result.items() if name != "diff"} for result in results],
+        "diff": [difference for result in results for difference in result.get("diff", ())],
     }
 
 
 def each_file(params: Params) -> list[dict[str, t.Any]]:
-    """The options of the task for each of its files."""
+    """Return the options of the task for each of its files."""
     files = params.get("files")
-    return [dict(params)] if files is None else [{**params, **each} for each in files]
+    return [dict(params)] if files is None else [{**params, **file} for file in files]
 
 
-def _staged(file: Desired, in_use: str, current: Current) -> Desired:
-    """A new file for another version, which is shown against the one that it is going to replace."""
+def _diff_against(file: Desired, in_use: str, current: Current) -> Desired:
+    """Let the diff of a new file for another version show the file that it is going to replace."""
     text, _damaged = current(in_use, lambda _text: None)
     return replace(file, before=document.mask(text), instead_of=in_use) if text else file
 
 
-def _watchdog_path(params: Params, file: Desired) -> str:
+def _get_watchdog_path(params: Params, file: Desired) -> str:
     path = file.result["effective"].get("WatchdogConfig", {}).get("value")
     if not path:
         raise ConfigError(
@@ -119,7 +119,7 @@ def _watchdog_path(params: Params, file: Desired) -> str:
 def desire_watchdog(
     path: str, nodes: t.Iterable[t.Sequence[object]], before: str | None, *, damaged: bool = False
 ) -> Desired:
-    """The watchdog file for ``nodes``; WatchdogError for what it cannot express."""
+    """Return the watchdog file for ``nodes``; WatchdogError for what it cannot express."""
     text = commands.wanted(nodes)
     listed = [list(entry.arguments) for entry in watchdog.parse(text)]
     return Desired(
@@ -132,7 +132,7 @@ def desire_watchdog(
 
 
 def desire(params: Params, before: str | None, *, damaged: bool = False) -> Desired:
-    """The file as the task wants it, from the text that is there; ConfigError for what a server would misread.
+    """Compute the wanted file from its current text; raise ConfigError for what a server would misread.
 
     ``damaged``: there is a file, and it may be replaced without having been understood.
     """
@@ -144,11 +144,11 @@ def desire(params: Params, before: str | None, *, damaged: bool = False) -> Desi
         there = document.read_written(before or "", where=path, keyed=options.keyed).items
         names = [*checked.unknown, *(item.key for item in there)]
         options = options.extended(name for name in names if not options.find(name))
-    text = _new_text(params, options, before, checked.values)
-    effective = _effective(params, options, text)
+    text = _render(params, options, before, checked.values)
+    effective = _compute_effective(params, options, text)
     warnings += [*(f"{path}: {text}" for text in doubts(effective)), *effective.ignored]
     shown = {
-        name: {"value": _shown(setting, values.plain(setting.value)), "source": setting.source}
+        name: {"value": _mask(setting, values.plain(setting.value)), "source": setting.source}
         for name, setting in effective.items()
     }
     result: dict[str, t.Any] = {
@@ -156,7 +156,7 @@ def desire(params: Params, before: str | None, *, damaged: bool = False) -> Desi
         "path": path,
         "effective": shown,
         "shadowed": {
-            name: {"in_file": _shown(setting, raw), **shown[name]}
+            name: {"in_file": _mask(setting, raw), **shown[name]}
             for name, setting in effective.items()
             for raw in [raw for source, raw in setting.hides if source in layers.FILES][:1]
             if setting.source not in layers.FILES and name != "Config"
@@ -175,16 +175,16 @@ def desire(params: Params, before: str | None, *, damaged: bool = False) -> Desi
 
 
 def _refuse_damaged(text: str | None, *, where: str, keyed: bool) -> None:
-    """ConfigError if the server could not read the file."""
+    """Raise ConfigError if the server could not read the file."""
     document.read_written(text or "", where=where, keyed=keyed)
 
 
 def refuse_damaged_watchdog(text: str | None, *, where: str) -> None:
-    """WatchdogError if a line cannot be understood for certain."""
+    """Raise WatchdogError if a line cannot be understood for certain."""
     watchdog.parse(text or "", where=where)
 
 
-def _new_text(params: Params, options: OptionSet, before: str | None, wanted: dict[str, values.Value]) -> str:
+def _render(params: Params, options: OptionSet, before: str | None, wanted: dict[str, values.Value]) -> str:
     whole = params["exclusive"] or before is None
     if not wanted and not options.keyed and (whole or document.is_blank(before or "")):
         raise ConfigError(
@@ -197,7 +197,7 @@ def _new_text(params: Params, options: OptionSet, before: str | None, wanted: di
     return writing.edit(before, wanted, options=options, where=params["path"])
 
 
-def _effective(params: Params, options: OptionSet, text: str) -> layers.Effective:
+def _compute_effective(params: Params, options: OptionSet, text: str) -> layers.Effective:
     environment = {name: str(value) for name, value in params["environment"].items()}
     chosen = layers.config_file(options, params["arguments"], environment)
     if chosen is not None and chosen != params["path"]:
@@ -217,7 +217,7 @@ def _effective(params: Params, options: OptionSet, text: str) -> layers.Effectiv
     )
 
 
-def _shown(setting: layers.Setting, value: object) -> object:
+def _mask(setting: layers.Setting, value: object) -> object:
     return document.MASK if setting.option.secret and value else value
 
 

@@ -18,7 +18,7 @@ _PROTECTED = ("/home/", "/root", "/run/user/")  # by ProtectHome= of systemd
 
 
 def user_name(uid: int) -> str:
-    """The account of a uid, or the number as text."""
+    """Return the account of a uid, or the number as text."""
     try:
         return pwd.getpwuid(uid).pw_name
     except KeyError:
@@ -26,7 +26,7 @@ def user_name(uid: int) -> str:
 
 
 def group_name(gid: int) -> str:
-    """The group of a gid, or the number as text."""
+    """Return the group of a gid, or the number as text."""
     try:
         return grp.getgrgid(gid).gr_name
     except KeyError:
@@ -34,7 +34,7 @@ def group_name(gid: int) -> str:
 
 
 def own() -> pwd.struct_passwd:
-    """The account of this process; without one what the process itself knows stands for it."""
+    """Return the account of this process; if it has none, make one up from its uid, gid and HOME."""
     uid = os.geteuid()
     try:
         return pwd.getpwuid(uid)
@@ -44,7 +44,7 @@ def own() -> pwd.struct_passwd:
 
 
 def open_home(user: str | None) -> str:
-    """The account's home, if it is the account's own directory and a sandboxed service can write there; or empty."""
+    """Return the account's home if the account owns it and a sandboxed service can write there; else ""."""
     with contextlib.suppress(KeyError, OSError):
         account = pwd.getpwnam(user) if user else own()
         is_hidden = account.pw_dir.startswith(_PROTECTED)
@@ -53,17 +53,17 @@ def open_home(user: str | None) -> str:
 
 
 def numbers(user: str | None, group: str | None, *, check_mode: bool) -> tuple[int, int]:
-    """Those of a user and a group, by default the user's own group; -1 where none is given."""
+    """Return the uid and gid of a user and a group, by default the user's own group; -1 where none is given."""
     if user and not group:
         with contextlib.suppress(KeyError):  # a number, or it is still to be made
             group = str(pwd.getpwnam(user).pw_gid)
     return (
-        _number("owner", user, lambda name: pwd.getpwnam(name).pw_uid, check_mode),
-        _number("group", group, lambda name: grp.getgrnam(name).gr_gid, check_mode),
+        _look_up_id("owner", user, lambda name: pwd.getpwnam(name).pw_uid, check_mode),
+        _look_up_id("group", group, lambda name: grp.getgrnam(name).gr_gid, check_mode),
     )
 
 
-def _number(option: str, name: str | None, look_up: t.Callable[[str], int], check_mode: bool) -> int:
+def _look_up_id(option: str, name: str | None, look_up: t.Callable[[str], int], check_mode: bool) -> int:
     if not name:
         return -1
     if name.isascii() and name.isdigit():

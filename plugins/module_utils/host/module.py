@@ -25,7 +25,7 @@ class DiscreetModule(AnsibleModule):
     """
 
     def secrets(self) -> set[str]:
-        """The values that are masked wherever they turn up."""
+        """Return the values that are masked wherever they turn up."""
         return secret.given(self.params)
 
     def hide(self, values: t.Iterable[str]) -> None:

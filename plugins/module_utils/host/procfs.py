@@ -27,18 +27,18 @@ LISTEN, OPEN = (b"0A",), (b"01", b"03", b"04", b"05")
 
 
 def start_time(pid: int) -> int | None:
-    """Clock ticks from the machine's boot to the start of the process; None if it does not run (or is a zombie)."""
+    """Return the clock ticks from the boot to the start of a process; None if it does not run, or is a zombie."""
     fields = _stat(pid)
     return int(fields[19]) if fields else None
 
 
 def is_running(pid: int, started: int) -> bool:
-    """Whether the very process that began at ``started`` still runs."""
+    """Tell whether the very process that began at ``started`` still runs."""
     return start_time(pid) == started
 
 
 def started_at(pid: int) -> float | None:
-    """Unix time of the start of the process, to a clock tick; None if it does not run."""
+    """Return the Unix time of the start of a process, to a clock tick; None if it does not run."""
     ticks = start_time(pid)
     if ticks is None:
         return None
@@ -47,7 +47,7 @@ def started_at(pid: int) -> float | None:
 
 
 def is_later(path: Path, started: float) -> bool:
-    """Whether a file was written after that time; one from before the same clock tick counts as not."""
+    """Tell whether a file was written after that time; one from before the same clock tick counts as not."""
     try:
         return path.stat().st_mtime > started + 1 / os.sysconf("SC_CLK_TCK")
     except OSError:
@@ -55,28 +55,28 @@ def is_later(path: Path, started: float) -> bool:
 
 
 def parent(pid: int) -> int | None:
-    """The pid of the parent; None if the process does not run."""
+    """Return the pid of the parent; None if the process does not run."""
     fields = _stat(pid)
     return int(fields[1]) if fields else None
 
 
 def command_line(pid: int) -> list[str]:
-    """The arguments of a process, the program first; empty if it does not run."""
-    return _strings(pid, "cmdline")
+    """Return the arguments of a process, the program first; empty if it does not run."""
+    return _read_strings(pid, "cmdline")
 
 
 def shown(pid: int) -> list[str]:
-    """The command line as a message may have it, without secrets."""
+    """Return the command line as a message may have it, without secrets."""
     return concealed(command_line(pid))
 
 
 def environment(pid: int) -> dict[str, str]:
-    """The environment with which the process began; empty if it does not run or may not be seen."""
-    return dict(item.split("=", 1) for item in _strings(pid, "environ") if "=" in item)
+    """Return the environment with which the process began; empty if it does not run or may not be seen."""
+    return dict(item.split("=", 1) for item in _read_strings(pid, "environ") if "=" in item)
 
 
 def is_visible(pid: int) -> bool:
-    """Whether its environment and sockets can be seen: it takes the same user, or root with CAP_SYS_PTRACE."""
+    """Tell whether environment and sockets of a process can be seen: by its user, or root with CAP_SYS_PTRACE."""
     try:
         _read(pid, "environ")
     except OSError:
@@ -85,17 +85,17 @@ def is_visible(pid: int) -> bool:
 
 
 def program(pid: int) -> str:
-    """The program file that the process runs, of a script its interpreter; empty if it may not be seen."""
-    return _link(pid, "exe")
+    """Return the program file that the process runs, of a script its interpreter; empty if it may not be seen."""
+    return _read_link(pid, "exe")
 
 
 def directory(pid: int) -> str:
-    """The working directory; empty if it may not be seen."""
-    return _link(pid, "cwd")
+    """Return the working directory; empty if it may not be seen."""
+    return _read_link(pid, "cwd")
 
 
 def ignores(pid: int, number: int) -> bool:
-    """Whether the process ignores a signal; one that it was started with ignored can stay so, as with nohup."""
+    """Tell whether the process ignores a signal; one that it was started with ignored can stay so, as with nohup."""
     with contextlib.suppress(OSError, StopIteration):
         lines = (PROC / str(pid) / "status").read_text().splitlines()
         mask = next(line for line in lines if line.startswith("SigIgn:")).split()[1]
@@ -104,12 +104,12 @@ def ignores(pid: int, number: int) -> bool:
 
 
 def is_of_container(pid: int) -> bool:
-    """Whether it has its own pids, so that its files are others of the same names; no, where that is not seen."""
-    return _link(pid, "ns/pid") not in ("", _link(os.getpid(), "ns/pid"))
+    """Tell whether a process has another pid namespace, so that its paths mean other files; False if unseen."""
+    return _read_link(pid, "ns/pid") not in ("", _read_link(os.getpid(), "ns/pid"))
 
 
 def ancestors(pid: int) -> list[int]:
-    """Parent, grandparent and so on; without the first process of all."""
+    """Return parent, grandparent and so on, without pid 1."""
     found: list[int] = []
     above = parent(pid)
     while above is not None and above > 1:
@@ -119,7 +119,7 @@ def ancestors(pid: int) -> list[int]:
 
 
 def unit(pid: int) -> str:
-    """The service of systemd to which the process belongs, such as ``es-cluster1.service``; empty if to none."""
+    """Return the systemd service of a process, such as ``es-cluster1.service``; empty if it has none."""
     try:
         lines = (PROC / str(pid) / "cgroup").read_text().splitlines()
     except OSError:
@@ -131,16 +131,16 @@ def unit(pid: int) -> str:
 
 
 def all_pids() -> t.Iterator[int]:
-    """The pids of all processes that can be seen."""
+    """Return the pids of all processes that can be seen."""
     try:
         names = os.listdir(PROC)
     except OSError as error:
-        raise _unreadable(error) from None
+        raise _explain_unreadable(error) from None
     yield from (int(name) for name in names if name.isdigit())
 
 
 def descendants(pids: t.Iterable[int]) -> list[int]:
-    """The running children of processes, theirs and so on. Orphans are not found: their parent is another."""
+    """Return the running children of processes, theirs and so on. Orphans are not found: their parent is another."""
     children: dict[int, list[int]] = {}
     for other in all_pids():
         above = parent(other)
@@ -156,7 +156,7 @@ def descendants(pids: t.Iterable[int]) -> list[int]:
 
 
 def writers(directory: str, pids: t.Iterable[int]) -> dict[int, list[str]]:
-    """Which of these processes have which files below a directory open to write, as far as that may be seen.
+    """Map each of these processes to the files below a directory that it has open for writing, if visible.
 
     A file is known by its inode: that of a container can have the path of another one here, or another path.
     """
@@ -164,7 +164,7 @@ def writers(directory: str, pids: t.Iterable[int]) -> dict[int, list[str]]:
     for folder, _folders, files in os.walk(os.path.realpath(directory)):
         for path in (os.path.join(folder, name) for name in files):
             with contextlib.suppress(OSError):  # a chunk that was replaced in the meantime
-                names[_inode(path)] = path
+                names[_read_inode(path)] = path
     if not names:
         return {}
     found: dict[int, set[str]] = {}
@@ -188,18 +188,21 @@ def open_files(pid: int, inodes: t.Container[tuple[int, int]]) -> t.Iterator[Ope
     for descriptor, target in descriptors(pid):
         if target.startswith("/") and not target.startswith(("/dev/pts/", "/proc/")):
             with contextlib.suppress(OSError):  # closed by then
-                inode = _inode(f"{PROC}/{pid}/fd/{descriptor}")
+                inode = _read_inode(f"{PROC}/{pid}/fd/{descriptor}")
                 if inode in inodes:
                     yield OpenFile(inode, target, _writes(pid, descriptor))
 
 
-def _inode(path: str) -> tuple[int, int]:
+def _read_inode(path: str) -> tuple[int, int]:
     status = os.stat(path)
     return status.st_dev, status.st_ino
 
 
 def _writes(pid: int, descriptor: str) -> bool:
-    """A backup reads; proc(5), fdinfo: flags, in octal digits, with the two lowest bits 0 for O_RDONLY."""
+    """Tell whether a descriptor is open for writing.
+
+    proc(5), fdinfo: the two lowest bits of flags are 0 for O_RDONLY.
+    """
     try:
         lines = (PROC / str(pid) / "fdinfo" / descriptor).read_text().splitlines()
     except OSError:
@@ -209,20 +212,22 @@ def _writes(pid: int, descriptor: str) -> bool:
 
 
 def group(leader: int) -> list[int]:
-    """The running processes of a process group, whether or not its leader still runs."""
+    """Return the running processes of a process group, whether or not its leader still runs."""
     found = ((pid, _stat(pid)) for pid in all_pids())
     return sorted(pid for pid, fields in found if fields and int(fields[2]) == leader)
 
 
 def find(argv: t.Sequence[str]) -> list[int]:
-    """The running processes with exactly this command line, as given or as the kernel rewrites it for a script."""
-    wanted = (list(argv), [*_interpreter(argv[0]), *argv])
+    """Find the running processes with exactly this command line, as given or as the kernel rewrites it for a script."""
+    wanted = (list(argv), [*_read_interpreter(argv[0]), *argv])
     return sorted(pid for pid in all_pids() if command_line(pid) in wanted and start_time(pid) is not None)
 
 
 def listening(pids: t.Iterable[int]) -> list[tuple[int, Endpoint]]:
-    """What each of these processes listens on, over TCP."""
-    sockets = {f"socket:[{inode.decode()}]": _address(here.decode()) for here, _there, inode in _tcp_table(LISTEN)}
+    """Return the TCP addresses on which each of these processes listens."""
+    sockets = {
+        f"socket:[{inode.decode()}]": _parse_address(here.decode()) for here, _there, inode in _read_tcp_table(LISTEN)
+    }
     return [
         (pid, at)
         for pid in pids
@@ -231,52 +236,54 @@ def listening(pids: t.Iterable[int]) -> list[tuple[int, Endpoint]]:
 
 
 def connections() -> list[tuple[Endpoint, Endpoint]]:
-    """(here, there) of all TCP connections that the other side keeps open, whichever process has this end."""
-    return [(_address(here.decode()), _address(there.decode())) for here, there, _inode in _tcp_table(OPEN)]
+    """Return (local, remote) of all TCP connections that the other side keeps open, of any process."""
+    return [
+        (_parse_address(here.decode()), _parse_address(there.decode())) for here, there, _inode in _read_tcp_table(OPEN)
+    ]
 
 
 def recent_connections() -> list[tuple[Endpoint, Endpoint]]:
     """Return the open connections, and those that this side has closed in the last minute (TIME_WAIT)."""
-    table = _tcp_table((*OPEN, b"06"))
-    return [(_address(here.decode()), _address(there.decode())) for here, there, _inode in table]
+    table = _read_tcp_table((*OPEN, b"06"))
+    return [(_parse_address(here.decode()), _parse_address(there.decode())) for here, there, _inode in table]
 
 
 def overlap(one: Endpoint, other: Endpoint) -> bool:
-    """Whether two sockets cannot listen on both, or one answers for the other: same port, same or any address."""
+    """Tell whether two addresses collide: they have the same port, and the same IP address or a wildcard."""
     return one.port == other.port and (one.host == other.host or one.host in ANY_IP or other.host in ANY_IP)
 
 
 def holder(endpoint: Endpoint) -> int | None:
-    """The process that listens there; None if none does, or if it may not be seen."""
+    """Return the process that listens there; None if none does, or if it may not be seen."""
     return holders([endpoint])[0]
 
 
 def holders(endpoints: t.Sequence[Endpoint]) -> list[int | None]:
-    """``holder`` of each."""
+    """Return the ``holder`` of each endpoint."""
     found = listening(all_pids()) if endpoints else []
-    return [min((pid for pid, theirs in found if overlap(theirs, each)), default=None) for each in endpoints]
+    return [min((pid for pid, theirs in found if overlap(theirs, endpoint)), default=None) for endpoint in endpoints]
 
 
 def describe(pid: int | None) -> str:
-    """A process in words."""
+    """Describe a process for a message."""
     if pid is None:
         return "a process that this user cannot see" + ("" if os.geteuid() == 0 else " (root can see more)")
     return f"pid {pid} ({' '.join(shown(pid))[:200] or 'a thread of the kernel'})"
 
 
 def boot_id() -> str:
-    """What tells this boot of the machine from any other: start times count from it."""
+    """Return the id that tells this boot of the machine from any other: start times count from the boot."""
     return (PROC / "sys/kernel/random/boot_id").read_text().strip()
 
 
 def _read(pid: int, name: str) -> bytes:
-    """A file of a process; as text and unbuffered, because each look at a service reads those of all processes."""
+    """Read a file of a process, without Path and buffer: each look at a service reads those of all processes."""
     with open(f"{PROC}/{pid}/{name}", "rb", buffering=0) as stream:
         return stream.read()
 
 
 def _stat(pid: int) -> list[bytes] | None:
-    """The fields of /proc/PID/stat from the third on; None for a zombie, which has ended but is not yet fetched."""
+    """Return the fields of /proc/PID/stat from the third on; None for a process that is gone or a zombie."""
     try:
         # The second field, the name in parentheses, may hold spaces and parentheses itself (proc(5)).
         fields = _read(pid, "stat").rpartition(b")")[2].split()
@@ -287,12 +294,12 @@ def _stat(pid: int) -> list[bytes] | None:
 
 
 def _require_gone(error: OSError) -> None:
-    """A process that could not be looked at is not one that has ended: a second node would be started next to it."""
+    """Raise ServiceError if a limit hid the process: taken for gone, it would get a second node next to it."""
     if error.errno in EXHAUSTED:
-        raise _unreadable(error) from None
+        raise _explain_unreadable(error) from None
 
 
-def _unreadable(error: OSError) -> ServiceError:
+def _explain_unreadable(error: OSError) -> ServiceError:
     return ServiceError(
         f"the processes of this machine cannot be read: {error.strerror}",
         where=str(PROC),
@@ -300,7 +307,7 @@ def _unreadable(error: OSError) -> ServiceError:
     )
 
 
-def _strings(pid: int, name: str) -> list[str]:
+def _read_strings(pid: int, name: str) -> list[str]:
     try:
         content = _read(pid, name)
     except OSError as error:
@@ -309,8 +316,8 @@ def _strings(pid: int, name: str) -> list[str]:
     return [part.decode("utf-8", "surrogateescape") for part in content.split(b"\0")[:-1]]
 
 
-def _interpreter(program: str) -> list[str]:
-    """The words that execve(2) puts before a script's path, from its ``#!`` line; env(1) replaces itself."""
+def _read_interpreter(program: str) -> list[str]:
+    """Return the words that execve(2) puts before a script's path, from its ``#!`` line; env(1) replaces itself."""
     try:
         with open(program, "rb") as stream:
             line = stream.readline(256)
@@ -322,8 +329,8 @@ def _interpreter(program: str) -> list[str]:
     return words[1:] if words and words[0].endswith("/env") else words
 
 
-def _tcp_table(states: t.Container[bytes]) -> t.Iterator[tuple[bytes, bytes, bytes]]:
-    """(here, there, inode) of all TCP sockets in these states. A busy server has thousands in others."""
+def _read_tcp_table(states: t.Container[bytes]) -> t.Iterator[tuple[bytes, bytes, bytes]]:
+    """Yield (local, remote, inode) of all TCP sockets in these states. A busy server has thousands in others."""
     for name in ("tcp", "tcp6"):
         with contextlib.suppress(OSError):  # a kernel without IPv6
             for line in (PROC / "net" / name).read_bytes().splitlines()[1:]:
@@ -332,8 +339,8 @@ def _tcp_table(states: t.Container[bytes]) -> t.Iterator[tuple[bytes, bytes, byt
                     yield here, there, more.split()[5]
 
 
-def _address(text: str) -> Endpoint:
-    """``0B00007F:0840`` is 127.0.0.11:2112: words of 32 bits in the byte order of the machine, then the port."""
+def _parse_address(text: str) -> Endpoint:
+    """Parse ``0B00007F:0840`` to 127.0.0.11:2112: words of 32 bits in the machine's byte order, then the port."""
     words, _colon, port = text.partition(":")
     packed = b"".join(int(words[i : i + 8], 16).to_bytes(4, sys.byteorder) for i in range(0, len(words), 8))
     address = ipaddress.ip_address(packed)
@@ -342,14 +349,14 @@ def _address(text: str) -> Endpoint:
 
 
 def descriptors(pid: int) -> t.Iterator[tuple[str, str]]:
-    """(number, what it stands for) of the open descriptors of a process."""
+    """Yield the number and the target of each open descriptor of a process."""
     with contextlib.suppress(OSError):  # it has ended, or belongs to another user
         for descriptor in os.listdir(f"{PROC}/{pid}/fd"):
             with contextlib.suppress(OSError):  # closed by then
                 yield descriptor, os.readlink(f"{PROC}/{pid}/fd/{descriptor}")
 
 
-def _link(pid: int, name: str) -> str:
+def _read_link(pid: int, name: str) -> str:
     try:
         return os.readlink(f"{PROC}/{pid}/{name}")
     except OSError:
@@ -357,7 +364,7 @@ def _link(pid: int, name: str) -> str:
 
 
 def refusal(endpoint: Endpoint) -> int:
-    """0 if a server could listen there, else the errno."""
+    """Return 0 if a server could listen there, else the errno."""
     with socket.socket(socket.AF_INET6 if ":" in endpoint.host else socket.AF_INET) as probe:
         # As servers do: what is left of closed connections holds no port.
         probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)

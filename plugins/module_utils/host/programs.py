@@ -26,7 +26,7 @@ class Program(subprocess.Popen[bytes]):
 def run(
     argv: t.Sequence[str], *, environment: t.Mapping[str, str] | None = None, timeout_s: float = TIMEOUT_S
 ) -> tuple[int, str, str]:
-    """Run a program to its end, which subprocess.TimeoutExpired says did not come; its exit code, output and errors.
+    """Run a program; return its exit code, output and errors. Raise subprocess.TimeoutExpired if it takes too long.
 
     ``environment``: by default that of this process, but without translations, colours and a pager.
     """
@@ -44,7 +44,7 @@ def run(
 
 
 def said(*argv: str, fails: bool = False, environment: t.Mapping[str, str] | None = None) -> str:
-    """What a program prints; empty if it is not there or ends with an error, unless that is how it tells something."""
+    """Return the output of a program; empty if it is missing or fails. With ``fails``, any exit code is accepted."""
     with contextlib.suppress(OSError, subprocess.TimeoutExpired):
         code, output, _errors = run(argv, environment=environment)
         return output if code == 0 or fails else ""

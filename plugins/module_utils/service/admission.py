@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Whether the nodes of a service may start with the data that they have, and the notes that say so at the next boot."""
+"""Decides whether the nodes of a service may start with the data that they have, and notes that for the next boot."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ class Admission:
         return free
 
     def release(self, result: Outcome) -> bool:
-        """End the holds of the nodes; return whether there was one."""
+        """Release the holds of the nodes; return whether there was one."""
         found = self._find_holds()
         for place, hold in found:
             result.change(str(holds.path_of(place.config)), f"held by {hold.operation}\n", "")
@@ -120,7 +120,7 @@ class Admission:
         return identity.ORIGINAL if is_new_cluster else identity.ANY_HISTORY
 
     def _adopt_history(self, place: data.Place, directory: str) -> None:
-        """Give a node that is in sync the history of all others: it has copied their log, or cut its own to it."""
+        """Give a node that is in sync the history of the others: it has copied their log, or truncated its own."""
         own, others = self._describe_nodes(place)
         mark = history.read_mark(directory)
         seen = [identity.history_in(found) for found in own.values() if isinstance(found, str)]

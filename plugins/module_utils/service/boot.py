@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""What keeps a node from a start that es_service does not see: at boot, after an exit, or by systemctl.
+"""The checks before a start that es_service does not see: at boot, after an exit, or by systemctl.
 
 A unit asks with a shell command, as it must not depend on Python; the built-in manager asks with a function.
 """
@@ -29,7 +29,7 @@ _CHECK = (
 
 
 def make_check(config: str) -> list[str]:
-    """Make a command that ends with 1 where the node is held, has lost its data, or has other data."""
+    """Make a command that exits with 1 if the node is held, has lost its data, or has other data."""
     return ["/bin/sh", "-c", _CHECK, "sh", config]
 
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Brings one service to a state, with any provider: checks first, then acts, then proves."""
+"""Brings one service to a state, with any provider: checks first, then acts, then verifies."""
 
 from __future__ import annotations
 
@@ -37,13 +37,13 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import Running
     from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.policy import StopPolicy
 
-# How long the kernel may take to end a killed process.
+# How long the kernel may take to remove a killed process.
 KILL_TIMEOUT_S = 10.0
-# A node that truncates its database ends once and comes back (measured on 3.4.0); one that keeps ending does not.
+# A node that truncates its database exits once and comes back (measured on 3.4.0); one that keeps exiting does not.
 STARTS = 4
 # How long a node that was started may take until it has made its database, before it opens a port.
 DATABASE_TIMEOUT_S = 5.0
-# By then, a node that cannot start has ended several times; one with a large database is still opening it.
+# By then, a node that cannot start has exited several times; one with a large database is still opening it.
 NODES_TIMEOUT_S = 20.0
 OUTPUT_LINES = 10  # of a service that failed, for the operator
 # A chunk or a checkpoint is missing or does not fit. Of a missing chunk, 3.4.0 says only the second (measured).
@@ -106,7 +106,7 @@ class Control:
             if steps.starts:
                 self.begin(result, permitted, joins=not steps.stops or self._start_empty)
             elif main is not None and state == "started":
-                self._or_empty(result, lambda: self._check_running(result, main), joins=True)
+                self._start_or_move_aside(result, lambda: self._check_running(result, main), joins=True)
             elif state == "reloaded":
                 self._reload(result, main)
             return result
@@ -138,7 +138,7 @@ class Control:
         self, result: Outcome, held: contextlib.ExitStack, *, comes_back: bool
     ) -> permission.Permission:
         """Stop the service when the cluster permits it; the permission lasts as long as ``held``."""
-        result.warnings += self._scavenges(self.running.pids())
+        result.warnings += self._warn_of_scavenges(self.running.pids())
         # It may take its whole timeout to stop, and again to start.
         hold_s = 2 * self._definition.timeout_s + KILL_TIMEOUT_S
         nodes = self.running.nodes()
@@ -161,7 +161,7 @@ class Control:
         return permitted
 
     def _leave_notes(self, result: Outcome) -> None:
-        """End the holds of a service that is removed, and note where its data are, as its configuration goes next."""
+        """Release the holds of a removed service, and note where its data are, as its configuration goes next."""
         self._admission.release(result)
         if self._check_mode:
             return
@@ -170,16 +170,16 @@ class Control:
                 data.note(place.config, os.path.realpath(place.db))
 
     def prepare(self, result: Outcome, *, present: bool | None) -> None:
-        """Do what comes before anything is stopped: write what is to run."""
+        """Install the service before anything is stopped."""
         self.install(result, present=present, enabled=self._enabled)
 
     def begin(self, result: Outcome, permitted: permission.Permission, *, joins: bool) -> None:
-        """Start it, and wait until its nodes are back. ``joins``: nothing of it has run until now."""
-        self._or_empty(result, lambda: self.start(result), joins=joins)
-        result.seen = permitted.wait_until_back(self.crash_loop_problem)
+        """Start the service, and wait until its nodes are back. ``joins``: none of its processes has run until now."""
+        self._start_or_move_aside(result, lambda: self.start(result), joins=joins)
+        result.seen = permitted.wait_until_back(self.check_crash_loop)
 
-    def crash_loop_problem(self) -> str:
-        """A message if the service or one of its nodes does not come back or keeps ending, else empty."""
+    def check_crash_loop(self) -> str:
+        """Return a message if the service or one of its nodes does not come back or keeps exiting, else ""."""
         problem = self._revive() if self._definition.kind == "database" else ""
         if problem:
             return problem
@@ -191,7 +191,7 @@ class Control:
         return ""
 
     def _revive(self) -> str:
-        """Start a node that has ended to cut its log, where no provider does; a message if it is not to come back."""
+        """Start a node that exited to truncate its log, if no provider does; return a message if it stays down."""
         active = self._provider.is_active()
         if self._provider.pid() is not None:
             return ""
@@ -207,7 +207,7 @@ class Control:
     # -- steps -----------------------------------------------------------------------------------------------------
 
     def _refuse_contradictions(self, main: int | None, members: t.Sequence[int]) -> None:
-        """ServiceError where the task calls a service what it is not, so that it would be handled as another thing."""
+        """Raise ServiceError if kind or provider of the task are not those of the running service."""
         if self._cluster and self._cluster.override:
             return
         name, kind = self._definition.name, self._definition.kind
@@ -220,7 +220,7 @@ class Control:
                 where=name,
                 hint="Nothing was changed. Set kind and name of the running service",
             )
-        others = self._provider.contradictions(members)
+        others = self._provider.find_contradictions(members)
         if others:
             raise ServiceError(
                 others[0], where=name, hint="Nothing was changed. Set provider and name of the running service"
@@ -235,16 +235,16 @@ class Control:
         problems += self._check_program()
         # What is not stopped before is in the way, but for nodes that outlived a manager: the next one adopts them.
         own = {pid for pid in members if stops or (definition.kind == "manager" and not process_tree.is_manager(pid))}
-        nodes = self.running.nodes_to_be()
+        nodes = self.running.list_planned_nodes()
         problems += self._check_ports(nodes, own)
         problems += self._check_other_processes(own)
         for node in nodes:
             problems += readiness.data_used_by_others(node.db, config=node.config, own=own)
             if node.effective and not (result and self._check_mode):  # an earlier task may bring the files
                 problems += filter(None, [readiness.certificate_fault(node.effective)])
-        problems += self._surplus(stops=stops)
+        problems += self._check_surplus(stops=stops)
         if result:
-            problems += self._lost_data(result)
+            problems += self._check_lost_data(result)
         problems += self._check_other_options()
         if problems:
             raise ServiceError(
@@ -283,7 +283,7 @@ class Control:
         return [
             f"{procfs.describe(pid)} runs with a configuration file of {self._definition.name}; stop it, or use "
             "state: restarted"
-            for pid in self.running.with_same_files()
+            for pid in self.running.find_with_same_files()
             if pid not in own
         ]
 
@@ -297,7 +297,7 @@ class Control:
         return [f"{problem.where}: {problem.text}. {problem.hint}" for problem in problems]
 
     def _refuse_new(self) -> None:
-        """ServiceError if nodes without data could outvote others. Next to nodes with data, they are started later."""
+        """Raise ServiceError if nodes without data could outvote others. Next to nodes with data, they start later."""
         voting = [place for place in self.running.places() if place.votes and not place.in_memory]
         new = [place for place in voting if data.has_data(place) is False]
         if not self._cluster or not new:
@@ -320,8 +320,8 @@ class Control:
         except ServiceError as refusal:
             result.warnings.append(f"{refusal}. {data.EMPTY_HINT}")
 
-    def _surplus(self, *, stops: bool) -> list[str]:
-        """Why the cluster has no place for the node, or none with its new ClusterSize."""
+    def _check_surplus(self, *, stops: bool) -> list[str]:
+        """Report a node for which the cluster has no place, or none with its new ClusterSize."""
         effective = self.running.effective
         if not self._cluster or not effective or self._definition.kind != "database":
             return []
@@ -339,19 +339,19 @@ class Control:
         pids = self.running.pids()
         return [place for place in self.running.places() if not data.used_for(place.config, pids)]
 
-    def _strays(self) -> t.Iterator[tuple[data.Place, Problem]]:
+    def _find_strays(self) -> t.Iterator[tuple[data.Place, Problem]]:
         """Yield the nodes that would join with other data; with start_empty also those that run."""
         return self._admission.find_strays(self.running.places() if self._start_empty else self._find_stopped())
 
     def _refuse_strays(self) -> None:
-        for _place, problem in self._strays():
+        for _place, problem in self._find_strays():
             raise ServiceError.of(problem)
 
     def start(self, result: Outcome) -> None:
         if self._check_mode:
             self._admission.release(result)
             return
-        with self._without_lost_data(result):
+        with self._give_up_lost_data(result):
             self._admission.admit(self.running.places())
             self._admission.release(result)
             for place in self._later:  # as if its data were lost
@@ -362,8 +362,8 @@ class Control:
             self._wait_for_nodes(result)
             self._note_data(result, timeout_s=DATABASE_TIMEOUT_S)
 
-    def _or_empty(self, result: Outcome, start: t.Callable[[], None], *, joins: bool) -> None:
-        """Start; with start_empty, a database that prevents it goes aside, and the node copies all data."""
+    def _start_or_move_aside(self, result: Outcome, start: t.Callable[[], None], *, joins: bool) -> None:
+        """Call ``start``. With start_empty, move aside a database that prevents it; the node then copies all data."""
         try:
             if joins:
                 self._refuse_strays()
@@ -372,7 +372,7 @@ class Control:
             if not self._start_empty or not {DAMAGED, identity.TWO, "data-newer", "data-exchanged"} & {*failure.codes}:
                 raise
             joining.refuse_to_empty(self._cluster, self.running.nodes())
-            places = [place for place, _problem in self._strays()] or self.running.places()
+            places = [place for place, _problem in self._find_strays()] or self.running.places()
             for place in places:
                 result.change(place.db, f"the database of {place.name}\n", "")
             if self._check_mode:
@@ -405,16 +405,16 @@ class Control:
         waited = wait_until(observe, lambda seen: seen is None or not seen.problem, timeout_s=timeout_s)
         if waited.last is None:
             if pid is not None and not ended():
-                _signal(pid, signal.SIGKILL)  # it has ended by its own words, and would only be in the way
+                _send_signal(pid, signal.SIGKILL)  # it has said that it exits, and would only be in the way
                 wait_until(ended, bool, timeout_s=KILL_TIMEOUT_S)
-            if fresh and exit_reasons.read(self._provider.output()).again and not self.crash_loop_problem():
+            if fresh and exit_reasons.read(self._provider.output()).again and not self.check_crash_loop():
                 provider = self._provider
                 again = wait_until(lambda: provider.pid() if provider.is_active() else None, bool, timeout_s=timeout_s)
                 self._wait_until_ready(result, again.last, fresh=True)
                 return
-            raise self._failure(f"it exited within {waited.elapsed_s:.1f} s")
+            raise self._explain_failure(f"it exited within {waited.elapsed_s:.1f} s")
         if waited.last.problem:
-            raise self._failure(
+            raise self._explain_failure(
                 f"pid {pid} runs, but within {timeout_s:g} s {name} did not answer as a {self._definition.kind} "
                 f"service does: {waited.last.problem}. It was left running. {readiness.SLOW}; if not, restart it "
                 "(state: restarted)"
@@ -425,7 +425,7 @@ class Control:
             self.refuse_other_version(waited.last.answer)
 
     def _wait_for_nodes(self, result: Outcome) -> None:
-        """A manager answers whatever its nodes do: ServiceError with its last word if none of them starts."""
+        """Raise ServiceError if no node of a manager starts: the manager answers whatever its nodes do."""
         commands = self.running.node_commands
         if not commands:
             return
@@ -439,36 +439,36 @@ class Control:
             result.warnings += problems
             return
         if all(map(CORRUPT.search, problems)):
-            raise self._damaged("; ".join(problems))
+            raise self._explain_damage("; ".join(problems))
         raise ServiceError("; ".join(problems), where=self._definition.name, hint="Fix this; the manager starts them")
 
     def refuse_other_version(self, answer: t.Mapping[str, t.Any]) -> None:
-        """ServiceError if the software is another version's, whose options and ways are others."""
-        said, wanted = answer.get("version", ""), self.running.options.version
-        if not is_release(said, wanted):
+        """Raise ServiceError if the node answers in another version, which has other options and behaviour."""
+        running_version, wanted = answer.get("version", ""), self.running.options.version
+        if not is_release(running_version, wanted):
             raise ServiceError(
-                f"it answers as {said}, and not as {wanted}",
+                f"it answers as {running_version}, and not as {wanted}",
                 where=answer["url"],
                 hint=f"Install {wanted}, or set version (eventstore_version) to that of the installed software",
             )
 
     def _lives_on(self) -> bool:
-        """Whether a node of 3.x has given up and does not end; later ones do, within seconds."""
+        """Tell whether a node of 3.x has given up and does not exit; later versions exit within seconds."""
         is_old = self._definition.kind == "database" and not self.running.options.traits.orderly_sigterm
         return is_old and readiness.SAYS_IT_EXITS in self._provider.output()
 
-    def _failure(self, problem: str) -> ServiceError:
+    def _explain_failure(self, problem: str) -> ServiceError:
         output = self._provider.output()
         end = exit_reasons.read(output)
         problem = f"{problem}: {end.reason}" if end.reason else problem
         last = "\n".join(exit_reasons.last_words(output, OUTPUT_LINES))
         hint = f"Its last output:\n{last}" if last else "It printed nothing"
         if CORRUPT.search(output):
-            return self._damaged(problem, f". {hint}")
+            return self._explain_damage(problem, f". {hint}")
         hint = f"{end.hint}. {hint}" if end.hint else hint
         return ServiceError(problem, where=self._definition.name, hint=hint)
 
-    def _damaged(self, problem: str, output: str = "") -> ServiceError:
+    def _explain_damage(self, problem: str, output: str = "") -> ServiceError:
         return ServiceError.of(
             Problem(
                 DAMAGED,
@@ -480,8 +480,8 @@ class Control:
 
     def _check_running(self, result: Outcome, pid: int) -> None:
         if self._start_empty:  # a manager that runs has not started a node whose data are gone
-            self._lost_data(result)  # fails where the others have no quorum
-        with self._without_lost_data(result) as starts_empty:
+            self._check_lost_data(result)  # fails where the others have no quorum
+        with self._give_up_lost_data(result) as starts_empty:
             is_let_in = self._admission.admit(self._find_stopped())
             is_let_in |= self._admission.release(result)
             if not self._check_mode:
@@ -493,7 +493,7 @@ class Control:
     def _compare(self, result: Outcome, pid: int) -> None:
         if not self.running.effective:  # check mode, and the configuration is not there
             return
-        reasons = self.running.restart_reasons(pid)
+        reasons = self.running.find_restart_reasons(pid)
         if not reasons:
             self._wait_until_ready(result, pid, fresh=False)
             if not self._check_mode:
@@ -514,8 +514,8 @@ class Control:
         if not self._check_mode:
             result.answer = reload.run(self.running, t.cast("int", pid)).answer
 
-    def _scavenges(self, pids: t.Sequence[int]) -> list[str]:
-        """What a stop interrupts."""
+    def _warn_of_scavenges(self, pids: t.Sequence[int]) -> list[str]:
+        """Return a warning for each scavenge that a stop interrupts."""
         return [
             f"{place.name} of {self._definition.name} on {os.uname().nodename} is being scavenged, and its stop "
             "interrupts that. Start the scavenge again afterwards (playbook eventstore.cluster.scavenge)"
@@ -524,7 +524,7 @@ class Control:
         ]
 
     def stop(self, result: Outcome, confirm: t.Callable[[], None] = lambda: None) -> None:
-        """End all its processes. ``confirm`` is called last before the first signal."""
+        """Stop all processes of the service. ``confirm`` is called right before the first signal."""
         if self._check_mode:
             return
         active, main = self._provider.is_active(), self._provider.pid()
@@ -541,7 +541,7 @@ class Control:
             if main not in pids:
                 for pid in set(pids) - asked:
                     asked.add(pid)
-                    _signal(pid, signal.SIGTERM)
+                    _send_signal(pid, signal.SIGTERM)
             return pids
 
         def observe() -> list[int]:
@@ -565,9 +565,9 @@ class Control:
             for pid in waited.last:
                 process = procfs.describe(pid)
                 result.warnings.append(
-                    f"{self._definition.name}: {process} did not end within {timeout_s:g} s and was killed"
+                    f"{self._definition.name}: {process} did not exit within {timeout_s:g} s and was killed"
                 )
-                _signal(pid, signal.SIGKILL)
+                _send_signal(pid, signal.SIGKILL)
             waited = wait_until(observe, is_over, timeout_s=KILL_TIMEOUT_S)
         if not waited.ok:
             left = ", ".join(procfs.describe(pid) for pid in waited.last) or self._provider.status()
@@ -575,8 +575,8 @@ class Control:
 
     # -- data --------------------------------------------------------------------------------------------------------
 
-    def _losses(self) -> list[tuple[data.Place, Problem]]:
-        """The data that nodes would be started without."""
+    def _find_losses(self) -> list[tuple[data.Place, Problem]]:
+        """Find the data that nodes would be started without."""
         pids = self.running.pids()
         return [
             (place, loss)
@@ -584,9 +584,9 @@ class Control:
             for loss in (*data.losses(place, data.used_for(place.config, pids)), *packaged.forgotten(place))
         ]
 
-    def _lost_data(self, result: Outcome) -> list[str]:
-        """Why nodes must not be started on what is in their directories; nothing where the others can fill them."""
-        losses = self._losses()
+    def _check_lost_data(self, result: Outcome) -> list[str]:
+        """Report the nodes that must not start without their data, unless start_empty lets the others fill them."""
+        losses = self._find_losses()
         if losses and self._start_empty:
             joining.refuse_to_empty(self._cluster, self.running.nodes())
             return []
@@ -599,9 +599,9 @@ class Control:
         return problems
 
     @contextlib.contextmanager
-    def _without_lost_data(self, result: Outcome) -> t.Iterator[bool]:
-        """With start_empty, let nodes start without what they have lost. Of one that does not, the note comes back."""
-        losses = self._losses() if self._start_empty else []
+    def _give_up_lost_data(self, result: Outcome) -> t.Iterator[bool]:
+        """Let nodes start without their lost data, with start_empty. A node that fails gets its note back."""
+        losses = self._find_losses() if self._start_empty else []
         lost = {place.config: was for place, _loss in losses if (was := data.noted(place.config))}
         with contextlib.ExitStack() as given_up:
             for config, was in lost.items():
@@ -633,7 +633,7 @@ class Control:
             result.warnings.append(f"{self._definition.name}: the directory of its data is not recorded: {error}")
 
 
-def _signal(pid: int, number: signal.Signals) -> None:
+def _send_signal(pid: int, number: signal.Signals) -> None:
     with contextlib.suppress(ProcessLookupError):
         os.kill(pid, number)
 

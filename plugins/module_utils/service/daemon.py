@@ -36,7 +36,7 @@ if t.TYPE_CHECKING:
 
 MAX_RECORD_BYTES = 1024 * 1024
 MAX_OUTPUT_BYTES = 10 * 1024 * 1024
-OUTPUT_LINES = 300  # the reason of an end can be far above the last line
+OUTPUT_LINES = 300  # the reason for an exit can be far above the last line
 MAX_LINE = 4000  # as long as the built-in manager writes them, with what to do at the end
 # The vendor's unit has it; its documents ask for 30,000 to 60,000 open files.
 OPEN_FILES = 32768
@@ -53,7 +53,7 @@ class Record:
 
     @classmethod
     def read(cls, path: Path) -> Record | None:
-        """What the pid file says; None if there is none, it is damaged, or neither ours nor root's."""
+        """Read a pid file; None if it is missing or damaged, or belongs neither to this user nor to root."""
         try:
             with open(open_own(path, os.O_RDONLY), "rb") as stream:
                 data = parse_json(stream.read(MAX_RECORD_BYTES))
@@ -104,7 +104,7 @@ class ProcessProvider(Provider):
             path.unlink(missing_ok=True)
             os.close(waited.last)
 
-    def contradictions(self, pids: t.Iterable[int]) -> list[str]:
+    def find_contradictions(self, pids: t.Iterable[int]) -> list[str]:
         units = {pid: systemd.unit_of(pid) for pid in pids}
         return [
             f"provider is process, but systemd runs {procfs.describe(pid)} as {unit} and would start it again"
@@ -125,7 +125,7 @@ class ProcessProvider(Provider):
             return []
         wanted = (("user", user, pwd.getpwnam), ("group", group, grp.getgrnam))
         absent = [f"{what} {name}" for what, name, look_up in wanted if name and not _exists(look_up, name)]
-        return [f"{each} does not exist on this machine" for each in absent]
+        return [f"{account} does not exist on this machine" for account in absent]
 
     def install(self, result: Outcome, *, present: bool | None, check_mode: bool, **_more: object) -> None:
         if present is False and self._pid_file.exists():
@@ -155,9 +155,9 @@ class ProcessProvider(Provider):
     def reasons(self, pid: int) -> list[str]:
         runs_in, asked = procfs.directory(pid), os.path.realpath(self._definition.directory)
         elsewhere = [f"it runs in {runs_in}, not in {asked}"] if runs_in not in ("", asked) else []
-        return [*self._other_arguments(pid), *elsewhere]
+        return [*self._compare_arguments(pid), *elsewhere]
 
-    def _other_arguments(self, pid: int) -> list[str]:
+    def _compare_arguments(self, pid: int) -> list[str]:
         record = Record.read(self._pid_file)
         asked = self._definition.argv
         if record is None or record.pid != pid or record.argv == asked:
@@ -167,7 +167,7 @@ class ProcessProvider(Provider):
         return ["it was started with other arguments than the given ones"]  # which may be secret
 
     def start(self) -> None:
-        if _size(self._output) > MAX_OUTPUT_BYTES:
+        if _read_size(self._output) > MAX_OUTPUT_BYTES:
             self._output.replace(self._output.with_suffix(".out.1"))
         self.listen()
         try:
@@ -182,12 +182,12 @@ class ProcessProvider(Provider):
                 os.kill(pid, signal.SIGTERM)
 
     def listen(self) -> None:
-        self._output_start = _size(self._output)
+        self._output_start = _read_size(self._output)
 
     def output(self) -> str:
         try:
             with open(open_own(self._output, os.O_RDONLY), "rb") as stream:
-                stream.seek(max(self._output_start, _size(self._output) - 65536))
+                stream.seek(max(self._output_start, _read_size(self._output) - 65536))
                 lines = stream.read().decode("utf-8", "replace").splitlines()
         except OSError:
             return ""
@@ -209,7 +209,7 @@ def _exists(look_up: t.Callable[[str], object], name: str) -> bool:
 
 
 def _try_lock(path: Path) -> int:
-    """The descriptor of the locked file, or -1."""
+    """Lock the file and return its descriptor; -1 if another process has the lock."""
     descriptor = os.open(path, os.O_RDWR | os.O_CREAT | os.O_NOFOLLOW | os.O_CLOEXEC, 0o600)
     with contextlib.suppress(OSError):
         fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
@@ -232,12 +232,12 @@ def _spawn(definition: Definition, output: Path) -> int:
             start_new_session=True,
             umask=0o022,
             preexec_fn=_set_up,
-            **_identity(definition),
+            **_choose_user_and_environment(definition),
         ).pid
 
 
 def _set_up() -> None:
-    """In the new process: hear the signals that nohup and shells leave ignored, and open as many files as it needs."""
+    """Prepare the new process: reset the signals that nohup and shells ignore, and raise the limit of open files."""
     for number in (signal.SIGHUP, signal.SIGINT, signal.SIGTERM):
         signal.signal(number, signal.SIG_DFL)
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
@@ -246,8 +246,8 @@ def _set_up() -> None:
         resource.setrlimit(resource.RLIMIT_NOFILE, (wanted, hard))
 
 
-def _identity(definition: Definition) -> dict[str, t.Any]:
-    """The user and the environment of a daemon: nothing of the session that starts it but PATH."""
+def _choose_user_and_environment(definition: Definition) -> dict[str, t.Any]:
+    """Return the user and the environment of a daemon, which inherits only PATH from the session."""
     account = pwd.getpwnam(definition.user) if definition.user else accounts.own()
     environment = {
         "PATH": os.environ.get("PATH", os.defpath),
@@ -263,7 +263,7 @@ def _identity(definition: Definition) -> dict[str, t.Any]:
     return {"env": environment, "user": account.pw_uid, "group": gid, "extra_groups": groups}
 
 
-def _size(path: Path) -> int:
+def _read_size(path: Path) -> int:
     with contextlib.suppress(FileNotFoundError):
         return path.lstat().st_size
     return 0

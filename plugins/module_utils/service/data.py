@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Where a database node has its data, and whether it would be started without them.
+"""Finds where a database node has its data, and whether it would be started without them.
 
 A node on an empty directory gets everything from the others; when all are, nothing is left, and no server says a word.
 So the directory in which a node had a database is noted in ``CONFIG.data`` next to its configuration. While the note is
@@ -30,13 +30,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.definit
 NOTE_SUFFIX = ".data"
 EMPTY_HINT = (
     "To start a machine without its data and replicate from scratch, if the other nodes have quorum: -e "
-    "start_empty=<the machine's name in the inventory>"
+    "start_empty=<host>"
 )
 
 
 @dataclass(frozen=True)
 class Place:
-    """Where a node looks for its data: of which layers ``db`` comes is in ``option``.
+    """The directories in which a node looks for its data. ``option``: the option or variable that sets ``db``.
 
     ``config``: its file, empty if it has none. ``effective``: all its options, if they are known.
     """
@@ -55,7 +55,7 @@ class Place:
 
 
 def place_of(effective: layers.Effective, config: str) -> Place:
-    """Where a node with these options looks for its data."""
+    """Return the directories in which a node with these options looks for its data."""
     db = effective["Db"]
     is_replica = "ReadOnlyReplica" in effective and effective.value("ReadOnlyReplica")
     return Place(
@@ -70,7 +70,7 @@ def place_of(effective: layers.Effective, config: str) -> Place:
 
 
 def directories(effective: layers.Effective, home: Path = Path()) -> tuple[Path, ...]:
-    """Where a node with these options writes data: two where its index has its own. ``home``: where it works."""
+    """Return the directories to which a node writes: data and index. ``home``: its working directory."""
     node = place_of(effective, "")
     wanted = () if node.in_memory else (home / node.db, home / (effective.value("Index") or node.db))
     return tuple(dict.fromkeys(wanted))
@@ -81,7 +81,7 @@ def place(
     environment: t.Mapping[str, str],
     current: t.Callable[[Path], Path] = lambda path: path,
 ) -> Place | None:
-    """Where a node that is started with these looks; None if unknown, which the node says itself.
+    """Return the data directories of a node that is started like this; None if its options cannot be read.
 
     ``current(path)``: where the configuration that it will have at ``path`` is now.
     """
@@ -97,9 +97,9 @@ def place(
 
 
 def used_by(pid: int) -> str | None:
-    """The directory whose database a process, or one below it, has open; None if there is none that can be seen."""
-    for each in (pid, *procfs.descendants([pid])):
-        for _number, target in procfs.descriptors(each):
+    """Find the directory whose database a process or its descendants have open; None if none can be seen."""
+    for process in (pid, *procfs.descendants([pid])):
+        for _number, target in procfs.descriptors(process):
             directory, name = os.path.split(target)
             if name == WRITER or CHUNK.fullmatch(name):
                 return directory
@@ -107,13 +107,13 @@ def used_by(pid: int) -> str | None:
 
 
 def is_scavenged(node: Place, pids: t.Iterable[int]) -> bool:
-    """Whether there is a chunk that is not written yet, which a node removes at its start, or a list of what can go."""
+    """Tell whether a scavenge runs: there is a temporary chunk, which a start removes, or its list is open."""
     listing = os.path.join(node.index, "scavenging")
     return any(Path(node.db).glob("*.scavenge.tmp")) or bool(procfs.writers(listing, pids))
 
 
 def used_for(config: str, pids: t.Iterable[int]) -> list[str]:
-    """The directories whose databases those of the processes have open that were started with this configuration."""
+    """Find the databases that are open in those of ``pids`` that were started with this configuration."""
     mine = (pid for pid in pids if any(config in word.split("=", 1) for word in procfs.command_line(pid)))
     return list(dict.fromkeys(filter(None, map(used_by, mine))))
 
@@ -123,12 +123,12 @@ def note_path(config: str) -> Path:
 
 
 def noted(config: str) -> str | None:
-    """The directory in which the node had a database; None if it has never been seen to have one."""
+    """Return the directory in which the node had a database; None if it has never been seen to have one."""
     return (read_if_exists(note_path(config)) or "").strip() or None
 
 
 def noted_beside(config: str) -> set[str]:
-    """The directories in which the nodes with files next to this one had their databases."""
+    """Return the noted data directories of all nodes whose configuration is in the same directory."""
     notes = Path(config).parent.glob(f"*{NOTE_SUFFIX}")
     return set(filter(None, (noted(str(path).removesuffix(NOTE_SUFFIX)) for path in notes)))
 
@@ -140,7 +140,7 @@ def note(config: str, directory: str) -> None:
 
 
 def follow(node: Place) -> None:
-    """Note where the data are that were moved; before a start, for the check of its unit reads the note."""
+    """Note the new directory of data that were moved. Call it before a start: the unit's check reads the note."""
     if noted(node.config) and not node.in_memory and find(node.db) and not losses(node):
         note(node.config, os.path.realpath(node.db))
 
@@ -168,19 +168,19 @@ _GIVE_BACK = (
 
 
 def losses(node: Place, used: t.Iterable[str | None] = ()) -> list[Problem]:
-    """The data that the node would be started without. ``used``: other directories that may have had some."""
+    """Report the data that the node would be started without. ``used``: other directories that may have had some."""
     was = noted(node.config)
     had = list(dict.fromkeys(filter(None, [was, *used])))
     here = None if node.in_memory else find(node.db)
     there = [data for data in map(find, had) if data]
-    behind = [each for each in there if each.writer > 0 and not _is_kept(node, here, each)]
+    behind = [former for former in there if former.writer > 0 and not _is_kept(node, here, former)]
     if behind:
-        return [_left_behind(node, here, each) for each in behind]
-    return [_gone(node, was)] if was and not (here or there) else []
+        return [_report_left_behind(node, here, former) for former in behind]
+    return [_report_missing(node, was)] if was and not (here or there) else []
 
 
 def has_data(node: Place) -> bool | None:
-    """Whether a node has written data where it looks for them; None if it had some, and they are not there."""
+    """Tell whether a node has written data where it looks for them; None if it had some, and they are gone."""
     found = None if node.in_memory else find(node.db)
     if found:  # a node that never had a leader has files, and nothing in them
         return found.writer > 0
@@ -217,11 +217,11 @@ def _is_kept(node: Place, here: Data | None, there: Data) -> bool:
     return here is not None and (os.path.samefile(node.db, there.directory) or here.holds(there))
 
 
-def _left_behind(node: Place, here: Data | None, there: Data) -> Problem:
+def _report_left_behind(node: Place, here: Data | None, there: Data) -> Problem:
     if node.in_memory:
         now, what = "MemDb is true", "set MemDb back to false"
     else:
-        now = f"{node.option} is {node.db} now, which has {_other(here, there)}"
+        now = f"{node.option} is {node.db} now, which has {_describe_other(here, there)}"
         what = (
             "run playbook eventstore.cluster.move_data; or stop the node, move them yourself "
             f"(mv {there.directory} {node.db}) and run the task again; or set "
@@ -235,7 +235,7 @@ def _left_behind(node: Place, here: Data | None, there: Data) -> Problem:
     )
 
 
-def _other(here: Data | None, there: Data) -> str:
+def _describe_other(here: Data | None, there: Data) -> str:
     if here is None:
         return "no database"
     if here.header != there.header:
@@ -243,7 +243,7 @@ def _other(here: Data | None, there: Data) -> str:
     return f"an older copy of it ({here.amount})"
 
 
-def _gone(node: Place, was: str) -> Problem:
+def _report_missing(node: Place, was: str) -> Problem:
     now = "MemDb is true" if node.in_memory else f"there is no database in {node.db}"
     return Problem(
         "data-missing",

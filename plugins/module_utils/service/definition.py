@@ -31,7 +31,7 @@ _VARIABLE = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
 
 @dataclass(frozen=True)
 class Definition:
-    """``argv`` is empty if the task only stops an existing service.
+    """A service as the task asks for it. ``argv`` is empty if the task only stops an existing service.
 
     ``writable``: the directories that it writes to, in addition to ``run_dir``; empty if no one said so. ``traits``:
     of its version.
@@ -82,7 +82,7 @@ class Definition:
 
     @property
     def owner(self) -> tuple[int, int]:
-        """Numbers of the user and the group that it runs under; -1 where it runs as who starts it."""
+        """The uid and gid under which the service runs; -1 where it keeps those of its starter."""
         try:
             account = pwd.getpwnam(self.user) if self.user else None
             gid = grp.getgrnam(self.group).gr_gid if self.group else account.pw_gid if account else -1
@@ -92,12 +92,12 @@ class Definition:
 
     @property
     def program(self) -> str:
-        """What is run: an archive of Python is an argument of the Python that runs it."""
+        """The server's program; for a Python archive that is the archive, not the interpreter."""
         return self.argv[1] if self.argv[1:] and self.argv[1].endswith(".pyz") else self.argv[0]
 
     @property
     def is_dotnet(self) -> bool:
-        """A node from 20.6 on: a .NET program, that knows signals and a lock on its database."""
+        """True for a node from 20.6 on: a .NET program, which handles signals and locks its database."""
         return self.kind == "database" and not self.traits.managers
 
     @property
@@ -120,38 +120,38 @@ class Definition:
 
 
 class Provider(t.Protocol):
-    """Who starts and stops one service."""
+    """The means that starts and stops one service: systemd, or plain processes."""
 
     unit: str | None = None
 
     def lock(self, *, create: bool) -> t.ContextManager[None]:  # noqa: ARG002
-        """Keep other runs away from this service; they wait. ``create``: make what that takes."""
+        """Keep other runs away from this service; they wait. ``create``: make the directory of the lock."""
         return contextlib.nullcontext()
 
-    def contradictions(self, pids: t.Iterable[int]) -> list[str]:  # noqa: ARG002
-        """Why processes of the service are another provider's."""
+    def find_contradictions(self, pids: t.Iterable[int]) -> list[str]:  # noqa: ARG002
+        """Report the processes of the service that another provider runs."""
         return []
 
     def obstacles(self, *, check_mode: bool) -> list[str]:
-        """Why it could not be started; in check mode without what an earlier task may make."""
+        """Report why the service could not start; in check mode, leave out what an earlier task may make."""
 
     def install(self, result: Outcome, *, present: bool | None, enabled: bool | None, check_mode: bool) -> None:
-        """Install it or remove it, let it start with the machine or not, and note that; None leaves things as they are.
+        """Install or remove the service, enable or disable it, and add that to the diff; None changes nothing.
 
-        What is noted has no secrets.
+        The diff has no secrets.
         """
 
     def status(self) -> str:
-        """Its state in the provider's own words."""
+        """Return the state of the service in the provider's own words."""
 
     def is_active(self) -> bool:
-        """Whether it runs, or is about to."""
+        """Tell whether the service runs, or is about to."""
 
     def pid(self) -> int | None:
-        """The main process."""
+        """Return the pid of the main process."""
 
     def members(self) -> list[int]:
-        """The processes that the provider counts as the service's, children of others among them."""
+        """Return the processes that the provider counts as the service's, children of others among them."""
         return []
 
     def adopt(self, pid: int) -> None:  # noqa: ARG002
@@ -159,18 +159,18 @@ class Provider(t.Protocol):
         return
 
     def reasons(self, pid: int) -> list[str]:
-        """Why the running process is not what is asked for, as far as only the provider knows."""
+        """Report how the running process differs from the definition, as far as only the provider knows."""
 
     def start(self) -> None:
-        """Start it; it may end at once."""
+        """Start the service; it may exit at once."""
 
     def stop(self) -> None:
-        """Ask it to end; it may take its time."""
+        """Ask the service to stop, without waiting for it."""
 
     def output(self) -> str:
-        """The last lines that it printed, since ``start`` or ``listen`` if one of them was called.
+        """Return the last lines that it printed, since ``start`` or ``listen`` if one of them was called.
 
-        Of a main process that has ended, those of this process.
+        If the main process has exited, only the lines of that process are returned.
         """
 
     def listen(self) -> None:
@@ -186,7 +186,7 @@ def provide_run_dir(definition: Definition) -> None:
 
 
 def open_own(path: Path, flags: int, mode: int = 0o600) -> int:
-    """A descriptor of a file that only we or root can have put there; OSError for links and what others own."""
+    """Open a file that only this user or root can have put there; raise OSError for a link or another's file."""
     descriptor = os.open(path, flags | os.O_NOFOLLOW | os.O_NONBLOCK | os.O_CLOEXEC, mode)
     status = os.fstat(descriptor)
     if stat.S_ISREG(status.st_mode) and status.st_uid in (0, os.geteuid()) and status.st_nlink == 1:

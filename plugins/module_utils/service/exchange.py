@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""A node goes from one service to another: from that of the vendor's package to one of this collection, or back.
+"""Moves a node from the service of the vendor's package to a service of this collection, or back.
 
 Never are both started by a boot, and a node that does not come back in the new service goes back to the old one.
 """
@@ -95,36 +95,36 @@ class Others(Running):
         return []
 
     def is_barred(self) -> bool:
-        """Whether a take-over keeps the service from being started."""
+        """Tell whether a take-over keeps the service from being started."""
         return (systemd.UNITS / f"{self.definition.name}.service.d" / packaged.BARRED).exists()
 
 
 def others(name: str, *, version: str, timeout_s: float) -> Others:
-    """The node of such a service; ServiceError if there is none of that name."""
-    found = packaged.find(f"{name}.service")
-    if found is None:
+    """Return the node of a service that this collection did not write; raise ServiceError if there is none."""
+    service = packaged.find(f"{name}.service")
+    if service is None:
         raise ServiceError(
-            f"{name}.service is not a service of a database node that others have made",
+            f"{name}.service does not run a database node, or was written by this collection",
             where="replaces",
-            hint="Give the name of the service that runs the node, such as eventstore; see systemctl list-units",
+            hint="Set replaces to the service that runs the node, such as eventstore; see systemctl list-units",
         )
     definition = Definition(
-        name=name, kind="database", argv=found.command, environment=found.environment, timeout_s=timeout_s
+        name=name, kind="database", argv=service.command, environment=service.environment, timeout_s=timeout_s
     )
     running = Others(
         definition,
         OthersProvider(definition),
         options=option_set("database", version),
-        config=found.config,
-        effective=found.effective,
+        config=service.config,
+        effective=service.effective,
     )
-    running.working_directory = found.working_directory
+    running.working_directory = service.working_directory
     return running
 
 
 @dataclass(frozen=True)
 class Run:
-    """How a service runs its node, ran it last, or would start it. A field is empty where nothing tells it."""
+    """The directories and the version of a node in one service. A field is empty where nothing tells it."""
 
     service: str
     directory: str
@@ -133,7 +133,7 @@ class Run:
 
 
 class Exchange(Change):
-    """The node in another service."""
+    """A restart that moves the node to another service."""
 
     _no_rollback = ""  # why the previous service must not start if the new one fails
 
@@ -143,7 +143,7 @@ class Exchange(Change):
         stop(result, confirm)
 
     def prepare(self, result: Outcome, *, present: bool | None) -> None:
-        """ServiceError if the node would not be the same one in the new service, or could not go back."""
+        """Raise ServiceError if the node would not be the same one in the new service, or a rollback is impossible."""
         super().prepare(result, present=present)
         old, new = self._previous.running, self.running
         is_back = isinstance(new, Others)
@@ -152,10 +152,10 @@ class Exchange(Change):
             self._refuse_files(self._previous if is_back else self)
         if isinstance(old, Others) and old.is_barred() and not old.pids() and data.noted(new.config):
             # The node was taken over before, and may have been moved or upgraded since.
-            stale = _mismatch(_last_run(new), _next_run(old), old.config, is_back=True)
+            stale = _find_mismatch(_describe_last_run(new), _describe_next_run(old), old.config, is_back=True)
             self._no_rollback = stale.problem if stale else ""
         else:
-            refusal = _mismatch(_last_run(old), _next_run(new), new.config, is_back=is_back)
+            refusal = _find_mismatch(_describe_last_run(old), _describe_next_run(new), new.config, is_back=is_back)
             if refusal:
                 raise refusal
             _refuse_dependants(self._start, self._end)
@@ -163,9 +163,9 @@ class Exchange(Change):
 
     @staticmethod
     def _refuse_files(own: Control) -> None:
-        """ServiceError if the data of a stopped node are gone, or are not the database of the other nodes."""
+        """Raise ServiceError if the data of a stopped node are gone, or are not the database of the other nodes."""
         losses = [loss for place in own.running.places() for loss in data.losses(place)]
-        for problem in losses or [problem for _place, problem in own._strays()]:
+        for problem in losses or [problem for _place, problem in own._find_strays()]:
             raise ServiceError.of(problem)
 
     def begin(self, result: Outcome, permitted: Permission, *, joins: bool) -> None:
@@ -186,7 +186,7 @@ class Exchange(Change):
         self.install(result, present=None, enabled=False)
 
 
-def _mismatch(last: Run, coming: Run, config: str, *, is_back: bool) -> ServiceError | None:
+def _find_mismatch(last: Run, coming: Run, config: str, *, is_back: bool) -> ServiceError | None:
     """Explain why the ``coming`` start, with the file ``config``, would not continue the ``last`` run; else None."""
     where = config or coming.service
     return (
@@ -248,20 +248,20 @@ def _is_same_path(one: str, other: str) -> bool:
 
 
 def _refuse_dependants(old: str, new: str) -> None:
-    """ServiceError if systemd would stop other units with the old service: they could not start again."""
+    """Raise ServiceError if systemd would stop other units with the old service: they could not start again."""
     names = foreign_unit.dependants(f"{old}.service")
     if names:
         raise ServiceError(
             f"systemd would stop {', '.join(names)} together with it, for good",
             where=f"{old}.service",
-            hint=f"Nothing was stopped. There, replace Requires=, BindsTo= or PartOf= by After={new}.service, and run "
-            "systemctl daemon-reload",
+            hint=f"Nothing was stopped. In these units, replace Requires=, BindsTo= or PartOf= by After={new}.service, "
+            "and run systemctl daemon-reload",
         )
 
 
-def _last_run(running: Running) -> Run:
-    """What the node's process says; of a stopped node, what its files say."""
-    pids, configured = running.pids(), _configured(running)
+def _describe_last_run(running: Running) -> Run:
+    """Describe the current run of the node from its process; if it is stopped, the last run from its files."""
+    pids, configured = running.pids(), _describe_configured(running)
     used = next(filter(None, map(data.used_by, pids)), None)
     answer = running.inspect().answer if running.effective and pids else {}
     if isinstance(running, Others):
@@ -274,19 +274,19 @@ def _last_run(running: Running) -> Run:
     index = configured.index if _is_same_path(directory, configured.directory) else ""
     program = command[0] if command else ""
     # The collection installs each version in a directory of its name.
-    named = "" if isinstance(running, Others) else _directory_version(program)
+    named = "" if isinstance(running, Others) else _read_directory_version(program)
     version = answer.get("version") or named or (_ask_version(program) if program else "")
     return Run(configured.service, directory, index, version)
 
 
-def _next_run(running: Running) -> Run:
-    """What a start of the service brings."""
+def _describe_next_run(running: Running) -> Run:
+    """Describe the run that a start of the service would bring."""
     version = _ask_version(running.definition.program) if isinstance(running, Others) else running.options.version
-    return replace(_configured(running), version=version)
+    return replace(_describe_configured(running), version=version)
 
 
-def _configured(running: Running) -> Run:
-    """The directories that the files of the service name."""
+def _describe_configured(running: Running) -> Run:
+    """Return the directories that the files of the service name."""
     place = data.place_of(running.effective, running.config) if running.effective else None
     if place is None or place.in_memory:
         return Run(running.definition.name, "", "", "")
@@ -294,13 +294,13 @@ def _configured(running: Running) -> Run:
     return Run(running.definition.name, os.path.join(home, place.db), os.path.join(home, place.index), "")
 
 
-def _directory_version(program: str) -> str:
+def _read_directory_version(program: str) -> str:
     name = os.path.basename(os.path.dirname(program))
     return name if release(name) else ""
 
 
 def _ask_version(program: str) -> str:
-    """The version that a program prints; empty if it prints none."""
+    """Return the version that a program prints; empty if it prints none."""
     environment = {"PATH": os.defpath, "HOME": "/nonexistent"}
     output = programs.said(program, "--version", fails=True, environment=environment)
     found = re.search(r"version (\d+\.\d+\.\d+)", output)

@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Why a node has ended, from what it printed.
+"""Reads from a node's output why it has exited.
 
-Exit codes do not tell: 0 is that of a node that cuts its log and wants to be started again, of one that the leader has
-no place for, and of one without a licence; orderly stops end with 0, 1 or 143 (measured on 23.10.6 to 26.1.0).
+Exit codes do not tell: 0 is that of a node that truncates its log and wants to be started again, of one that the
+leader has no place for, and of one without a licence; orderly stops exit with 0, 1 or 143 (measured on 23.10.6 to
+26.1.0).
 """
 
 from __future__ import annotations
@@ -13,7 +14,7 @@ import typing as t
 
 
 class End(t.NamedTuple):
-    """``again``: it wants to be started again. ``final``: another start would end in the same way.
+    """The exit of a node. ``again``: it wants to be started again. ``final``: another start would fail the same way.
 
     ``reason`` and ``hint`` are for the operator; without a reason nothing is known but the output.
     """
@@ -24,7 +25,7 @@ class End(t.NamedTuple):
     final: bool = False
 
 
-# The node has more than the leader, cuts its log at the next start, and from 24.10 on ends once more after that.
+# The node has more than the leader, truncates its log at the next start, and from 24.10 on exits once more after that.
 _TRUNCATES = re.compile("(?i)offline truncation|Setting the truncate checkpoint to|Truncation successful")
 _SURPLUS = "SURPLUS OF NODES IN THE CLUSTER"
 _LICENCE = re.compile("Shutting down due to licensing error: (.+)")
@@ -47,14 +48,14 @@ _OF_NODE = re.compile(
     r"node (?P<name>\S+) (?P<what>is not started: .+|can be started: .+|failed \d+ times .+|"
     r"exited after (?P<ran_s>[\d.]+) s .+)"
 )
-_CUTS = "It truncates its database"
+_SAYS_TRUNCATES = "It truncates its database"
 _QUICK_S, _QUICK_ENDS = 60.0, 3
 
 
 def read(output: str) -> End:
-    """Why the node has ended that printed this, in all that it printed since its start."""
+    """Find why a node has exited, in all that it printed since its start."""
     if _TRUNCATES.search(output):
-        return End("it cuts its log to what the leader has, and ends for that", "Start it again", again=True)
+        return End("the node must restart to truncate its log to the leader's position", "Start it again", again=True)
     if _SURPLUS in output:
         return End(
             "the leader has no place for it: the cluster already has as many voting nodes as ClusterSize of the leader",
@@ -64,17 +65,17 @@ def read(output: str) -> End:
         )
     licence = _LICENCE.search(output)
     if licence:
-        return End(licence[1].strip(), "Remove the section from the options, or give the licence", final=True)
-    reasons = list(dict.fromkeys(_reasons(output.splitlines())))[-_REASONS:]
+        return End(licence[1].strip(), "Remove the section from the options, or set a licence key", final=True)
+    reasons = list(dict.fromkeys(_find_errors(output.splitlines())))[-_REASONS:]
     status = _STATUS.findall(output)[-1:]
     return End("; ".join(reasons or filter(None, map(_SIGNALLED.get, status))))
 
 
 def last_words(output: str, count: int) -> list[str]:
-    """The last lines that may say what is wrong: errors and warnings, with the message of an exception.
+    """Return the last lines that may say what is wrong: errors and warnings, with the message of an exception.
 
-    Of a node that names no levels, or had no complaint, its last lines. At each start a node prints hundreds of lines
-    of options after one line of information, so what follows such a line is left out.
+    If the node names no levels, or had no complaint, return its last lines. At each start a node prints hundreds of
+    lines of options after one line of information, so what follows such a line is left out.
     """
     complaints, others, is_complaint = [], [], True
     for line in output.splitlines():
@@ -89,20 +90,21 @@ def last_words(output: str, count: int) -> list[str]:
 
 
 def of_manager(output: str) -> dict[str, str]:
-    """Node -> the last word of its manager, of those that are not started, or have ended again and again."""
-    found: dict[str, str] = {}
+    """Map each node that is not started, or keeps exiting, to the last message of its manager about it."""
+    last_messages: dict[str, str] = {}
     quick: dict[str, int] = {}
     for match in filter(None, map(_OF_NODE.search, output.splitlines())):
         name, ran_s = match["name"], match["ran_s"]
-        quick[name] = quick.get(name, 0) + 1 if ran_s and float(ran_s) < _QUICK_S and _CUTS not in match["what"] else 0
-        found.pop(name, None)
+        is_quick = ran_s and float(ran_s) < _QUICK_S and _SAYS_TRUNCATES not in match["what"]
+        quick[name] = quick.get(name, 0) + 1 if is_quick else 0
+        last_messages.pop(name, None)
         if (not ran_s and not match["what"].startswith("can be")) or quick[name] >= _QUICK_ENDS:
-            found[name] = match["what"]
-    return found
+            last_messages[name] = match["what"]
+    return last_messages
 
 
-def _reasons(lines: t.Sequence[str]) -> t.Iterator[str]:
-    """The errors, with the first line of an exception where a line alone says nothing."""
+def _find_errors(lines: t.Sequence[str]) -> t.Iterator[str]:
+    """Yield the errors, with the first line of an exception where a line alone says nothing."""
     for line, following in zip(lines, [*lines[1:], ""]):
         crash, match = _CRASH.search(line), _LINE.match(line)
         if crash:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""What systemd gives the node of a unit that others wrote, and a unit of this collection would not.
+"""Finds the settings that a node has from a foreign unit, and would not have from a unit of this collection.
 
 systemd is asked, because the unit's own folder does not tell it all: ``systemctl set-property`` writes elsewhere, a
 link in ``UNIT.requires`` is a dependency, a start script exports variables, and other units name this one.
@@ -45,14 +45,14 @@ _OF_SYSTEMD = re.compile(
 
 
 def drop_ins(unit: str) -> list[Path]:
-    """The drop-ins of a unit, but those of all services. Of a masked unit systemd names none."""
+    """List the drop-ins of a unit, except those for all services. systemd names none for a masked unit."""
     named = [Path(word) for word in systemd.show(unit, "DropInPaths")["DropInPaths"].split()]
     paths = {*named, *(systemd.UNITS / f"{unit}.d").glob("*.conf")}
     return sorted((path for path in paths if path.parent.name != "service.d"), key=lambda path: (path.name, path))
 
 
 def read_lines(paths: t.Iterable[Path]) -> dict[str, list[str]]:
-    """The values of each directive in a unit and its drop-ins: of a masked one systemd tells nothing."""
+    """Read the values of each directive from a unit and its drop-ins: systemd shows none for a masked unit."""
     found: dict[str, list[str]] = {}
     for path in paths:
         with contextlib.suppress(OSError):
@@ -65,25 +65,25 @@ def read_lines(paths: t.Iterable[Path]) -> dict[str, list[str]]:
 
 
 def settings(unit: str, fragment: str, pid: int | None) -> list[str]:
-    """What the node has from its unit and would not have in another one, as lines of a drop-in."""
+    """Return the settings that the node would lose in another unit, as lines of a drop-in."""
     added = read_lines(path for path in drop_ins(unit) if not _is_ours(path))
     lines = {name: values for name, values in read_lines([Path(fragment)]).items() if not _USUAL.fullmatch(name)}
     for name, values in added.items():
         lines.setdefault(name, []).extend(values)
-    found = [
-        f"{name}={_program(value) if _COMMANDS.fullmatch(name) else value}"
+    directives = [
+        f"{name}={_strip_arguments(value) if _COMMANDS.fullmatch(name) else value}"
         for name, values in lines.items()
         if not _CARRIED.fullmatch(name)
         for value in filter(None, values)
     ]
     state = systemd.show(unit, "LimitNOFILE", *_NEEDS)
-    limit = _open_files(pid) if pid else state["LimitNOFILE"]
+    limit = _read_open_files_limit(pid) if pid else state["LimitNOFILE"]
     if limit in ("infinity", "unlimited") or (limit.isdigit() and int(limit) > OPEN_FILES):
-        found.append(f"LimitNOFILE={limit.replace('unlimited', 'infinity')}")
+        directives.append(f"LimitNOFILE={limit.replace('unlimited', 'infinity')}")
     for name in _NEEDS:
         needed = sorted(other for other in state[name].split() if not _IMPLIED.fullmatch(other))
-        found += [f"{name}={other}" for other in needed]
-    return list(dict.fromkeys(found))
+        directives += [f"{name}={other}" for other in needed]
+    return list(dict.fromkeys(directives))
 
 
 def _is_ours(path: Path) -> bool:
@@ -92,14 +92,14 @@ def _is_ours(path: Path) -> bool:
     return False
 
 
-def _program(command: str) -> str:
-    """A command without its arguments."""
+def _strip_arguments(command: str) -> str:
+    """Return a command without its arguments."""
     program, *arguments = command.partition(":")[0].split()
     return f"{program} ..." if arguments or ":" in command else program
 
 
-def _open_files(pid: int) -> str:
-    """The number of files that a process may open now; a start script, or its runtime, can have raised it."""
+def _read_open_files_limit(pid: int) -> str:
+    """Return the number of files that a process may open now; a start script, or its runtime, can have raised it."""
     with contextlib.suppress(OSError):
         found = re.search(r"Max open files +(\S+)", Path(f"/proc/{pid}/limits").read_text("ascii"))
         return found[1] if found else ""
@@ -107,11 +107,11 @@ def _open_files(pid: int) -> str:
 
 
 def variables(unit: str, pid: int) -> dict[str, str]:
-    """The variables that the node has from its unit, from a file of variables or from a start script."""
-    of_all = _assignments(programs.said("systemctl", "show-environment"))
+    """Return the variables that the node has from its unit, from a file of variables or from a start script."""
+    of_all = _parse_assignments(programs.said("systemctl", "show-environment"))
     with contextlib.suppress(KeyError, OSError):
         of_all["HOME"] = pwd.getpwuid(os.stat(f"/proc/{pid}").st_uid).pw_dir
-    written = _assignments(systemd.show(unit, "Environment")["Environment"])
+    written = _parse_assignments(systemd.show(unit, "Environment")["Environment"])
     return {
         name: value
         for name, value in procfs.environment(pid).items()
@@ -119,7 +119,7 @@ def variables(unit: str, pid: int) -> dict[str, str]:
     }
 
 
-def _assignments(text: str) -> dict[str, str]:
+def _parse_assignments(text: str) -> dict[str, str]:
     try:
         words = shlex.split(text)
     except ValueError:  # systemctl quotes control characters in its own way
@@ -128,12 +128,12 @@ def _assignments(text: str) -> dict[str, str]:
 
 
 def dependants(unit: str) -> list[str]:
-    """The units that cannot run without this one."""
+    """Return the units that cannot run without this one."""
     return sorted({other for units in systemd.show(unit, *_DEPENDANTS).values() for other in units.split()})
 
 
 def followers(unit: str) -> list[str]:
-    """The services, timers and the like that start this unit or wait for it, and can run without it."""
+    """Return the services, timers and the like that start this unit or wait for it, and can run without it."""
     state = systemd.show(unit, "WantedBy", "Before", "TriggeredBy")
     found = {other for units in state.values() for other in units.split() if not other.endswith(".target")}
     return sorted(found.difference(dependants(unit)))

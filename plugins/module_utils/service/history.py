@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Which history the data of a node have, and whether they are those with which it ran last.
+"""Records which history the data of a node have, and whether they are those with which it ran last.
 
 After a restore or a clone the first epoch is the same and the history is not. A node with data from before can win the
 election, and the others then delete all newer events (measured on 26.1.0). The files of the server do not tell such a
@@ -29,7 +29,7 @@ _LONGEST_BYTES = 1024
 
 
 class Mark(t.NamedTuple):
-    """``token``: the same only in copies of one node's data. ``version``: that with which the node was started last."""
+    """The mark of a node's data. Only copies of these data have the same ``token``; ``version`` ran on them last."""
 
     token: str
     history: str

@@ -23,7 +23,7 @@ HELD = "held"
 
 
 class Hold(t.NamedTuple):
-    """``operation``: the playbook. ``owner``: user@controller:pid:machine. ``since``: a time in UTC."""
+    """The hold of a node. ``operation``: the playbook. ``owner``: user@controller:pid:machine. ``since``: in UTC."""
 
     operation: str
     owner: str
@@ -58,15 +58,15 @@ def release(config: str) -> None:
 
 def explain(hold: Hold, node: str, *, is_running: bool = False) -> Problem:
     """Say who holds a node, and how it starts again. ``node``: machine/name, where the machine is known."""
-    machine = node.partition("/")[0] if "/" in node else "<machine>"
+    machine = node.partition("/")[0] if "/" in node else "<host>"
     text = f"it is held by playbook {hold.operation} of {hold.owner} since {hold.since}"
     if is_running:
-        return Problem(HELD, f"{text}, which still runs", "Wait for its end", node)
+        return Problem(HELD, f"{text}, which still runs", "Wait for that run to finish", node)
     return Problem(
         HELD,
         text,
-        f"Wait for the end of that run. If it was killed, run playbook eventstore.cluster.{hold.operation} again; or, "
-        f"to give it up, playbook eventstore.cluster.start with -e release_hold={machine}",
+        f"Wait for that run to finish. If it was killed, run playbook eventstore.cluster.{hold.operation} again; or, "
+        f"to abandon it, run playbook eventstore.cluster.start with -e release_hold={machine}",
         node,
     )
 

@@ -47,7 +47,7 @@ _CHANGES_DIRECTORY = re.compile(r"""(?m)(?:^|[;&'"])[ \t]*cd[ \t]+["']?([^\s;&|'
 
 @dataclass(frozen=True)
 class Service:
-    """``unit``: such as eventstore.service. ``command``, ``environment``: what it starts the node with.
+    """A foreign service. ``unit``: such as eventstore.service. ``command``, ``environment``: those of its node.
 
     ``pid``: of the node, None if it does not run. ``state``: whether it starts with the machine, as systemd says it.
     """
@@ -62,7 +62,7 @@ class Service:
 
     @property
     def directives(self) -> tuple[str, ...]:
-        """What else the node has from its unit."""
+        """The other settings that the node has from its unit."""
         return tuple(foreign_unit.settings(self.unit, self.fragment or os.devnull, self.pid))
 
     @property
@@ -86,14 +86,14 @@ class Service:
 
     @property
     def directory(self) -> str:
-        """Where the node has its data: as it has them open, or else as its options say."""
+        """The directory of the node's data: the one that it has open, or else the one in its options."""
         effective = self.effective
         configured = os.path.join(self.working_directory, str(effective.value("Db"))) if effective else ""
         return (data.used_by(self.pid) if self.pid else None) or configured
 
     @property
     def title(self) -> str:
-        """The unit, and the package that it is of."""
+        """The name of the unit, and of its package."""
         return f"{self.unit} of the package {self.package}" if self.package else self.unit
 
     @functools.cached_property
@@ -103,36 +103,38 @@ class Service:
 
 
 def services() -> list[Service]:
-    """All such services of this machine, running or not."""
+    """Find all foreign services of this machine, running or not."""
     if not systemd.BOOTED.is_dir():
         return []
     running = {unit: pid for pid in nodes() if (unit := procfs.unit(pid))}
     barred = (path.parent.name.removesuffix(".d") for path in systemd.UNITS.glob(f"*.service.d/{BARRED}"))
-    made = (path.name for path in sorted(systemd.UNITS.glob("*.service")) if _start(foreign_unit.read_lines([path])))
+    made = (
+        path.name for path in sorted(systemd.UNITS.glob("*.service")) if _find_command(foreign_unit.read_lines([path]))
+    )
     found = (service(unit, running.get(unit)) for unit in dict.fromkeys([*_EXECUTABLES, *running, *barred, *made]))
     return list(filter(None, found))
 
 
 def is_node(pid: int) -> bool:
-    """Whether a process runs a server's program, under whichever service."""
+    """Tell whether a process runs a server's program, under whichever service."""
     return any(os.path.basename(word) in process_tree.DEFAULT_FILES for word in procfs.command_line(pid)[:2])
 
 
 def nodes() -> t.Iterator[int]:
-    """The processes that are nodes of this machine, and not of a container."""
+    """Yield the processes that are nodes of this machine, and not of a container."""
     for pid in sorted(procfs.all_pids()):
         if is_node(pid) and not procfs.is_of_container(pid):
             yield pid
 
 
 def find(unit: str) -> Service | None:
-    """The service of a unit; None if this collection wrote it, or if it has never been here."""
+    """Return the service of a unit; None if this collection wrote it, or if it has never been here."""
     running = (pid for pid in nodes() if procfs.unit(pid) == unit)
     return service(unit, next(running, None))
 
 
 def service(unit: str, pid: int | None = None) -> Service | None:
-    """As ``find``. What is masked, or whose package was removed, has its configuration and its data still."""
+    """Describe a unit, as ``find`` does. A masked or removed one still has its configuration and its data."""
     if systemd.installed_command(unit.removesuffix(".service")):
         return None
     state = systemd.show(unit, "LoadState", "FragmentPath", "UnitFileState")
@@ -140,16 +142,19 @@ def service(unit: str, pid: int | None = None) -> Service | None:
     hidden = (f"{folder}/{unit}" for folder in _HIDDEN if os.path.isfile(f"{folder}/{unit}"))
     fragment = next(hidden, "") if is_masked else state["FragmentPath"]
     lines = foreign_unit.read_lines([Path(fragment or os.devnull), *foreign_unit.drop_ins(unit)])
-    words = procfs.command_line(pid) if pid else _start(lines) or [_EXECUTABLES.get(unit, "")]
+    words = procfs.command_line(pid) if pid else _find_command(lines) or [_EXECUTABLES.get(unit, "")]
     program = next((at for at, word in enumerate(words[:2]) if os.path.basename(word) in process_tree.DEFAULT_FILES), 0)
-    environment = procfs.environment(pid) if pid else _environment(lines)
-    directory = (procfs.directory(pid) if pid else _working_directory(lines)) or "/"
+    environment = procfs.environment(pid) if pid else _read_environment(lines)
+    directory = (procfs.directory(pid) if pid else _find_working_directory(lines)) or "/"
     service = Service(
         unit=unit,
         state=state["UnitFileState"] or state["LoadState"],
         fragment=fragment,
         pid=pid,
-        command=(*(_absolute(word, directory, environment) for word in words[program:][:1]), *words[program + 1 :]),
+        command=(
+            *(_resolve_program(word, directory, environment) for word in words[program:][:1]),
+            *words[program + 1 :],
+        ),
         environment=environment,
         working_directory=directory,
     )
@@ -157,27 +162,27 @@ def service(unit: str, pid: int | None = None) -> Service | None:
     return service if fragment or os.path.isfile(left) else None
 
 
-def _start(lines: t.Mapping[str, t.Sequence[str]]) -> list[str]:
-    """The command line with which a unit starts a node, itself or in a script; empty if it starts none."""
+def _find_command(lines: t.Mapping[str, t.Sequence[str]]) -> list[str]:
+    """Return the command line with which a unit starts a node, itself or in a script; empty if it starts none."""
     for command in reversed(lines.get("ExecStart", [])):
-        found = _PROGRAM.search(command) or _IN_SCRIPT.search(_script(command.lstrip("@-:+!").partition(" ")[0]))
+        found = _PROGRAM.search(command) or _IN_SCRIPT.search(_read_script(command.lstrip("@-:+!").partition(" ")[0]))
         if found and "oneshot" not in lines.get("Type", []):
             return found[found.re.groups].split()
     return []
 
 
-def _working_directory(lines: t.Mapping[str, t.Sequence[str]]) -> str:
-    """Where a unit, or the script that it runs, starts its node."""
+def _find_working_directory(lines: t.Mapping[str, t.Sequence[str]]) -> str:
+    """Find the directory in which a unit, or the script that it runs, starts its node."""
     directory = [*lines.get("WorkingDirectory", [])[-1:], "/"][0].removeprefix("-")
     for command in lines.get("ExecStart", [])[-1:]:
-        text = command if _PROGRAM.search(command) else _script(command.lstrip("@-:+!").partition(" ")[0])
+        text = command if _PROGRAM.search(command) else _read_script(command.lstrip("@-:+!").partition(" ")[0])
         for target in _CHANGES_DIRECTORY.findall(text):
             directory = os.path.join(directory, target)
     return directory
 
 
-def _environment(lines: t.Mapping[str, t.Sequence[str]]) -> dict[str, str]:
-    """The variables of a unit that does not run; those of its files win. systemd.exec(5)."""
+def _read_environment(lines: t.Mapping[str, t.Sequence[str]]) -> dict[str, str]:
+    """Return the variables of a unit that does not run; those of its files win. systemd.exec(5)."""
     words: list[str] = []
     for line in lines.get("Environment", []):
         words = [*words, *shlex.split(line)] if line else []
@@ -188,15 +193,15 @@ def _environment(lines: t.Mapping[str, t.Sequence[str]]) -> dict[str, str]:
     return found | {name: values[-1].strip("\"'") for name, values in foreign_unit.read_lines(paths).items()}
 
 
-def _absolute(program: str, directory: str, environment: t.Mapping[str, str]) -> str:
-    """A program as a shell in ``directory`` finds it."""
+def _resolve_program(program: str, directory: str, environment: t.Mapping[str, str]) -> str:
+    """Resolve the path of a program as a shell in ``directory`` would."""
     if "/" in program:
         return os.path.normpath(os.path.join(directory, program))
     return shutil.which(program, path=environment.get("PATH")) or program
 
 
-def _script(path: str) -> str:
-    """A program that is a short text."""
+def _read_script(path: str) -> str:
+    """Read a program that is a short script; empty for any other."""
     with contextlib.suppress(OSError, ValueError):
         if os.path.isabs(path) and os.path.getsize(path) <= SCRIPT_BYTES:
             return Path(path).read_text("utf-8")
@@ -204,7 +209,7 @@ def _script(path: str) -> str:
 
 
 def package_of(path: str) -> str:
-    """The package that has brought a file; empty if none has, or if no one knows."""
+    """Return the package that has brought a file; empty if none has, or if no one knows."""
     if not path:
         return ""
     real = os.path.realpath(path)
@@ -221,7 +226,7 @@ def package_of(path: str) -> str:
 
 
 def forgotten(place: data.Place, known: t.Iterable[Service] | None = None) -> list[Problem]:
-    """The databases of such services, stopped, that a node at this place would begin a new one beside."""
+    """Report the databases of stopped foreign services beside which this node would begin a new one."""
     if place.in_memory or data.noted(place.config) or data.find(place.db):
         return []
     stopped = [other for other in (services() if known is None else known) if other.pid is None]

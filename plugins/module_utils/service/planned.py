@@ -25,7 +25,7 @@ WHERE = ("Db", "Index", "MemDb")
 
 
 def place(node: NodePlan) -> data.Place:
-    """Where a database node of the plan looks for its data."""
+    """Return the directories in which a database node of the plan looks for its data."""
     options = option_set("database", VERSIONS[-1])
     given = {name: node["options"][name] for name in WHERE if name in node["options"]}
     text = document.to_text(given) if given else None
@@ -35,7 +35,7 @@ def place(node: NodePlan) -> data.Place:
 
 
 def where_of(environment: t.Mapping[str, str]) -> dict[str, str]:
-    """The variables of a node's environment that say where its data are; the rest can hold secrets."""
+    """Return the variables of a node's environment that say where its data are; the rest can hold secrets."""
     names = {option.environment_name for option in option_set("database", VERSIONS[-1]) if option.name in WHERE}
     found = {name: value for name, value in environment.items() if name in names}
     referred = {f"${{env:{name}}}": name for name in environment}
@@ -43,8 +43,8 @@ def where_of(environment: t.Mapping[str, str]) -> dict[str, str]:
 
 
 def index_left_behind(node: data.Place, before: data.Place) -> list[Problem]:
-    """The index of another place, which the node would build again from the whole log."""
-    old, new = (read_if_exists(Path(each.index, INDEX_MAP)) for each in (before, node))
+    """Report an index that stays in the former directory: the node would rebuild it from the whole log."""
+    old, new = (read_if_exists(Path(where.index, INDEX_MAP)) for where in (before, node))
     if old is None or old == new:
         return []
     return [
@@ -63,32 +63,32 @@ ENABLED = ("enabled", "enabled-runtime")
 
 
 def of_nodes(machine: MachinePlan) -> dict[str, str]:
-    """Planned node -> the name of the service of others that runs it, or that has run it before."""
-    found = packaged.services() if machine["nodes"] else []
-    return {
-        node["name"]: each.unit.removesuffix(".service")
-        for each in found
-        for node in machine["nodes"]
-        if _is_same(each, node)
-    }
+    """Map each planned node to the name of the foreign service that runs it, or that has run it before."""
+    services = packaged.services() if machine["nodes"] else []
+    names = {}
+    for service in services:
+        for node in machine["nodes"]:
+            if _is_same(service, node):
+                names[node["name"]] = service.unit.removesuffix(".service")
+    return names
 
 
 def service_of(pid: int) -> Service | None:
-    """The service whose node this process is; None if it has none, or one of this collection."""
+    """Return the service whose node this process is; None if it has none, or one of this collection."""
     unit = procfs.unit(pid) if systemd.BOOTED.is_dir() and packaged.is_node(pid) else ""
     return packaged.service(unit, pid) if unit else None
 
 
 def holder(pid: int) -> tuple[str, str] | None:
-    """What to say of a port that a node of someone else holds, and what to do; None if the process is no node."""
+    """Return text and hint for a port that a foreign node holds; None if the process is no node."""
     if not packaged.is_node(pid):
         return None
-    found = service_of(pid)
-    directory = (found.directory if found else data.used_by(pid)) or "an unknown directory"
+    service = service_of(pid)
+    directory = (service.directory if service else data.used_by(pid)) or "an unknown directory"
     warning = "Do not stop the node: a new, empty database would begin in its place"
-    if found:
+    if service:
         return (
-            f"{found.title} runs a database node with its data in {directory}, which",
+            f"{service.title} runs a database node with its data in {directory}, which",
             f"Run {packaged.TAKE_OVER}. {warning}",
         )
     kind = "in a container" if procfs.is_of_container(pid) else "without a service"
@@ -99,60 +99,60 @@ def holder(pid: int) -> tuple[str, str] | None:
 
 
 def problems(machine: MachinePlan) -> t.Iterator[Problem]:
-    """What such a service has to do with the nodes that are planned here, where it does not run itself."""
+    """Yield the conflicts between the planned nodes and the stopped foreign services of this machine."""
     known = packaged.services() if machine["nodes"] else []
-    for found in known:
-        if found.pid is not None:
+    for service in known:
+        if service.pid is not None:
             continue
         for node in machine["nodes"]:
-            yield from packaged.forgotten(place(node), [found]) or _second(found, node, known)
+            yield from packaged.forgotten(place(node), [service]) or _check_second_service(service, node, known)
 
 
 def seconds(nodes: t.Sequence[NodePlan]) -> list[Problem]:
-    """The services that would start a planned node another time at the next boot. Needs no right to read its data."""
+    """Report services that would start a planned node a second time at boot. Needs no permission to read data."""
     known = packaged.services()
-    stopped = [each for each in known if each.pid is None]
-    return [problem for found in stopped for node in nodes for problem in _second(found, node, known)]
+    stopped = [service for service in known if service.pid is None]
+    return [problem for service in stopped for node in nodes for problem in _check_second_service(service, node, known)]
 
 
 def _was_ours(node: NodePlan) -> bool:
-    """Whether this collection has run the node."""
+    """Tell whether this collection has run the node."""
     try:
         return bool(data.noted(node["config"]))
     except ServiceError:  # only root reads our directory
         return True
 
 
-def _second(found: Service, node: NodePlan, known: t.Sequence[Service]) -> list[Problem]:
-    if found.state not in ENABLED or not _is_same(found, node):
+def _check_second_service(service: Service, node: NodePlan, known: t.Sequence[Service]) -> list[Problem]:
+    if service.state not in ENABLED or not _is_same(service, node):
         return []
-    if not _was_ours(node) and not any(each.pid and _is_same(each, node) for each in known):
+    if not _was_ours(node) and not any(other.pid and _is_same(other, node) for other in known):
         return [
             Problem(
                 "packaged-data",
-                f"{found.title} runs {node['name']}, and is stopped",
-                f"Start it on all machines: systemctl start {found.unit}. Then run {packaged.TAKE_OVER}",
+                f"{service.title} runs {node['name']}, and is stopped",
+                f"Start it on all machines: systemctl start {service.unit}. Then run {packaged.TAKE_OVER}",
             )
         ]
     # systemd masks no unit that is a file in /etc.
-    mask = "" if Path(found.fragment).parent == systemd.UNITS else f", then systemctl mask {found.unit}"
+    mask = "" if Path(service.fragment).parent == systemd.UNITS else f", then systemctl mask {service.unit}"
     return [
         Problem(
             "second-service",
-            f"{found.title} is enabled, and would start another node in the place of {node['name']} at the next boot, "
+            f"{service.title} is enabled, and would start another node in place of {node['name']} at the next boot, "
             "in its own version",
-            f"Run systemctl disable {found.unit}{mask}",
+            f"Run systemctl disable {service.unit}{mask}",
         )
     ]
 
 
-def _is_same(found: Service, node: NodePlan) -> bool:
-    """Whether the service would run a node in the place of the planned one."""
-    return os.path.realpath(found.directory) == os.path.realpath(place(node).db) or _same_port(found, node)
+def _is_same(service: Service, node: NodePlan) -> bool:
+    """Tell whether the service would run a node in the place of the planned one."""
+    return os.path.realpath(service.directory) == os.path.realpath(place(node).db) or _has_same_port(service, node)
 
 
-def _same_port(found: Service, node: NodePlan) -> bool:
-    effective = found.effective
+def _has_same_port(service: Service, node: NodePlan) -> bool:
+    effective = service.effective
     if effective is None:
         return False
     with contextlib.suppress(EventStoreError, KeyError):

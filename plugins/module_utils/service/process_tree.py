@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""What the processes of a service are, and which database nodes they make up: read from what runs.
+"""Reads from the running processes of a service what they are, and which database nodes they make up.
 
 A task says what someone believes, and a wrong word there must not pass a node by the guard: what cannot be shown to be
 something else is a node.
@@ -35,7 +35,7 @@ _LOOKS = frozenset({"check"})  # as in ``python es-manager.pyz check``
 
 @dataclass(frozen=True)
 class Process:
-    """``held``: where it listens. ``named``: which addresses it advertises."""
+    """A process of a service. ``held``: the addresses on which it listens. ``named``: those that it advertises."""
 
     pid: int
     parent: int | None = None
@@ -49,13 +49,13 @@ class Process:
 
 
 def inspect(pids: t.Sequence[int]) -> list[Process]:
-    """Describe the processes, without those that have ended: nodes up to 5.x run ``df`` all the time."""
+    """Describe the processes, without those that have exited: nodes up to 5.x run ``df`` all the time."""
     held: dict[int, set[Endpoint]] = {}
     for pid, endpoint in procfs.listening(pids):
         held.setdefault(pid, set()).add(endpoint)
     found = []
     for pid in pids:
-        runs_manager, named = is_manager(pid), _named(pid)
+        runs_manager, named = is_manager(pid), _read_advertised(pid)
         parent = procfs.parent(pid)  # last, so that all that was read is of a process that ran
         if parent is not None:
             found.append(Process(pid, parent, runs_manager, frozenset(held.get(pid, ())), named))
@@ -63,7 +63,7 @@ def inspect(pids: t.Sequence[int]) -> list[Process]:
 
 
 def is_manager(pid: int) -> bool:
-    """Whether a Python runs the archive of the built-in manager, as ``python es-manager.pyz`` or by its first line."""
+    """Tell whether a process runs the built-in manager, as ``python es-manager.pyz`` or by its first line."""
     words = procfs.command_line(pid)
     program = os.path.basename(procfs.program(pid) or (words[0] if words else ""))
     return "python" in program and any(
@@ -72,7 +72,7 @@ def is_manager(pid: int) -> bool:
 
 
 def only_looks(pid: int) -> bool:
-    """Whether it is the built-in manager's archive with a command that runs no node, next to a server's file."""
+    """Tell whether a process runs the built-in manager with a command that starts no node, such as ``check``."""
     return not _LOOKS.isdisjoint(procfs.command_line(pid)[2:3]) and is_manager(pid)
 
 
@@ -85,25 +85,25 @@ def _is_manager_archive(path: str) -> bool:
 
 
 def nodes(family: t.Iterable[Process]) -> list[Process]:
-    """The processes that are database nodes. Several can be one node, see ``addresses_of``, no matter what runs it.
+    """Select the processes that are database nodes. Several can be one node, see ``addresses_of``.
 
     What listens is one, and what has a node's options, unless that is a wrapper of such a process. What neither belongs
     to these nor is a manager may be one, too.
     """
-    others = {each.pid: each for each in family if not each.is_manager}
-    above = {pid: _ancestors(pid, others) for pid in others}
-    known = [pid for pid, each in others.items() if each.known_as]
+    others = {process.pid: process for process in family if not process.is_manager}
+    above = {pid: _list_ancestors(pid, others) for pid in others}
+    known = [pid for pid, process in others.items() if process.known_as]
     wrappers = {over for pid in known for over in above[pid]}
     related = wrappers.union(known)
     return [
-        each
-        for pid, each in others.items()
-        if each.held or (pid not in wrappers and (each.named or related.isdisjoint(above[pid])))
+        process
+        for pid, process in others.items()
+        if process.held or (pid not in wrappers and (process.named or related.isdisjoint(above[pid])))
     ]
 
 
-def _ancestors(pid: int, others: t.Mapping[int, Process]) -> list[int]:
-    """The processes above it that are no managers, the nearest first."""
+def _list_ancestors(pid: int, others: t.Mapping[int, Process]) -> list[int]:
+    """Return the processes above it that are no managers, the nearest first."""
     found: list[int] = []
     over = others[pid].parent
     while over is not None and over in others and over not in found:
@@ -113,17 +113,17 @@ def _ancestors(pid: int, others: t.Mapping[int, Process]) -> list[int]:
 
 
 def addresses_of(nodes: t.Iterable[Process]) -> list[frozenset[Endpoint]]:
-    """The addresses of each node: processes with one in common are one node."""
+    """Return the addresses of each node: processes with one in common are one node."""
     found: list[frozenset[Endpoint]] = []
-    for each in nodes:
-        same = [known for known in found if known & each.known_as]
-        found = [known for known in found if known not in same] + [each.known_as.union(*same)]
+    for node in nodes:
+        same = [known for known in found if known & node.known_as]
+        found = [known for known in found if known not in same] + [node.known_as.union(*same)]
     return found
 
 
 def cluster_size_of(pid: int) -> int | None:
-    """What a node counts with since its start; None if unknown, as when its file was written since."""
-    path, started = config_file(pid) or _unsaid_file(pid), procfs.started_at(pid)
+    """Return the ClusterSize with which a node was started; None if unknown, as when its file changed since."""
+    path, started = config_file(pid) or _find_default_file(pid), procfs.started_at(pid)
     if started is None or not procfs.is_visible(pid):
         return None
     source = Path(path) if path else None
@@ -136,18 +136,18 @@ def cluster_size_of(pid: int) -> int | None:
 
 
 def backup_before(path: Path, started: float) -> Path | None:
-    """What stood in a file when a process was started, where the file was written later: the last backup from before.
+    """Find the backup that has the content of a file as it was when a process was started.
 
     es_config makes it; it has the time of the file that it was made from. One that was made before the start is of a
     file that was replaced before the start: what the process has read is lost, where someone else has written since.
     """
-    found = [each for each in path.parent.glob(f"{path.name}.*~") if not procfs.is_later(each, started)]
-    backups = [each for each in found if each.stat().st_ctime >= started]
-    return max(backups, key=lambda each: each.stat().st_mtime, default=None)
+    found = [backup for backup in path.parent.glob(f"{path.name}.*~") if not procfs.is_later(backup, started)]
+    backups = [backup for backup in found if backup.stat().st_ctime >= started]
+    return max(backups, key=lambda backup: backup.stat().st_mtime, default=None)
 
 
-def _named(pid: int) -> frozenset[Endpoint]:
-    """By options. A process without them, such as a shell, has none, and not those of a node by default."""
+def _read_advertised(pid: int) -> frozenset[Endpoint]:
+    """Return the addresses in the options of a process. One without options, such as a shell, gets no defaults."""
     named = any(map(_VARIABLE.match, procfs.environment(pid)))
     effective = effective_of(pid) if config_file(pid) or named else None
     if effective is None:
@@ -156,9 +156,9 @@ def _named(pid: int) -> frozenset[Endpoint]:
 
 
 def effective_of(pid: int, kind: str = "database", source: Path | None = None) -> Effective | None:
-    """What this process works with, started with its file or with ``source``; None if unknown."""
+    """Return the effective options of a process, with its own file or with ``source``; None if unknown."""
     path = str(source) if source else config_file(pid)
-    return settings(_arguments(pid), path, procfs.environment(pid), kind)
+    return settings(_read_arguments(pid), path, procfs.environment(pid), kind)
 
 
 def settings(
@@ -169,13 +169,13 @@ def settings(
     *,
     program: str = "",
 ) -> Effective | None:
-    """What a server started like this works with; None if unknown. ``program``: its name tells versions apart."""
+    """Return the effective options for this start; None if unknown. ``program``: its name tells versions apart."""
     try:
         text = Path(path).read_text("utf-8-sig") if path else None
-        names = _names(text, path or "") if text else []
+        names = _read_keys(text, path or "") if text else []
     except (OSError, UnicodeDecodeError, EventStoreError):
         return None
-    for options in _option_sets(kind, names, environment, arguments, os.path.basename(program)):
+    for options in _choose_option_sets(kind, names, environment, arguments, os.path.basename(program)):
         with contextlib.suppress(EventStoreError):  # what one version refuses, another one starts with
             return layers.effective(
                 options.extended(name for name in names if not options.find(name)),
@@ -187,8 +187,8 @@ def settings(
     return None
 
 
-def _names(text: str, path: str) -> list[str]:
-    """The keys of a file that some version reads."""
+def _read_keys(text: str, path: str) -> list[str]:
+    """Return the keys of a file that some version reads."""
     try:
         items = document.read(text, where=path).items
     except ConfigError:
@@ -196,7 +196,7 @@ def _names(text: str, path: str) -> list[str]:
     return [item.key for item in items]
 
 
-def _option_sets(
+def _choose_option_sets(
     kind: str, names: t.Iterable[str], environment: t.Mapping[str, str], arguments: t.Iterable[str], executable: str
 ) -> list[OptionSet]:
     """Choose the option sets that know the most of a server's options: nothing says which version a process is."""
@@ -230,15 +230,15 @@ DEFAULT_FILES = {_BEFORE.executable: [_BEFORE.config], _LAST.executable: [_LAST.
 
 
 def config_file(pid: int) -> str | None:
-    """The file that the command line of a process chooses, for any program; of a node also one that is not there."""
+    """Return the file that the command line of any process chooses; for a node also its default file."""
     words = procfs.command_line(pid)
     is_node = any(os.path.basename(word) in DEFAULT_FILES for word in words[:2])
-    path = chosen_file(words) or (_unsaid_file(pid) if is_node else None)
+    path = chosen_file(words) or (_find_default_file(pid) if is_node else None)
     return os.path.realpath(os.path.join(procfs.directory(pid), path)) if path else None
 
 
-def _unsaid_file(pid: int) -> str | None:
-    """What a node reads whose command line chooses no file."""
+def _find_default_file(pid: int) -> str | None:
+    """Return the file that a node reads if its command line chooses none."""
     environment = procfs.environment(pid)
     chosen = next(filter(None, (environment.get(f"{prefix}CONFIG") for prefix in _LAST.prefixes)), None)
     names = map(os.path.basename, procfs.command_line(pid)[:2])
@@ -247,8 +247,8 @@ def _unsaid_file(pid: int) -> str | None:
 
 
 def chosen_file(command: t.Sequence[str]) -> str | None:
-    """The configuration file that a command line chooses, as it stands there."""
-    words = _options(command)
+    """Return the configuration file that a command line chooses, as it stands there."""
+    words = _skip_program(command)
     if not any("config" in word.lower() for word in words):  # most processes of a machine
         return None
     try:
@@ -258,14 +258,14 @@ def chosen_file(command: t.Sequence[str]) -> str | None:
 
 
 def with_config(paths: t.Iterable[str]) -> list[int]:
-    """The processes that were started with one of these files and are no asking for options or help."""
+    """Find the processes that were started with one of these files, except those that only print help or options."""
     wanted = {os.path.realpath(path) for path in paths}
     own = {os.getpid(), *procfs.ancestors(os.getpid())}
     found = (pid for pid in procfs.all_pids() if pid not in own and config_file(pid) in wanted)
     return sorted(
         pid
         for pid in found
-        if not _ASKS.intersection(map(str.lower, _arguments(pid)))
+        if not _ASKS.intersection(map(str.lower, _read_arguments(pid)))
         and not only_looks(pid)
         and not procfs.is_of_container(pid)
     )
@@ -274,11 +274,11 @@ def with_config(paths: t.Iterable[str]) -> list[int]:
 _ASKS = frozenset({"--whatif", "-whatif", "--what-if", "-what-if", "--help", "-help", "--version", "-version"})
 
 
-def _arguments(pid: int) -> list[str]:
-    return _options(procfs.command_line(pid))
+def _read_arguments(pid: int) -> list[str]:
+    return _skip_program(procfs.command_line(pid))
 
 
-def _options(command: t.Sequence[str]) -> list[str]:
+def _skip_program(command: t.Sequence[str]) -> list[str]:
     return list(itertools.dropwhile(lambda word: not word.startswith("-"), command))
 
 

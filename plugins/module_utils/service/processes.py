@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""What runs of one service, and how that differs from its files. Only reads."""
+"""Finds the processes of one service, and how they differ from its files. It changes nothing."""
 
 from __future__ import annotations
 
@@ -52,65 +52,65 @@ class Running:
     # -- processes -------------------------------------------------------------------------------------------------
 
     def pids(self) -> list[int]:
-        """The service's processes: the main one, all below it, and nodes, which can outlive a manager or a wrapper."""
+        """Find the main process, its descendants, and the nodes, which can outlive a manager or a wrapper."""
         main = self.provider.pid()
         roots = [*([] if main is None else [main]), *self.provider.members()]
         roots += self.previous.pids() if self.previous else []
         for command in self.node_commands:
             roots += procfs.find(command)
         known = dict.fromkeys([*roots, *procfs.descendants(roots)])
-        outlived = self._outlived(known)
+        outlived = self._find_orphans(known)
         return list(dict.fromkeys([*known, *outlived, *procfs.descendants(outlived)]) if outlived else known)
 
-    def _outlived(self, known: t.Container[int]) -> list[int]:
-        """What else runs with a file of the service, with any command line, and listens, or has started what does.
+    def _find_orphans(self, known: t.Container[int]) -> list[int]:
+        """Find other processes with a file of the service that listen, or that have started a listener.
 
-        Of a wrapper that was killed the node lives on, with another command line.
+        If a wrapper is killed, its node lives on, with another command line.
         """
-        found = [pid for pid in self.with_same_files() if pid not in known]
+        found = [pid for pid in self.find_with_same_files() if pid not in known]
         if not found:  # as usual: the sockets of a busy machine are a long list
             return []
         listeners = {pid for pid, _endpoint in procfs.listening({*found, *procfs.descendants(found)})}
         above = {over for pid in listeners for over in procfs.ancestors(pid)}
         return [pid for pid in found if pid in listeners | above]
 
-    def with_same_files(self) -> list[int]:
-        """The processes that were started with a configuration file of the service or of its nodes."""
+    def find_with_same_files(self) -> list[int]:
+        """Return the processes that were started with a configuration file of the service or of its nodes."""
         return process_tree.with_config(filter(None, [self.config, *map(process_tree.chosen_file, self.node_commands)]))
 
     def nodes_listen(self) -> bool:
-        """Whether each node of a manager listens; of a wrapper, what that has started."""
+        """Tell whether each node of a manager listens, or a process that its wrapper has started."""
         # First the nodes: what a manager has just forked holds the manager's ports, until it becomes a node.
-        nodes = [procfs.find(each) for each in self.node_commands]
+        nodes = [procfs.find(command) for command in self.node_commands]
         held = {pid for pid, _endpoint in procfs.listening(self.pids())}
         return all(held & {*found, *procfs.descendants(found)} for found in nodes)
 
     def nodes(self) -> Stop:
-        """The database nodes among the processes, which a stop takes down: as they run, not as the task says."""
+        """Return the database nodes that a stop takes down: as they run, not as the task says."""
         nodes = process_tree.nodes(process_tree.inspect(self.pids()))
-        sizes = {process_tree.cluster_size_of(each.pid) for each in nodes}
+        sizes = {process_tree.cluster_size_of(node.pid) for node in nodes}
         size = None if None in sizes else max(filter(None, sizes), default=None)
         return Stop(self.definition.name, tuple(process_tree.addresses_of(nodes)), size)
 
     def inspect(self, effective: Effective | None = None) -> readiness.Readiness:
-        """Whether the service answers where it is to listen, and what; or a node of it with these options."""
+        """Check whether the service, or its node with these options, answers where it is to listen."""
         contact = readiness.contact(effective or t.cast("Effective", self.effective))
         return readiness.inspect(contact, name=self.definition.name, own=self.pids())
 
     # -- files -----------------------------------------------------------------------------------------------------
 
-    def restart_reasons(self, pid: int) -> list[str]:
-        """Reasons why the running service differs from its current files; empty if a restart would change nothing."""
+    def find_restart_reasons(self, pid: int) -> list[str]:
+        """Report how the running service differs from its files; empty if a restart would change nothing."""
         reasons = self.provider.reasons(pid)
-        names = self._changed_variables(pid)
+        names = self._compare_environment(pid)
         if names:
             reasons.append(f"the environment differs in {', '.join(names)}")
         started = procfs.started_at(pid)
-        if started is not None and _replaced(self.definition.program, started):
+        if started is not None and _was_replaced(self.definition.program, started):
             reasons.append(f"{self.definition.program} was replaced after pid {pid} was started")
-        for each in self.pids():
-            for path, changed in self._changes(each, procfs.started_at(each)):
-                reason = f"{path} was written after pid {each} was started"
+        for member in self.pids():
+            for path, changed in self._find_changes(member, procfs.started_at(member)):
+                reason = f"{path} was written after pid {member} was started"
                 names = [name for name, takes in (changed or {}).items() if takes in ("restart", "cluster")]
                 if changed is None:
                     reasons.append(reason)
@@ -118,44 +118,47 @@ class Running:
                     reasons.append(f"{reason}, with another {', '.join(names)}")
         return reasons
 
-    def reload_reasons(self, pid: int) -> list[str]:
-        """Files whose options of today the process would have after a reload, and has not yet."""
+    def find_reload_reasons(self, pid: int) -> list[str]:
+        """Report the changed files that a reload would bring into effect."""
         mark = self.definition.reload_mark
         started = procfs.started_at(pid)
         if started is None:
             return []
         read_at = mark.stat().st_mtime if procfs.is_later(mark, started) else started
         reasons = []
-        for path, changed in self._changes(pid, read_at):
+        for path, changed in self._find_changes(pid, read_at):
             names = [name for name, takes in (changed or {}).items() if takes == "reload"]
-            reasons += [f"{path} was written since, with another {', '.join(names)}"] if names else []
-        trusted = self._authorities()
+            reasons += [f"{path} has changed since it was read, in {', '.join(names)}"] if names else []
+        trusted = self._find_ca_directory()
         if trusted and any(procfs.is_later(path, read_at) for path in trusted.iterdir()):
-            reasons.append(f"{trusted} has other CAs since")
+            reasons.append(f"{trusted} has CA certificates that were written after the node read it")
         return reasons
 
-    def _authorities(self) -> Path | None:
-        """The directory with the CAs that a node trusts, over TLS."""
+    def _find_ca_directory(self) -> Path | None:
+        """Return the directory with the CAs that a node trusts, over TLS."""
         if not self.effective or not self.options.traits.tls or self.effective.value("Insecure"):
             return None
         path = Path(self.effective.value("TrustedRootCertificatesPath") or "/")
         return path if path.is_absolute() and path != Path("/") and path.is_dir() else None
 
-    def cluster_wide_changes(self) -> list[str]:
-        """Options that the files have another value for than the processes, and that all nodes have to change at once.
+    def find_cluster_wide_changes(self) -> list[str]:
+        """Return the options that differ between files and processes, and that all nodes must change at once.
 
         Others look for a node, count by it or talk to it under the old value, so it would not come back alone.
         """
-        changes = (changed for pid in self.pids() for _path, changed in self._changes(pid, procfs.started_at(pid)))
-        return sorted({name for each in changes for name, takes in (each or {}).items() if takes == "cluster"})
+        names: set[str] = set()
+        for pid in self.pids():
+            for _path, changed in self._find_changes(pid, procfs.started_at(pid)):
+                names.update(name for name, takes in (changed or {}).items() if takes == "cluster")
+        return sorted(names)
 
-    def _changes(self, pid: int, since: float | None) -> t.Iterator[tuple[Path, dict[str, str] | None]]:
-        """Each file of a process that was written since: option -> what its new value takes; None if unknown.
+    def _find_changes(self, pid: int, since: float | None) -> t.Iterator[tuple[Path, dict[str, str] | None]]:
+        """Yield each file of a process that was written since, with what each changed option needs; None if unknown.
 
-        What stood in the file before is its last backup from then.
+        The former content of a file is read from its last backup of that time.
         """
         kind = self.definition.kind if pid == self.provider.pid() else "database"
-        for path in self._files_of(pid):
+        for path in self._list_files(pid):
             if since is None or not procfs.is_later(path, since):
                 continue
             before = process_tree.backup_before(path, since)
@@ -164,12 +167,11 @@ class Running:
             if was is None or now is None:
                 yield path, None
                 continue
-            values = was.by_name, now.by_name
-            differ = {name: each for name, each in {**was, **now}.items() if values[0].get(name) != values[1].get(name)}
-            yield path, {name: each.option.change for name, each in differ.items()}
+            old, new, settings = was.by_name, now.by_name, {**was, **now}
+            yield path, {name: settings[name].option.change for name in settings if old.get(name) != new.get(name)}
 
-    def _files_of(self, pid: int) -> list[Path]:
-        """The configuration files of a process: from its command line, and the watchdog file of the manager."""
+    def _list_files(self, pid: int) -> list[Path]:
+        """Return the configuration files of a process: from its command line, and the watchdog file of the manager."""
         paths: list[str | None] = []
         with contextlib.suppress(EventStoreError):
             paths.append(layers.config_file(self.options, procfs.command_line(pid)))
@@ -177,7 +179,7 @@ class Running:
             paths.append(self.effective.value("WatchdogConfig"))
         return [Path(path) for path in paths if path and path.startswith("/")]
 
-    def _changed_variables(self, pid: int) -> list[str]:
+    def _compare_environment(self, pid: int) -> list[str]:
         has = procfs.environment(pid)
         if not has:  # another user's
             return []
@@ -188,7 +190,7 @@ class Running:
     # -- nodes as the files give them ------------------------------------------------------------------------------
 
     def _read_watchdog(self) -> list[list[str]]:
-        """The command line of each node that a manager with these options starts."""
+        """Return the command line of each node that a manager with these options starts."""
         effective = self.effective
         if self.definition.kind != "manager" or effective is None or not effective.value("EnableWatchdog"):
             return []
@@ -199,22 +201,22 @@ class Running:
             entries = watchdog.parse(self._current(Path(path)).read_text(encoding="utf-8"), where=path)
         except (OSError, UnicodeDecodeError, EventStoreError):
             return []  # the manager itself says what is wrong with it
-        return [[str(executable), *each.arguments] for each in entries]
+        return [[str(executable), *entry.arguments] for entry in entries]
 
-    def nodes_to_be(self) -> list[data.Place]:
-        """The nodes that a start brings up, and where they look for their data."""
+    def list_planned_nodes(self) -> list[data.Place]:
+        """Return the nodes that a start brings up, and where they look for their data."""
         if self.definition.kind == "database":
             return [data.place_of(self.effective, self.config)] if self.effective else []
         found = (data.place(command[1:], self.definition.environment, self._current) for command in self.node_commands)
         return [place for place in found if place]
 
     def places(self) -> list[data.Place]:
-        """Those of them whose directories of data are noted next to their configuration."""
-        return [node for node in self.nodes_to_be() if node.config]
+        """Return the nodes that have a configuration file, next to which their data directory is noted."""
+        return [node for node in self.list_planned_nodes() if node.config]
 
 
-def _replaced(program: str, started: float) -> bool:
-    """Whether another file has come to a program's place: by the inode's time, for archives give files old ones."""
+def _was_replaced(program: str, started: float) -> bool:
+    """Tell whether a program was replaced, by the inode's time: archives give their files old times."""
     try:
         return os.stat(program).st_ctime > started + 1 / os.sysconf("SC_CLK_TCK")
     except OSError:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Whether a service can start at its addresses, and whether it then does what it is for.
+"""Checks whether a service can listen at its addresses, and whether it answers there after its start.
 
 A running process proves nothing: a 3.4.0 node whose port is taken or whose address is not on the machine prints
 "Exiting with exit code: 1." and lives on, another one may answer at its address, and a 23.10.6 node can log that it is
@@ -34,7 +34,7 @@ ANSWER_TIMEOUT_S = 2.0
 # A server that gives up prints this and can live on nevertheless (measured on 3.4.0).
 SAYS_IT_EXITS = "Exiting with exit code:"
 SLOW = "If it is still opening a large database, wait for it, and set a longer timeout (eventstore_service_timeout)"
-# A node from 20.6 on that cuts its log answers as initializing for a second, and ends.
+# A node from 20.6 on that truncates its log answers as initializing for a second, and exits.
 _COMES_OR_GOES = frozenset(state.lower() for state in ("Initializing", *members.STOPPING))
 
 
@@ -49,7 +49,7 @@ class Listener:
 
 @dataclass(frozen=True)
 class Contact:
-    """Where and how a service is asked whether it works.
+    """The address and the protocol with which the readiness of a service is checked.
 
     ``is_modern``: a node from 20.6 on. ``certificate``: over TLS, the file of what it is to serve; None over plain
     HTTP.
@@ -63,7 +63,7 @@ class Contact:
 
 @dataclass(frozen=True)
 class Readiness:
-    """What was seen of a service: ``problem`` is empty when it is ready.
+    """The result of a check of a service: ``problem`` is empty when it is ready.
 
     ``outdated``: how the certificate that it serves differs from its file; empty if it does not.
     """
@@ -74,7 +74,7 @@ class Readiness:
 
 
 def listeners(effective: Effective) -> list[Listener]:
-    """Everything that a service with these options listens on. A port of 0 is off."""
+    """List the ports on which a service with these options listens. A port of 0 is off."""
     # A single node opens nothing for other nodes (measured on 3.4.0, 23.10.6 and 24.10.4).
     alone = "ClusterSize" in effective and effective.value("ClusterSize") == 1
     tls_only = "DisableInsecureTCP" in effective and effective.value("DisableInsecureTCP")
@@ -87,9 +87,9 @@ def listeners(effective: Effective) -> list[Listener]:
 
 
 def contact(effective: Effective) -> Contact:
-    """Where a service with these options is asked; ConfigError if it has no HTTP port for that."""
+    """Return the address at which a service is checked; raise ConfigError if it has no HTTP port."""
     port = addresses.http_ports(effective.by_name)[-1]
-    found = [each.endpoint for each in listeners(effective) if each.port_option == port]
+    found = [listener.endpoint for listener in listeners(effective) if listener.port_option == port]
     if not found:
         raise ConfigError(f"{port} is 0", hint="Set a port: the readiness of the service is checked there")
     traits = effective.options.traits
@@ -99,7 +99,7 @@ def contact(effective: Effective) -> Contact:
 
 
 def obstacles(effective: Effective, *, name: str, config: str, own: t.Container[int]) -> list[str]:
-    """Why a service could not listen there, all reasons at once; ``own``: processes that make room for it."""
+    """Report all reasons why a service could not listen. ``own``: the processes that will free their ports."""
     wanted = listeners(effective)
     problems = [
         f"{one.port_option} and {other.port_option} are both {other.endpoint}; set another port for one of them in "
@@ -122,7 +122,7 @@ def obstacles(effective: Effective, *, name: str, config: str, own: t.Container[
             taken.append(listener)
         elif error and endpoint.host not in absent:
             problems.append(f"{endpoint} ({listener.port_option}) cannot be used to listen: {os.strerror(error)}")
-    for listener, pid in zip(taken, procfs.holders([each.endpoint for each in taken])):
+    for listener, pid in zip(taken, procfs.holders([blocked.endpoint for blocked in taken])):
         if pid is None or pid not in own:
             problems.append(
                 f"{listener.endpoint} is held by {procfs.describe(pid)}, not by {name}; "
@@ -132,7 +132,7 @@ def obstacles(effective: Effective, *, name: str, config: str, own: t.Container[
 
 
 def data_used_by_others(directory: str, *, config: str, own: t.Container[int]) -> list[str]:
-    """Who writes to a database: two nodes on one database destroy it, and the server refuses no second one."""
+    """Report other writers of a database: a second node destroys it, and the server does not refuse one."""
     if not directory.startswith("/"):
         return []  # below whichever directory the server runs in
     found = procfs.writers(directory, (pid for pid in procfs.all_pids() if pid not in own))
@@ -143,7 +143,7 @@ def data_used_by_others(directory: str, *, config: str, own: t.Container[int]) -
 
 
 def inspect(contact: Contact, *, name: str, own: t.Sequence[int]) -> Readiness:
-    """Whether the service's own processes hold its HTTP port for clients, and answer there as they must."""
+    """Check that the service's own processes hold its HTTP port for clients, and answer there as they must."""
     endpoint = contact.endpoint
     held = [pid for pid, theirs in procfs.listening(own) if procfs.overlap(theirs, endpoint)]
     if not held and all(procfs.is_visible(pid) for pid in own):
@@ -155,11 +155,11 @@ def inspect(contact: Contact, *, name: str, own: t.Sequence[int]) -> Readiness:
         answer = ask(contact)
     except GossipError as error:
         return Readiness(str(error))
-    return Readiness(answer=answer, outdated=_outdated(contact, answer))
+    return Readiness(answer=answer, outdated=_compare_certificate(contact, answer))
 
 
 def ask(contact: Contact) -> dict[str, t.Any]:
-    """The first facts of what a service answers; GossipError if that is not what its kind answers.
+    """Query a service for its basic facts; raise GossipError if the answer is not that of its kind.
 
     A database node is asked for /info: alone in its cluster it hangs on /gossip for 10 s (measured on 3.4.0). Not for
     /health/live: a node with users that waits for the others, or copies for hours, answers 503 there, and is well
@@ -174,13 +174,13 @@ def ask(contact: Contact) -> dict[str, t.Any]:
         (result,) = sweeper.sweep([sweep.Request(asked, path)], timeout_s=ANSWER_TIMEOUT_S)
     if result.error:
         raise GossipError(result.text, where=url)
-    facts = _facts(contact, url, result.body)
+    facts = _parse_facts(contact, url, result.body)
     if contact.is_modern and facts["state"] in _COMES_OR_GOES:
         raise GossipError(f"the node is {facts['state']}", where=url)
     return {**facts, "certificate": tls.thumbprint(result.certificate)} if result.certificate else facts
 
 
-def _facts(contact: Contact, url: str, body: bytes) -> dict[str, t.Any]:
+def _parse_facts(contact: Contact, url: str, body: bytes) -> dict[str, t.Any]:
     if contact.kind == "manager":
         info = members.parse(body, where=url)
         return {"url": url, "server": str(info.server), "members": len(info.members)}
@@ -197,14 +197,14 @@ def _facts(contact: Contact, url: str, body: bytes) -> dict[str, t.Any]:
 
 
 def certificate_fault(effective: Effective) -> str:
-    """Why a node does not start with the certificates that its options name; "" if it does, or if they are not PEM."""
+    """Explain why a node cannot start with its certificates; "" if it can, or if they are not PEM."""
     found = identity(effective)
     authorities = str(effective.value("TrustedRootCertificatesPath") or "") if found else ""
     return loading.fault(*found[:2], authorities, found[2]) if found and authorities else ""
 
 
 def identity(effective: Effective) -> Identity | None:
-    """With what a node shows others that it is one; None without TLS, or if it is not in PEM files."""
+    """Return the certificate, key and password of a node; None without TLS, or if they are not PEM files."""
     if not effective.options.traits.tls or effective.value("Insecure"):
         return None
     names = ("CertificateFile", "CertificatePrivateKeyFile", "CertificatePrivateKeyPassword")
@@ -212,17 +212,17 @@ def identity(effective: Effective) -> Identity | None:
     return (file, key, password) if key else None
 
 
-def _outdated(contact: Contact, answer: t.Mapping[str, t.Any]) -> str:
-    """How the served certificate differs from that of the file, of which nothing is said where it cannot be read."""
-    on_disk = _thumbprint(contact.certificate or "")
+def _compare_certificate(contact: Contact, answer: t.Mapping[str, t.Any]) -> str:
+    """Describe how the served certificate differs from its file; empty if it does not, or that is unreadable."""
+    on_disk = _read_thumbprint(contact.certificate or "")
     served = answer.get("certificate", on_disk)
     if not on_disk or served == on_disk:
         return ""
     return f"it serves the certificate {served}, and {contact.certificate} contains {on_disk}"
 
 
-def _thumbprint(path: str) -> str:
-    """Of the first certificate in a file; empty for PKCS#12, which only OpenSSL's programs read."""
+def _read_thumbprint(path: str) -> str:
+    """Return the thumbprint of the first certificate in a file; empty for PKCS#12, which only OpenSSL reads."""
     with contextlib.suppress(GossipError):
         first, end, _others = tls.authorities(path).partition(ssl.PEM_FOOTER)
         return tls.thumbprint(ssl.PEM_cert_to_DER_cert(first + end))

@@ -3,7 +3,7 @@
 """A reload: from 20.6 on a node reads its certificates and its log level again, on SIGHUP, and continues to run.
 
 Neither the signal nor a request over HTTP has an answer: 200 comes before the work, also for files that do not fit, and
-then the old certificate stays (measured on 23.10.6 to 26.1.0). So a reload is proved by the node's log, and by the
+then the old certificate stays (measured on 23.10.6 to 26.1.0). So a reload is verified by the node's log, and by the
 certificate that the node serves.
 """
 
@@ -31,7 +31,7 @@ SILENT_S = 10.0
 
 
 def refuse(running: Running, pid: int | None) -> None:
-    """ServiceError if the service cannot reload."""
+    """Raise ServiceError if the service cannot reload."""
     definition = running.definition
     why = ""
     if definition.kind == "manager" or not definition.traits.sighup_reloads:
@@ -39,7 +39,7 @@ def refuse(running: Running, pid: int | None) -> None:
     elif pid is None:
         why, hint = "it does not run", "Use state: started"
     elif procfs.ignores(pid, signal.SIGHUP):
-        why, hint = "it was started with SIGHUP ignored, as by nohup, so that it cannot hear", "Use state: restarted"
+        why, hint = "it was started with SIGHUP ignored (as by nohup), and a reload needs it", "Use state: restarted"
     if why:
         raise ServiceError(f"not reloaded: {why}", where=definition.name, hint=hint)
 
@@ -53,22 +53,22 @@ def run(running: Running, pid: int) -> Readiness:
         os.kill(pid, signal.SIGHUP)
 
     def observe() -> str:
-        said = running.provider.output()
-        if BUSY in said and DONE not in said:
+        output = running.provider.output()
+        if BUSY in output and DONE not in output:
             tell()
-        return said
+        return output
 
-    def is_over(said: str) -> bool:
-        return DONE in said or FAILED in said or (had_old_one and not running.inspect().outdated)
+    def is_over(output: str) -> bool:
+        return DONE in output or FAILED in output or (had_old_one and not running.inspect().outdated)
 
     tell()
-    said = wait_until(observe, is_over, timeout_s=SILENT_S).last
+    output = wait_until(observe, is_over, timeout_s=SILENT_S).last
     seen = running.inspect()
-    if FAILED in said or seen.problem or seen.outdated:
+    if FAILED in output or seen.problem or seen.outdated:
         raise ServiceError(
-            f"not reloaded: {exit_reasons.read(said).reason or seen.problem or seen.outdated}",
+            f"not reloaded: {exit_reasons.read(output).reason or seen.problem or seen.outdated}",
             where=running.definition.name,
-            hint="It runs on with what it had. Correct its files, and reload it again",
+            hint="It keeps running with its former configuration. Correct its files, and reload it again",
         )
     write(running.definition.reload_mark, "", 0o644)
     return seen

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Which servers of Event Store run on this machine at an address, and with what they were started."""
+"""Finds the servers that run on this machine at an address, and the options with which they were started."""
 
 from __future__ import annotations
 
@@ -63,11 +63,11 @@ def servers(ip: str, elsewhere: list[str] | None = None) -> list[RunningServer]:
         # A server may be several processes, of which the first was started by the service or by the manager.
         if not path or path in by_path or procfs.is_of_container(pid) or process_tree.only_looks(pid):
             continue
-        effective = _started_with(pid, others) if others else None
+        effective = _read_start_options(pid, others) if others else None
         options = _gather_options(pid, path, others, effective)
-        if ip in _hosts(options):
+        if ip in _collect_addresses(options):
             with contextlib.suppress(FileNotFoundError):  # the process has just exited
-                by_path[path] = _server(pid, path, options, others, effective)
+                by_path[path] = _describe_server(pid, path, options, others, effective)
         elif elsewhere is not None:
             address = options.get(next(iter(addresses.ports(options).values())).ip) or options.get("NodeIp")
             if address or others:
@@ -79,7 +79,7 @@ def _gather_options(
     pid: int, path: str, others: packaged.Service | None, effective: Effective | None
 ) -> dict[str, t.Any]:
     """Return the options of a process, from its file or its foreign service, and from its command line."""
-    options = _of_others(others, effective) if others else _options(path)
+    options = _read_foreign_options(others, effective) if others else _read_options(path)
     if process_tree.is_manager(pid):
         return options
     # From 25.0 on, where a node without the option Db has its data depends on which directories there are.
@@ -88,38 +88,38 @@ def _gather_options(
         options = {"Db": directory, **options}
     on_command_line = None if others else process_tree.effective_of(pid)
     if on_command_line:
-        options = {**options, **_given(on_command_line, [layers.COMMAND_LINE])}
+        options = {**options, **_select_options(on_command_line, [layers.COMMAND_LINE])}
     return options
 
 
-def _hosts(options: t.Mapping[str, t.Any]) -> set[t.Any]:
-    """The addresses and names of a server inside the cluster."""
+def _collect_addresses(options: t.Mapping[str, t.Any]) -> set[t.Any]:
+    """Return the addresses and names of a server inside the cluster."""
     ports = addresses.ports(options)
     known = [ports[name] for name in addresses.between_nodes(options)]
     return {options.get(name) for port in known for name in (port.ip, port.host_as)}
 
 
-def _options(path: str) -> dict[str, t.Any]:
+def _read_options(path: str) -> dict[str, t.Any]:
     try:
-        read = yaml.safe_load(_text(path))
+        read = yaml.safe_load(_read_if_present(path))
     except (yaml.YAMLError, ValueError, RecursionError):  # a number, a date or a text that is none
         return {}  # not a file of these servers: other programs have an option --config, too
     return {str(name): value for name, value in read.items()} if isinstance(read, dict) else {}
 
 
-def _of_others(service: packaged.Service, effective: Effective | None) -> dict[str, t.Any]:
-    """All options that a node of others was given, wherever that was; of plugins, those of its file."""
+def _read_foreign_options(service: packaged.Service, effective: Effective | None) -> dict[str, t.Any]:
+    """Return all options that a foreign node was given, from any source; for plugins, those of its file."""
     if effective is None:
         raise ServiceError(
-            f"the options of {service.title} cannot be read: its log of the start is gone, and "
-            f"{service.config or 'its command line'} has what no known version starts with",
+            f"the options of {service.title} cannot be read: its startup log is gone, and "
+            f"no known version would start with {service.config or 'its command line'}",
             hint="Correct the file, which the node has read already, and run it again",
         )
-    written = _options(service.config) if service.config else {}
+    written = _read_options(service.config) if service.config else {}
     sections = {name: value for name, value in written.items() if isinstance(value, dict)}
     # Also without the option: the default of KurrentDB is another directory than the plan's.
     log = {} if effective.options.traits.managers else {"Log": str(effective.value("Log"))}
-    given = {**log, **_given(effective, {each.source for each in effective.values()} - {layers.DEFAULT})}
+    given = {**log, **_select_options(effective, {setting.source for setting in effective.values()} - {layers.DEFAULT})}
     paths = {
         name: os.path.normpath(os.path.join(service.working_directory, value))
         for name, value in given.items()
@@ -128,24 +128,24 @@ def _of_others(service: packaged.Service, effective: Effective | None) -> dict[s
     return {**sections, **given, **paths}
 
 
-def _started_with(pid: int, service: packaged.Service) -> Effective | None:
-    """The options of a node that a service of others runs; None if they cannot be read."""
+def _read_start_options(pid: int, service: packaged.Service) -> Effective | None:
+    """Return the options of a node that a service of others runs; None if they cannot be read."""
     known = service.effective
     return printed(pid, [str(known.value("Log"))] if known else _LOGS) or known
 
 
-def _given(effective: Effective, sources: t.Container[str]) -> dict[str, t.Any]:
-    """The options from these sources, in the types of JSON, that can be in a file."""
-    given = {name: each for name, each in effective.items() if each.source in sources and name != "Config"}
-    return {name: values.plain(each.value) for name, each in given.items() if not each.option.environment_only}
+def _select_options(effective: Effective, sources: t.Container[str]) -> dict[str, t.Any]:
+    """Return the options from these sources, in the types of JSON, that can be in a file."""
+    given = {name: setting for name, setting in effective.items() if setting.source in sources and name != "Config"}
+    return {name: values.plain(setting.value) for name, setting in given.items() if not setting.option.environment_only}
 
 
-def _text(path: str) -> str:
-    """Of a file that may have been removed since the process was started."""
+def _read_if_present(path: str) -> str:
+    """Read a file that may have been removed since the process was started."""
     return (read_if_exists(Path(path)) or "").removeprefix("\ufeff")
 
 
-def _server(
+def _describe_server(
     pid: int, path: str, options: dict[str, t.Any], others: packaged.Service | None, effective: Effective | None
 ) -> RunningServer:
     prefixes = server_traits.traits(server_traits.newest(server_traits.KURRENT)).prefixes
@@ -153,7 +153,7 @@ def _server(
     shown, secrets = parted(options, instead=None)
     hidden = [*filter(is_secret_variable, variables)]
     owner = os.stat(f"/proc/{pid}")
-    found: RunningServer = {
+    server: RunningServer = {
         "kind": "manager" if process_tree.is_manager(pid) else "database",
         "name": others.unit.removesuffix(".service") if others else Path(path).stem,
         "config": path,
@@ -164,30 +164,33 @@ def _server(
         "unit": procfs.unit(pid),
         "user": accounts.user_name(owner.st_uid),
         "group": accounts.group_name(owner.st_gid),
-        "watchdog": _watchdog(options.get("WatchdogConfig")),
+        "watchdog": _list_watchdog_configs(options.get("WatchdogConfig")),
     }
     if not others or not effective:
-        return found
+        return server
     unprefixed = {
         name: text for name, text in foreign_unit.variables(others.unit, pid).items() if name not in variables
     }
     withheld = sorted(filter(is_secret_variable, unprefixed))
-    found["environment"] |= {name: text for name, text in unprefixed.items() if name not in withheld}
+    server["environment"] |= {name: text for name, text in unprefixed.items() if name not in withheld}
     real = {name: os.path.realpath(str(options[name])) for name in ("Db", "Index", "Log") if options.get(name)}
-    return t.cast("RunningServer", {**found, **_more(pid, others, effective), "variables": withheld, "real": real})
+    return t.cast(
+        "RunningServer",
+        {**server, **_describe_foreign_service(pid, others, effective), "variables": withheld, "real": real},
+    )
 
 
-def _more(pid: int, service: packaged.Service, effective: Effective) -> dict[str, t.Any]:
-    """What more an inventory has to know of a node that a service of others runs."""
+def _describe_foreign_service(pid: int, service: packaged.Service, effective: Effective) -> dict[str, t.Any]:
+    """Return the further facts that an inventory needs about the node of a foreign service."""
     contact = readiness.contact(effective)
-    found = wait_until(
+    checked = wait_until(
         lambda: readiness.inspect(contact, name=service.unit, own=[pid]),
         lambda ready: bool(ready.answer) or procfs.start_time(pid) is None,
         timeout_s=ANSWER_S,
     ).last
-    if not found.answer:
+    if not checked.answer:
         raise ServiceError(
-            f"{service.title} does not tell its version: {found.problem}",
+            f"{service.title} does not tell its version: {checked.problem}",
             hint="Wait until the node is in sync, and run it again",
         )
     is_tls = effective.options.traits.tls and not effective.value("Insecure")
@@ -197,11 +200,11 @@ def _more(pid: int, service: packaged.Service, effective: Effective) -> dict[str
         authorities = tls.authorities(trusted) if trusted else ""
     return {
         "service": service.title,
-        "version": str(found.answer["version"]),
+        "version": str(checked.answer["version"]),
         "data": data.used_by(pid) or "",
         "authorities": authorities,
         "folder": os.path.dirname(service.program),
-        "changed": _changed(os.path.dirname(service.program), service.package),
+        "changed": _find_changed_files(os.path.dirname(service.program), service.package),
         "directives": list(service.directives),
         "dependants": foreign_unit.dependants(service.unit),
         "followers": foreign_unit.followers(service.unit),
@@ -209,18 +212,18 @@ def _more(pid: int, service: packaged.Service, effective: Effective) -> dict[str
 
 
 def stopped() -> list[str]:
-    """The services that start a node with data at the next boot, and do not run it now; nor does another one."""
-    found = [each for each in packaged.services() if each.pid is None and each.state in planned.ENABLED]
+    """Return the services that start a node with data at the next boot, and do not run it now; nor does another one."""
+    enabled = [service for service in packaged.services() if service.pid is None and service.state in planned.ENABLED]
     used = {*map(data.used_by, packaged.nodes())}
     return [
-        f"{each.title} does not run its node, which has its data in {each.directory}"
-        for each in found
-        if each.directory and os.path.realpath(each.directory) not in used and data.find(each.directory)
+        f"{service.title} does not run its node, which has its data in {service.directory}"
+        for service in enabled
+        if service.directory and os.path.realpath(service.directory) not in used and data.find(service.directory)
     ]
 
 
-def _changed(folder: str, package: str) -> list[str]:
-    """What was changed in a package's folder, or added to it, since it was installed."""
+def _find_changed_files(folder: str, package: str) -> list[str]:
+    """List the files in a package's folder that were changed or added since it was installed."""
     if not package or os.path.basename(folder) == "bin":
         return []
     listed = set(
@@ -231,20 +234,20 @@ def _changed(folder: str, package: str) -> list[str]:
     verified = programs.said("dpkg", "--verify", package, fails=True) or programs.said(
         "rpm", "--verify", package, fails=True
     )
-    found = {line.split()[-1] for line in verified.splitlines() if line.split()}
+    changed = {line.split()[-1] for line in verified.splitlines() if line.split()}
     for path, folders, files in os.walk(folder):
         if any(name.endswith(".chk") for name in files):
             folders.clear()
         else:
-            found |= {os.path.join(path, name) for name in files} - listed
-    return sorted(os.path.relpath(path, folder) for path in found if path.startswith(f"{folder}/"))
+            changed |= {os.path.join(path, name) for name in files} - listed
+    return sorted(os.path.relpath(path, folder) for path in changed if path.startswith(f"{folder}/"))
 
 
-def _watchdog(path: str | None) -> list[str]:
-    """The configuration files of the nodes in a manager's watchdog file, in its order."""
+def _list_watchdog_configs(path: str | None) -> list[str]:
+    """Return the configuration files of the nodes in a manager's watchdog file, in its order."""
     if not path:
         return []
-    entries = watchdog.parse(_text(path), where=path)
+    entries = watchdog.parse(_read_if_present(path), where=path)
     return [config for entry in entries if (config := entry.config)]
 
 
@@ -253,7 +256,7 @@ _BEFORE_S, _WITHIN_S = 2, 120
 
 
 def printed(pid: int, logs: t.Iterable[str] = ()) -> Effective | None:
-    """What the process has printed of its options at its start; None if that is not there any more.
+    """Read the options that a process printed at its start; None if that output is gone.
 
     Files say what the next start would read, and the version decides what they mean: only the node itself knows both.
     It is in the journal, or in files below ``logs``.
@@ -261,14 +264,14 @@ def printed(pid: int, logs: t.Iterable[str] = ()) -> Effective | None:
     started = procfs.started_at(pid)
     if not started:
         return None
-    for text in _texts(pid, started, logs):
+    for text in _read_logs(pid, started, logs):
         with contextlib.suppress(ConfigError):  # a part of the list
             return whatif.read(text)
     return None
 
 
-def _texts(pid: int, started: float, logs: t.Iterable[str]) -> t.Iterator[str]:
-    """What may have the list in it."""
+def _read_logs(pid: int, started: float, logs: t.Iterable[str]) -> t.Iterator[str]:
+    """Yield the parts of the journal and of the log files that may have the list of options."""
     unit = procfs.unit(pid)
     span = [f"--since=@{started - _BEFORE_S:.0f}", f"--until=@{started + _WITHIN_S:.0f}"]
     text = programs.said("journalctl", "--quiet", "--output=cat", f"--unit={unit}", *span) if unit else ""
@@ -277,11 +280,11 @@ def _texts(pid: int, started: float, logs: t.Iterable[str]) -> t.Iterator[str]:
     for directory in logs:
         paths = {path: path.stat().st_mtime for path in Path(directory).glob("*/log[0-9]*.json")}
         since = sorted((path for path in paths if paths[path] >= started), key=paths.__getitem__)
-        yield from filter(None, (_of_file(path, pid) for path in since[:1]))
+        yield from filter(None, (_search_log_file(path, pid) for path in since[:1]))
 
 
-def _of_file(path: Path, pid: int) -> str:
-    """The last list that the process has written to a log of one JSON object a line."""
+def _search_log_file(path: Path, pid: int) -> str:
+    """Return the last list that the process has written to a log of one JSON object a line."""
     found = ""
     with contextlib.suppress(OSError), path.open("rb") as stream:
         for line in stream:

@@ -11,14 +11,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service import 
 
 
 class Found(t.TypedDict):
-    """``elsewhere``: the addresses of the machine's servers, if none of them is in ``servers``."""
+    """The servers that were found. ``elsewhere``: the addresses of the machine's servers, if ``servers`` is empty."""
 
     servers: list[RunningServer]
     elsewhere: list[str]
 
 
 def find(ip: str, *, search: bool) -> Found:
-    """The servers with ``ip``; with ``search``, else those of the one address that the servers here have."""
+    """Find the servers with ``ip``; with ``search``, fall back to the one address that the servers here have."""
     seen: list[str] = []
     servers = running.servers(ip, seen)
     # Each address of the loopback network is a machine of its own, as in the lab.

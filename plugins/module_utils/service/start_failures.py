@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Why nodes of a machine do not run: over HTTP they only refuse connections, and their services have printed it."""
+"""Reads from the output of their services why nodes do not run: over HTTP they only refuse connections."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.definit
 
 
 def reasons(machine: InspectedMachine, down: t.Collection[str]) -> dict[str, str]:
-    """Node -> why it does not run, by its manager or by itself. ``down``: the nodes that have no process now."""
-    if machine["manager"]:  # which also knows of nodes that end again and again
-        return exit_reasons.of_manager(_output(machine, machine["manager"], "manager"))
+    """Map each node to the reason why it does not run. ``down``: the nodes that have no process now."""
+    if machine["manager"]:  # which also knows of nodes that exit again and again
+        return exit_reasons.of_manager(_read_output(machine, machine["manager"], "manager"))
     stopped = [node for node in machine["nodes"] if node["name"] in down]
-    said = {node["name"]: exit_reasons.read(_output(machine, node, "database")) for node in stopped}
-    return {name: f"has ended: {end.reason}" for name, end in said.items() if end.reason}
+    exits = {node["name"]: exit_reasons.read(_read_output(machine, node, "database")) for node in stopped}
+    return {name: f"exited: {end.reason}" for name, end in exits.items() if end.reason}
 
 
 def problems(nodes: t.Mapping[str, t.Mapping[str, t.Any]]) -> list[Problem]:
@@ -33,11 +33,11 @@ def problems(nodes: t.Mapping[str, t.Mapping[str, t.Any]]) -> list[Problem]:
     return found
 
 
-def _output(machine: InspectedMachine, service: ServicePlan, kind: str) -> str:
+def _read_output(machine: InspectedMachine, service: ServicePlan, kind: str) -> str:
     definition = Definition(service["service"], kind, run_dir=Path(machine["run_dir"]))
     try:
         return (systemd.SystemdProvider if systemd.runs(machine["provider"]) else ProcessProvider)(definition).output()
-    except EventStoreError:  # without the right to read it, nothing is known
+    except EventStoreError:  # without permission to read it, nothing is known
         return ""
 
 

@@ -35,7 +35,7 @@ def steps(state: str, *, is_up: bool, runs: bool) -> Steps:
 
 @dataclass
 class Outcome:
-    """What was found and done. ``before`` and ``after``: what changes, for a diff; ``answer``: of the service.
+    """The result of a task. ``before`` and ``after`` make its diff; ``answer`` is what the service answered.
 
     ``reload_needed``: how it differs from its files where a reload is enough.
     """

@@ -32,7 +32,7 @@ DROP_IN = "es_service.conf"
 # How every release has begun the files that it writes; the rest of the line has changed.
 OURS = "# Written by eventstore.cluster.es_service. "
 MARK = f"{OURS}Changes in this file are lost: use a drop-in.\n"
-OUTPUT_LINES = 300  # the reason of an end can be far above the last line
+OUTPUT_LINES = 300  # the reason for an exit can be far above the last line
 
 _SAFE = re.compile(r"[A-Za-z0-9_/.:=,+@-]+")
 _ESCAPED = re.compile(r'[\\"$`]')
@@ -65,16 +65,16 @@ _BOOT = {"": False, "disabled": False, "enabled": True, "enabled-runtime": False
 
 
 def runs(provider: str) -> bool:
-    """Whether the services are units of systemd, with this value of the option ``provider``."""
+    """Tell whether the services are units of systemd, with this value of the option ``provider``."""
     return provider == "systemd" or (provider == "auto" and BOOTED.is_dir())
 
 
 def unit(definition: Definition, environment_file: Path | None, *, is_drop_in: bool = False) -> str:
-    """The text of a unit, or of a drop-in that makes a package's unit run what is asked for."""
+    """Return the text of a unit, or of a drop-in that makes a package's unit run what is asked for."""
     network = "Wants=network-online.target\nAfter=network-online.target\n"
     about = "" if is_drop_in else f"Description={definition.title} ({definition.name})\n{network}"
     # Without its data disk a node would begin an empty database below the mount point.
-    mounts = f"RequiresMountsFor={_list(definition.writable)}\n" if definition.writable else ""
+    mounts = f"RequiresMountsFor={_quote_all(definition.writable)}\n" if definition.writable else ""
     # A unit that has reached a limit stays down, also when the disk has space again or the address has come.
     limit = "StartLimitIntervalSec=0"
     # An empty value empties a list.
@@ -103,7 +103,7 @@ def _render_service(definition: Definition, environment_file: Path | None) -> st
         lines += ["ExecReload=", "ExecReload=/bin/kill -HUP $MAINPID"]
     lines += [f"TimeoutStopSec={definition.timeout_s:g}", "LimitNOFILE=32768"]
     if definition.writable:
-        lines += ["ProtectSystem=strict", f"ReadWritePaths={_list(_find_writable(definition))}"]
+        lines += ["ProtectSystem=strict", f"ReadWritePaths={_quote_all(_find_writable(definition))}"]
     else:
         lines.append("ProtectSystem=full")
     return "\n".join(lines) + "\n" + _SANDBOX
@@ -162,12 +162,12 @@ def _is_below_run(directory: Path) -> bool:
     return directory.parts[:2] == ("/", "run")
 
 
-def _list(paths: t.Iterable[str]) -> str:
+def _quote_all(paths: t.Iterable[str]) -> str:
     return " ".join(map(_quote, paths))
 
 
 def exec_start(argv: t.Sequence[str]) -> str:
-    """A command line as systemd reads it back: words, quotes, specifiers (%) and variables ($). systemd.service(5)."""
+    """Quote a command line for systemd: words, quotes, specifiers (%) and variables ($). systemd.service(5)."""
     problem = find_path_problem(argv[0])
     if problem:
         raise ServiceError(problem, hint="Rename it")
@@ -188,13 +188,13 @@ def _quote(argument: str) -> str:
 
 
 def environment_file(environment: t.Mapping[str, str]) -> str:
-    """The variables as systemd reads them back. systemd.exec(5), EnvironmentFile=."""
+    """Return the variables as systemd reads them back. systemd.exec(5), EnvironmentFile=."""
     escaped = ((name, _ESCAPED.sub(r"\\\g<0>", value)) for name, value in sorted(environment.items()))
     return MARK + "".join(f'{name}="{value}"\n' for name, value in escaped)
 
 
 def installed_command(name: str) -> list[str]:
-    """The command line that a unit or a drop-in of ours starts; empty if there is none."""
+    """Return the command line that a unit or a drop-in of ours starts; empty if there is none."""
     for path in (UNITS / f"{name}.service.d" / DROP_IN, UNITS / f"{name}.service"):
         text = read_if_exists(path) or ""
         lines = [line.partition("=")[2] for line in text.splitlines() if line.startswith("ExecStart=")]
@@ -204,14 +204,14 @@ def installed_command(name: str) -> list[str]:
 
 
 def show(unit: str, *properties: str) -> dict[str, str]:
-    """Properties of a unit as systemd knows it, empty where it has none."""
+    """Return properties of a unit as systemd knows it, empty where it has none."""
     lines = _run("systemctl", "show", f"--property={','.join(properties)}", unit).splitlines()
     state = dict(line.partition("=")[::2] for line in lines)
     return {name: state.get(name, "0" if name == "MainPID" else "") for name in properties}
 
 
 def unit_of(pid: int) -> str:
-    """The unit of which this is the main process, so that systemd starts it again; empty if there is none."""
+    """Return the unit of which this is the main process, so that systemd starts it again; empty if there is none."""
     name = procfs.unit(pid)
     if not name or not BOOTED.is_dir():
         return ""
@@ -232,7 +232,7 @@ class _FileChange(t.NamedTuple):
 class SystemdProvider(Provider):
     """One service as a unit, whose jobs systemd does one after the other.
 
-    What others have started is stopped one by one, and stays stopped.
+    Processes that others have started are stopped one by one, and stay stopped.
     """
 
     def __init__(self, definition: Definition) -> None:
@@ -253,9 +253,12 @@ class SystemdProvider(Provider):
         return []
 
     def install(self, result: Outcome, *, present: bool | None, enabled: bool | None, check_mode: bool) -> None:
-        files, starts = self._file_changes(present), False if present is False else enabled
+        files, starts = self._find_file_changes(present), False if present is False else enabled
         for file in files:
-            before, after = self._shown(file.path, file.before), self._shown(file.path, file.after, file.before)
+            before, after = (
+                self._mask_values(file.path, file.before),
+                self._mask_values(file.path, file.after, file.before),
+            )
             result.change(str(file.path), before, after)
         # A unit without an [Install] section can be neither enabled nor disabled; others start it, or no one.
         is_other = starts is not None and _BOOT.get(self._state["UnitFileState"]) is (not starts)
@@ -302,7 +305,7 @@ class SystemdProvider(Provider):
 
     def reasons(self, pid: int) -> list[str]:
         started = procfs.started_at(pid)
-        pending = [f"{file.path} would be written" for file in self._file_changes(True)]
+        pending = [f"{file.path} would be written" for file in self._find_file_changes(True)]
         return pending + [
             f"{path} was written after pid {pid} was started"
             for path in (self._own_unit, self._drop_in, self._environment)
@@ -341,7 +344,7 @@ class SystemdProvider(Provider):
             return text is not None and not text.startswith(OURS)
         return True
 
-    def _file_changes(self, present: bool | None) -> list[_FileChange]:
+    def _find_file_changes(self, present: bool | None) -> list[_FileChange]:
         """Return the files of this collection that differ from what is planned."""
         if present is None:
             return []
@@ -356,8 +359,8 @@ class SystemdProvider(Provider):
         files = [_FileChange(path, read_if_exists(path), after, mode) for path, after, mode in wanted]
         return [file for file in files if file.before != file.after]
 
-    def _shown(self, path: Path, text: str | None, other: str | None = None) -> str:
-        """A text as a diff may have it: of variables only the names, and which lines are not as in ``other``."""
+    def _mask_values(self, path: Path, text: str | None, other: str | None = None) -> str:
+        """Prepare a file for the diff: show only the names of variables, and mark those that differ from ``other``."""
         if text is None or path != self._environment:
             return text or ""
         known = (other or text).splitlines()
@@ -384,11 +387,11 @@ def _run(*argv: str) -> str:
         ) from None
     except subprocess.TimeoutExpired:
         raise ServiceError(
-            f"'{command}' did not end within {programs.TIMEOUT_S:g} s", where="provider systemd"
+            f"'{command}' did not finish within {programs.TIMEOUT_S:g} s", where="provider systemd"
         ) from None
     if code != 0:
         text = (errors or output).strip()
-        raise ServiceError(f"'{command}' ended with {code}: {text}", where="provider systemd")
+        raise ServiceError(f"'{command}' exited with code {code}: {text}", where="provider systemd")
     return output
 
 

@@ -100,7 +100,7 @@ RULES: dict[str, t.Any] = {
 NEED_CONFIG = ("started", "restarted", "reloaded")
 
 
-def _definition(params: t.Mapping[str, t.Any]) -> Definition:
+def _make_definition(params: t.Mapping[str, t.Any]) -> Definition:
     executable, config = params["executable"], params["config"]
     environment = {str(name): str(value) for name, value in params["environment"].items()}
     argv: list[str] = []
@@ -123,7 +123,7 @@ def _definition(params: t.Mapping[str, t.Any]) -> Definition:
     )
 
 
-def _provider(params: t.Mapping[str, t.Any], definition: Definition) -> Provider:
+def _choose_provider(params: t.Mapping[str, t.Any], definition: Definition) -> Provider:
     name = params["provider"]
     if name == "windows":
         raise ServiceError(
@@ -142,14 +142,14 @@ def _provider(params: t.Mapping[str, t.Any], definition: Definition) -> Provider
     return ProcessProvider(definition)
 
 
-def _effective(
+def _read_effective(
     module: DiscreetModule,
     params: t.Mapping[str, t.Any],
     options: OptionSet,
     environment: t.Mapping[str, str],
     current: t.Callable[[Path], Path],
 ) -> layers.Effective | None:
-    """What the service works with; None if the file cannot be read and need not be."""
+    """Return the effective options of the service; None if the file cannot be read and need not be."""
     path, state = params["config"], params["state"]
     if not path:
         return None
@@ -178,29 +178,29 @@ def _effective(
         return None
 
 
-def _running(
+def _make_running(
     module: DiscreetModule,
     params: t.Mapping[str, t.Any],
     *,
     previous: Running | None = None,
     current: t.Callable[[Path], Path] = Path,
 ) -> Running:
-    """The service with these arguments; the rest as Running takes it."""
+    """Build the Running of the service with these arguments."""
     options = option_set(params["kind"], params["version"])
-    definition = _definition(params)
+    definition = _make_definition(params)
     return Running(
         definition,
-        _provider(params, definition),
+        _choose_provider(params, definition),
         options=options,
         config=params["config"],
-        effective=_effective(module, params, options, definition.environment, current),
+        effective=_read_effective(module, params, options, definition.environment, current),
         previous=previous,
         current=current,
     )
 
 
 def cluster_of(params: t.Mapping[str, t.Any], *more: t.Any) -> StopPolicy | None:
-    """The option ``cluster`` of a task that stops or starts nodes, else None. ``more``: as StopPolicy takes it."""
+    """Read the option ``cluster`` if the task stops or starts nodes, else None. ``more`` goes to StopPolicy."""
     given = params["cluster"]
     if given is None or params["state"] not in (*STOPS, "started"):
         return None
@@ -209,15 +209,15 @@ def cluster_of(params: t.Mapping[str, t.Any], *more: t.Any) -> StopPolicy | None
     return StopPolicy({**given, "owner": owner, "stall": stall}, *more)
 
 
-def _upgrade(module: DiscreetModule, given: t.Mapping[str, t.Any], **control: t.Any) -> Upgrade:
+def _make_upgrade(module: DiscreetModule, given: t.Mapping[str, t.Any], **control: t.Any) -> Upgrade:
     params = module.params
     if params["state"] != "restarted":
         raise ServiceError("an upgrade is a restart", where="upgrade", hint="Use state: restarted")
     files = StagedFiles(given["from"], params["version"], tuple(map(Path, given["files"])))
     executable = given["executable"] or params["executable"]
     old = {**params, "version": given["from"], "executable": executable, "arguments": given["arguments"]}
-    previous = _running(module, old)
-    running = _running(module, params, previous=previous, current=files.current)
+    previous = _make_running(module, old)
+    running = _make_running(module, params, previous=previous, current=files.current)
     return Upgrade(running, Control(previous), files, revive=given["revive"], **control)
 
 
@@ -249,17 +249,19 @@ def run(module: DiscreetModule) -> dict[str, t.Any]:
                 hint="Use it with kind: database, state: started or stopped, executable and config, on a machine that "
                 "runs systemd",
             )
-        running, result = exchange.bring(_running(module, params), params["replaces"], state, **given)
+        running, result = exchange.bring(_make_running(module, params), params["replaces"], state, **given)
     else:
         upgrade = params["upgrade"]
-        control = _upgrade(module, upgrade, **given) if upgrade else Control(_running(module, params), **given)
+        control = (
+            _make_upgrade(module, upgrade, **given) if upgrade else Control(_make_running(module, params), **given)
+        )
         running, result = control.running, control.bring_to(state)
     for warning in result.warnings:
         module.warn(warning)
-    return _outcome(module, running, result)
+    return _report(module, running, result)
 
 
-def _outcome(module: AnsibleModule, running: Running, result: Outcome) -> dict[str, t.Any]:
+def _report(module: AnsibleModule, running: Running, result: Outcome) -> dict[str, t.Any]:
     provider = running.provider
     active, pid, pids = provider.is_active(), provider.pid(), running.pids()
     compares = active and pid and module.params["state"] in (*PRESENT, "reloaded")
@@ -270,15 +272,15 @@ def _outcome(module: AnsibleModule, running: Running, result: Outcome) -> dict[s
         "pid": pid,
         "processes": [
             {
-                "pid": each,
-                "command": procfs.shown(each),
-                "listening": [str(endpoint) for owner, endpoint in held if owner == each],
+                "pid": member,
+                "command": procfs.shown(member),
+                "listening": [str(endpoint) for owner, endpoint in held if owner == member],
             }
-            for each in pids
+            for member in pids
         ],
-        "restart_needed": running.restart_reasons(pid) if compares and pid else [],
-        "reload_needed": [*result.reload_needed, *(running.reload_reasons(pid) if compares and pid else ())],
-        "stop_all_needed": running.cluster_wide_changes() if compares else [],
+        "restart_needed": running.find_restart_reasons(pid) if compares and pid else [],
+        "reload_needed": [*result.reload_needed, *(running.find_reload_reasons(pid) if compares and pid else ())],
+        "stop_all_needed": running.find_cluster_wide_changes() if compares else [],
         "answer": result.answer,
     }
     if provider.unit:

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""A restart after which something else runs, such as another version, and the way back where that fails.
+"""A restart after which something else runs, such as another version, and the rollback if that fails.
 
-Configuration files of two versions lie side by side: ``PATH.VERSION`` is used next, or kept for the way back. Where the
+Configuration files of two versions lie side by side: ``PATH.VERSION`` is used next, or kept for a rollback. Where the
 version stays, and only the configuration changes on all nodes together, ``PATH.before`` is kept. A step that is
 interrupted is done again from its beginning: ``PATH`` is always one of the two files, and whole.
 """
@@ -36,7 +36,7 @@ class Change(Control):
     """A restart in which ``previous`` ends, and runs again if what follows does not come up.
 
     ``start``, ``end``: what an operator calls the two. What is to run is written between the stop and the start: a
-    service that ends by itself must not come back half changed.
+    service that exits by itself must not come back half changed.
     """
 
     def __init__(self, running: Running, previous: Control, start: str, end: str, **given: t.Any) -> None:
@@ -45,50 +45,50 @@ class Change(Control):
         self._start, self._end = start, end
 
     def prepare(self, result: Outcome, *, present: bool | None) -> None:  # noqa: ARG002 -- as in Control
-        """ServiceError if what has run so far could not be started again."""
+        """Raise ServiceError if the previous program could not be started again."""
         running = self._previous.running
         program = running.definition.program
         if running.definition.kind == "manager" and running.effective:
             program = running.effective.value("NodeExecutable") or program
         if not os.access(program, os.X_OK):
             raise ServiceError(
-                f"the program of {self._start} is not there, so there would be no way back",
+                f"the program of {self._start} is missing, so a rollback would be impossible",
                 where=program,
                 hint="Nothing was stopped. Install it there again",
             )
 
     def begin(self, result: Outcome, permitted: Permission, *, joins: bool) -> None:  # noqa: ARG002 -- as in Control
-        """Start what is to run, or else what has run before or nothing at all, and then fail."""
+        """Start the new service. If that fails, roll back or leave it stopped, and raise ServiceError."""
         if self._check_mode:
             return
         try:
             self.go(result)
             self.install(result, present=True, enabled=self._enabled)
             self.start(result)
-            self.prove()
-            result.seen = permitted.wait_until_back(self.crash_loop_problem)
+            self.verify()
+            result.seen = permitted.wait_until_back(self.check_crash_loop)
         except ServiceError as failure:
-            self._take_back(result, permitted, failure)
+            self._roll_back(result, permitted, failure)
 
     def go(self, result: Outcome) -> None:
-        """Do what else there is to do before the start."""
+        """Make the changes that belong between the stop and the start."""
 
-    def prove(self) -> None:
-        """ServiceError if what was started is not what was wanted."""
+    def verify(self) -> None:
+        """Raise ServiceError if the started service is not the wanted one."""
 
     def back(self, result: Outcome) -> None:
         """Undo ``go``."""
 
     def stays(self, _permitted: Permission) -> tuple[bool, str]:
-        """Whether the service has to stay stopped rather than go back; and what else to tell the operator."""
+        """Tell whether the service must stay stopped in place of a rollback, and what else to tell the operator."""
         return False, ""
 
-    def _take_back(self, result: Outcome, permitted: Permission, failure: ServiceError) -> t.NoReturn:
+    def _roll_back(self, result: Outcome, permitted: Permission, failure: ServiceError) -> t.NoReturn:
         def revive() -> None:
             self.back(result)
             self._previous.install(result, present=True, enabled=self._enabled)
             self._previous.start(result)
-            permitted.wait_until_back(self._previous.crash_loop_problem)
+            permitted.wait_until_back(self._previous.check_crash_loop)
 
         steps = Rollback(self._definition.name, self._start, self._end, self.stays, lambda: self.stop(result), revive)
         steps.take(permitted, failure)
@@ -96,7 +96,7 @@ class Change(Control):
 
 @dataclass(frozen=True)
 class Rollback:
-    """The way from ``end``, which has failed, back to ``start``; the same on Linux and Windows.
+    """The rollback from ``end``, which has failed, to ``start``; the same on Linux and Windows.
 
     ``stays``: as ``Change.stays``. ``revive``: puts back what has run before, starts it, and waits for it.
     """
@@ -109,7 +109,7 @@ class Rollback:
     revive: t.Callable[[], None]
 
     def take(self, permitted: Permission, failure: EventStoreError) -> t.NoReturn:
-        """Go back, and fail with what runs now."""
+        """Roll back, and raise a ServiceError that says what runs now."""
         start, end = self.start, self.end
         where, stays = f"{self.name}, {start} -> {end}", False
         try:
@@ -135,7 +135,7 @@ class Disk:
     """The files of this machine. A Windows host has a subclass."""
 
     def read(self, path: PurePath) -> bytes | None:
-        """None if there is no such file."""
+        """Read a file; None if it does not exist."""
         return Path(path).read_bytes() if Path(path).exists() else None
 
     def copy(self, source: PurePath, target: PurePath, owner_of: PurePath | None = None) -> None:
@@ -169,16 +169,16 @@ class StagedFiles:
         return self.start if self.start != self.end else "before"
 
     def current(self, path: AnyPath) -> AnyPath:
-        """Where the text of the new version is now."""
-        staged = _beside(path, self.end)
-        with _os_errors_of(path):
+        """Return the path at which the file of the new version is now."""
+        staged = _add_suffix(path, self.end)
+        with _translate_os_errors(path):
             return path if self.disk.read(staged) is None else staged
 
     def forward(self) -> None:
         """Put the files of the new version in their places; those of the old one stay next to them."""
         for path in self.files:
-            staged = _beside(path, self.end)
-            with _os_errors_of(path):
+            staged = _add_suffix(path, self.end)
+            with _translate_os_errors(path):
                 new = self.disk.read(staged)
                 if new is None:
                     continue
@@ -187,17 +187,17 @@ class StagedFiles:
                     self.disk.move(staged, path)
                     continue
                 if new != old:  # else what is kept is older
-                    self.disk.copy(path, _beside(path, self._kept))
+                    self.disk.copy(path, _add_suffix(path, self._kept))
                     self.disk.copy(staged, path, owner_of=path)
                 self.disk.remove(staged)
 
     def back(self) -> None:
         """Put the files of the old version back; those of the new one wait again."""
         for path in self.files:
-            kept = _beside(path, self._kept)
-            with _os_errors_of(path):
+            kept = _add_suffix(path, self._kept)
+            with _translate_os_errors(path):
                 if self.disk.read(kept) is not None:
-                    self.disk.copy(path, _beside(path, self.end))
+                    self.disk.copy(path, _add_suffix(path, self.end))
                     self.disk.copy(kept, path)
 
 
@@ -225,20 +225,20 @@ class Upgrade(Change):
     def back(self, _result: Outcome) -> None:
         self._files.back()
 
-    def prove(self) -> None:
-        """Each node has to answer in the new version: an archive can have another one, and a manager answers alone.
+    def verify(self) -> None:
+        """Check that each node answers in the new version: an archive can have another, and a manager answers alone.
 
         In a full stop nothing else notices it: no other node runs that could miss them.
         """
         timeout_s = self._cluster.stall_s if self._cluster else self._definition.timeout_s
-        for node in self.running.nodes_to_be():
+        for node in self.running.list_planned_nodes():
             seen = wait_until(
                 functools.partial(self.running.inspect, node.effective),
-                lambda seen: not seen.problem or bool(self.crash_loop_problem()),
+                lambda seen: not seen.problem or bool(self.check_crash_loop()),
                 timeout_s=timeout_s,
             ).last
             if seen.problem:
-                loops = self.crash_loop_problem()  # if none does, one of them may only be slow
+                loops = self.check_crash_loop()  # if none does, one of them may only be slow
                 hint = "Read its log" if loops else f"Read its log. {readiness.SLOW}"
                 raise ServiceError(loops or seen.problem, where=self._definition.name, hint=hint)
             if seen.answer["version"]:
@@ -249,11 +249,11 @@ class Upgrade(Change):
 
 
 def stays_stopped(start: str, end: str, permitted: Permission, *, revive: bool) -> tuple[bool, str]:
-    """Whether a node that has failed in ``end`` must not run ``start`` again; and what else to tell the operator."""
+    """Tell whether a node that failed in ``end`` must not run ``start`` again, and what to tell the operator."""
     lost = server_traits.lost_on_return(start, end)
     if not revive or not lost:
         return not revive, ""
-    master = permitted.master_version()
+    master = permitted.find_leader_version()
     if not master:  # or none that can be asked
         return False, f". If a leader of {end} has written, then on {start} {lost}"
     if is_release(master, end):
@@ -261,12 +261,12 @@ def stays_stopped(start: str, end: str, permitted: Permission, *, revive: bool) 
     return False, ""
 
 
-def _beside(path: AnyPath, version: str) -> AnyPath:
+def _add_suffix(path: AnyPath, version: str) -> AnyPath:
     return path.with_name(f"{path.name}.{version}")
 
 
 @contextlib.contextmanager
-def _os_errors_of(path: PurePath) -> t.Iterator[None]:
+def _translate_os_errors(path: PurePath) -> t.Iterator[None]:
     try:
         yield
     except OSError as error:

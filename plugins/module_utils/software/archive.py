@@ -43,10 +43,10 @@ _REPACK = "Unpack it, and pack its files as tar.gz or zip"
 _OTHER_FORMATS = {
     b"\xed\xab\xee\xdb": (
         "an rpm package",
-        "Give the vendor's Debian package of this version, which is unpacked on any distribution. Or put the rpm "
+        "Use the vendor's Debian package of this version, which is unpacked on any distribution. Or put the rpm "
         "into a repository of the machines, and set eventstore_archive: package",
     ),
-    b"\xd0\xcf\x11\xe0": ("a Windows installer", "Give the vendor's zip archive of this version"),
+    b"\xd0\xcf\x11\xe0": ("a Windows installer", "Use the vendor's zip archive of this version"),
     b"\x28\xb5\x2f\xfd": ("packed with zstd", _REPACK),
     b"7z\xbc\xaf": ("a 7z archive", _REPACK),
 }
@@ -81,16 +81,16 @@ class Archive:
     """
 
     def __init__(self, path: str, opened: zipfile.ZipFile | tarfile.TarFile, package: str = "") -> None:
-        """``package``: name and version, if it is one; of its files only those of the server count."""
+        """Read and check the entries. ``package``: name and version of a package, of which only the server counts."""
         self._path = path
         self._opened = opened
-        entries = _zip_entries(path, opened) if isinstance(opened, zipfile.ZipFile) else _tar_entries(path, opened)
+        entries = _list_zip(path, opened) if isinstance(opened, zipfile.ZipFile) else _list_tar(path, opened)
         raw = list(itertools.islice(entries, MAX_ENTRIES + 1))
         if len(raw) > MAX_ENTRIES:
             raise DistributionError(f"has more than {MAX_ENTRIES} entries", where=path, hint=REFUSED)
-        below = deb.content(entry.path for entry in raw) if package else _top(raw)
+        below = deb.content(entry.path for entry in raw) if package else _find_top(raw)
         self.top = package or "".join(below)
-        self.entries = _below(below, raw)
+        self.entries = _strip_top(below, raw)
         self.size = sum(entry.size for entry in self.entries)
         if self.size > MAX_BYTES:
             raise DistributionError(
@@ -99,10 +99,10 @@ class Archive:
         links = {entry.path: entry for entry in self.entries if entry.kind == "link"}
         for link in links.values():
             if _leads_outside(link, links):
-                raise _refused(path, str(link), f"is a link to {link.target!r}, which leads elsewhere")
+                raise _make_refusal(path, str(link), f"is a link to {link.target!r}, which leads elsewhere")
 
     def top_level(self) -> list[str]:
-        """Names of what will lie in the directory; those of directories end in a slash."""
+        """List the top-level names that will be unpacked; those of directories end in a slash."""
         directories = {entry.path[0] for entry in self.entries if len(entry.path) > 1 or entry.kind == "directory"}
         return sorted({f"{name}/" if name in directories else name for name in (e.path[0] for e in self.entries)})
 
@@ -136,7 +136,7 @@ class Archive:
         links = {directory.joinpath(*entry.path): entry for entry in self.entries if entry.kind == "link"}
         for entry in self.entries:
             target = directory.joinpath(*entry.path)
-            with _reading(self._path, str(entry)):
+            with _translate_errors(self._path, str(entry)):
                 target.parent.mkdir(parents=True, exist_ok=True)
                 if entry.kind == "directory":
                     target.mkdir(exist_ok=True)
@@ -144,11 +144,11 @@ class Archive:
                     self._write(entry, target)
         # Links last: nothing is written through them, as each directory on the way to a file or a link is there.
         for path, entry in links.items():
-            with _reading(self._path, str(entry)):
+            with _translate_errors(self._path, str(entry)):
                 path.symlink_to(entry.target)
         for path, entry in links.items():
             if directory.resolve() not in (Path(os.path.realpath(path)), *Path(os.path.realpath(path)).parents):
-                raise _refused(self._path, str(entry), f"is a link to {entry.target!r}, which leads elsewhere")
+                raise _make_refusal(self._path, str(entry), f"is a link to {entry.target!r}, which leads elsewhere")
         for folder, _directories, _files in os.walk(directory):
             os.chmod(folder, 0o755)  # noqa: S103 the service's user reads it
 
@@ -173,7 +173,7 @@ def open_archive(path: str, package: str = "") -> t.Iterator[Archive]:
 
     ``package``: name and version, if it has the files of one. A Debian package says both itself.
     """
-    with _reading(path, "it as zip, tar.gz or deb"):
+    with _translate_errors(path, "it as zip, tar.gz or deb"):
         _refuse_other_formats(path)
         opened: zipfile.ZipFile | tarfile.TarFile
         if deb.is_package(path):
@@ -183,7 +183,7 @@ def open_archive(path: str, package: str = "") -> t.Iterator[Archive]:
             is_zip = zipfile.is_zipfile(path) and not tarfile.is_tarfile(path)
             opened = zipfile.ZipFile(path) if is_zip else tarfile.open(path, "r:*")  # noqa: SIM115 closed below
     with opened:
-        with _reading(path, "its entries"):
+        with _translate_errors(path, "its entries"):
             archive = Archive(path, opened, package)
         yield archive
 
@@ -199,7 +199,7 @@ def _refuse_other_formats(path: str) -> None:
 
 
 def _leads_outside(link: Entry, links: t.Mapping[tuple[str, ...], Entry]) -> bool:
-    """Whether the file system would leave the directory on its way along this link, also through other links."""
+    """Tell whether the file system would leave the directory on its way along this link, also through other links."""
     place: list[str] = []
     ahead, hops = list(link.path), 0
     while ahead and hops <= MAX_LINK_HOPS:
@@ -233,7 +233,7 @@ def check_url(address: str) -> None:
 
 
 def checksum(path: str) -> str:
-    """``sha256:HEX`` of the file."""
+    """Return the checksum of the file as ``sha256:HEX``."""
     digest = hashlib.sha256()
     try:
         with open(path, "rb") as file:
@@ -259,7 +259,7 @@ def check_checksum(path: str, expected: str) -> None:
 
 
 @contextlib.contextmanager
-def _reading(where: str, what: str) -> t.Iterator[None]:
+def _translate_errors(where: str, what: str) -> t.Iterator[None]:
     """Say in our words what zipfile, tarfile and gzip raise on damaged or encrypted content."""
     try:
         yield
@@ -272,50 +272,50 @@ def _reading(where: str, what: str) -> t.Iterator[None]:
         raise DistributionError(f"cannot read {what}: {error}", where=where, hint=REFUSED) from error
 
 
-def _zip_entries(where: str, opened: zipfile.ZipFile) -> t.Iterator[Entry]:
+def _list_zip(where: str, opened: zipfile.ZipFile) -> t.Iterator[Entry]:
     for info in opened.infolist():
         mode = info.external_attr >> 16
         kind = "directory" if info.is_dir() else "link" if stat.S_ISLNK(mode) else "file"
         # An archive made on Windows has no file types and no modes.
         if stat.S_IFMT(mode) not in (0, stat.S_IFREG, stat.S_IFDIR, stat.S_IFLNK):
-            raise _refused(where, info.filename, "is a device or a pipe")
+            raise _make_refusal(where, info.filename, "is a device or a pipe")
         if kind == "link" and info.file_size > MAX_LINK_BYTES:
-            raise _refused(where, info.filename, "is a link that leads nowhere")
+            raise _make_refusal(where, info.filename, "is a link that leads nowhere")
         target = os.fsdecode(opened.read(info)) if kind == "link" else ""
         size = info.file_size if kind == "file" else 0
-        yield Entry(_parts(where, info.filename), kind, _mode(mode or 0o644), size, target, info)
+        yield Entry(_split_name(where, info.filename), kind, _limit_mode(mode or 0o644), size, target, info)
 
 
-def _tar_entries(where: str, opened: tarfile.TarFile) -> t.Iterator[Entry]:
+def _list_tar(where: str, opened: tarfile.TarFile) -> t.Iterator[Entry]:
     for info in opened:
         if not (info.isreg() or info.isdir() or info.issym()):
-            raise _refused(where, info.name, "is a device, a pipe or a hard link")
+            raise _make_refusal(where, info.name, "is a device, a pipe or a hard link")
         kind = "directory" if info.isdir() else "link" if info.issym() else "file"
         size = info.size if kind == "file" else 0
-        yield Entry(_parts(where, info.name), kind, _mode(info.mode), size, info.linkname, info)
+        yield Entry(_split_name(where, info.name), kind, _limit_mode(info.mode), size, info.linkname, info)
 
 
-def _mode(mode: int) -> int:
-    """Readable and, where the archive says so, executable; never setuid, never writable for all."""
+def _limit_mode(mode: int) -> int:
+    """Return a mode that is readable, and executable if the archive says so; never setuid or writable for all."""
     return 0o755 if mode & 0o100 else 0o644
 
 
-def _parts(where: str, name: str) -> tuple[str, ...]:
+def _split_name(where: str, name: str) -> tuple[str, ...]:
     parts = tuple(part for part in name.split("/") if part not in ("", "."))
     if name.startswith("/") or ".." in parts or "\\" in name or "\0" in name:
-        raise _refused(where, name, "has a name that could lead outside the directory")
+        raise _make_refusal(where, name, "has a name that could lead outside the directory")
     return parts
 
 
-def _top(entries: list[Entry]) -> tuple[str, ...]:
-    """The one directory that all lies in; empty if there is none."""
+def _find_top(entries: list[Entry]) -> tuple[str, ...]:
+    """Return the one directory that all lies in; empty if there is none."""
     tops = {entry.path[:1] for entry in entries if entry.path}
     if len(tops) != 1 or any(len(entry.path) == 1 and entry.kind != "directory" for entry in entries):
         return ()
     return tops.pop()
 
 
-def _below(top: tuple[str, ...], entries: list[Entry]) -> list[Entry]:
+def _strip_top(top: tuple[str, ...], entries: list[Entry]) -> list[Entry]:
     depth = len(top)
     return [
         replace(entry, path=entry.path[depth:])
@@ -324,7 +324,7 @@ def _below(top: tuple[str, ...], entries: list[Entry]) -> list[Entry]:
     ]
 
 
-def _refused(where: str, name: str, problem: str) -> DistributionError:
+def _make_refusal(where: str, name: str, problem: str) -> DistributionError:
     return DistributionError(f"{name!r} {problem}", where=where, hint=REFUSED)
 
 

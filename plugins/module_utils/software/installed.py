@@ -32,9 +32,9 @@ T = t.TypeVar("T")
 
 
 def is_complete(home: Path, executable: str, checksum: str | None) -> bool:
-    """``is_whole`` of a directory on this host."""
+    """Apply ``is_whole`` to a directory on this host."""
     is_free = not home.exists() or (home.is_dir() and not any(home.iterdir()))
-    found = None if is_free or checksum is None else _checksum(home)
+    found = None if is_free or checksum is None else _read_checksum(home)
     has_program = (home / executable).is_file()
     return is_whole(str(home), executable, checksum, has_program=has_program, is_free=is_free, found=found)
 
@@ -42,7 +42,7 @@ def is_complete(home: Path, executable: str, checksum: str | None) -> bool:
 def is_whole(
     home: str, executable: str, checksum: str | None, *, has_program: bool, is_free: bool, found: str | None
 ) -> bool:
-    """Whether the software of this archive is there; False if nothing is; DistributionError if something else is.
+    """Tell whether the software of this archive is installed; raise DistributionError if other files are there.
 
     Without a checksum the software has to be there, wherever it came from. ``is_free``: nothing is at ``home``;
     ``found``: the checksum in its marker.
@@ -66,7 +66,7 @@ def is_whole(
 
 
 def read_marker(content: bytes, *, where: str, home: str) -> str:
-    """The checksum of the archive that a version was unpacked from; DistributionError if the marker is damaged."""
+    """Return the checksum of the archive in a version's marker; raise DistributionError if it is damaged."""
     try:
         return str(parse_json(content)["checksum"])
     except (ValueError, KeyError, TypeError) as error:
@@ -74,7 +74,7 @@ def read_marker(content: bytes, *, where: str, home: str) -> str:
 
 
 def require_room(size: int, free: int, *, where: str) -> None:
-    """DistributionError if an archive that unpacks to ``size`` bytes does not fit."""
+    """Raise DistributionError if an archive that unpacks to ``size`` bytes does not fit."""
     if size > free:
         raise DistributionError(
             f"the archive unpacks to {size} bytes, but {free} are free",
@@ -84,7 +84,7 @@ def require_room(size: int, free: int, *, where: str) -> None:
 
 
 def check_request(params: t.Mapping[str, t.Any]) -> str | None:
-    """The checksum of a task in lower case; DistributionError for a number of versions or a checksum that is none."""
+    """Check keep_versions and checksum of a task, and return the checksum in lower case."""
     if params["keep_versions"] < 0:
         raise DistributionError(f"keep_versions is {params['keep_versions']}", hint="Write 0 to keep all, or 1 or more")
     checksum = (params["checksum"] or "").lower() or None
@@ -102,7 +102,7 @@ def unpack(software: archive.Archive, home: Path, executable: str, checksum: str
 
 
 def to_copy(source: Path, executable: str) -> list[Path]:
-    """The files of the software that is installed in a directory; DistributionError if it is not there.
+    """Return the files of the software that is installed in a directory; DistributionError if it is not there.
 
     Data are none of it: without the option Db, a node can have them below its program. A program in a directory of all
     programs, where packages of 5.x have it, is copied alone, with the libraries that it brings.
@@ -121,7 +121,7 @@ def to_copy(source: Path, executable: str) -> list[Path]:
 
 
 def inside(source: Path, path: Path) -> Path:
-    """Where a file to copy has its place below ``home``."""
+    """Return the path below ``home`` of a file that is copied from ``source``."""
     return path.relative_to(source) if source in path.parents else Path(path.name)
 
 
@@ -176,30 +176,30 @@ def clear(parent: Path) -> None:
 
 
 def leftovers(parent: Path) -> list[Path]:
-    """What interrupted runs left behind."""
+    """List the temporary directories that interrupted runs left behind."""
     return sorted(parent.glob(f"{TEMPORARY}*"))
 
 
 def versions(parent: Path) -> list[Path]:
-    """The versions that this collection unpacked, the oldest first."""
+    """Return the versions that this collection unpacked, the oldest first."""
     markers = [path for path in parent.glob(f"*/{MARKER}") if not path.parent.name.startswith(TEMPORARY)]
     found = [path.parent for path in sorted(markers, key=lambda path: (path.stat().st_mtime_ns, path))]
     return [home for home in found if not _is_operators(home)]
 
 
 def _is_operators(home: Path) -> bool:
-    """Whether it is a link or a mount point: here a version is always a directory that was moved there."""
+    """Tell whether a version is a link or a mount point, which this collection never makes."""
     return home.is_symlink() or str(home.parent.resolve() / home.name) in locations.read_mount_points()
 
 
 def oldest(found: t.Sequence[T], home: T, keep: int) -> list[T]:
-    """Of versions, the oldest first, those to remove so that ``keep`` remain with ``home``; 0 keeps all."""
+    """Choose the oldest versions to remove so that ``keep`` remain, ``home`` among them; 0 keeps all."""
     others = [version for version in found if version != home]
     return others[: max(0, len(others) + 1 - keep)] if keep else []
 
 
 def superfluous(home: Path, keep: int) -> list[Path]:
-    """The ``oldest`` versions that no process uses, and in which no one keeps a database."""
+    """Return the ``oldest`` versions that no process uses, and in which no one keeps a database."""
     found = []
     for path in oldest(versions(home.parent), home, keep):
         with contextlib.suppress(DistributionError):
@@ -209,11 +209,11 @@ def superfluous(home: Path, keep: int) -> list[Path]:
 
 
 def is_removable(home: Path, *, check_mode: bool = False) -> bool:
-    """Whether this collection unpacked it; DistributionError while a process uses it.
+    """Tell whether this collection unpacked the version; raise DistributionError while a process uses it.
 
-    In check mode one may: the tasks before have only said that they would stop it.
+    In check mode a process may use it: the earlier tasks have only said that they would stop it.
     """
-    if _checksum(home) is None or _is_operators(home):
+    if _read_checksum(home) is None or _is_operators(home):
         return False
     gate.refuse_users(str(home), [] if check_mode else users(home))
     gate.require_no_database(home)
@@ -221,7 +221,7 @@ def is_removable(home: Path, *, check_mode: bool = False) -> bool:
 
 
 def users(directory: Path) -> list[int]:
-    """Processes whose program, working directory or an argument is in a directory."""
+    """Find the processes whose program, working directory or an argument is in a directory."""
     places = {str(directory), str(directory.resolve())}
 
     def inside(path: str) -> bool:
@@ -235,7 +235,7 @@ def users(directory: Path) -> list[int]:
 
 
 def is_installed(program: Path, checksum: str) -> bool:
-    """Whether a program that is one file is there, whole, and everybody's to execute."""
+    """Tell whether a program that is one file is there, whole, and everybody's to execute."""
     return program.is_file() and program.stat().st_mode & 0o777 == 0o755 and archive.checksum(str(program)) == checksum
 
 
@@ -249,7 +249,7 @@ def install(source: Path, program: Path) -> None:
 
 @contextlib.contextmanager
 def _lock(parent: Path) -> t.Iterator[None]:
-    """One run at a time: several hosts of an inventory may be one machine. The kernel lets go when the run dies."""
+    """Let one run in at a time, as several inventory hosts may be one machine. The lock ends with its process."""
     descriptor = os.open(parent, os.O_RDONLY | os.O_DIRECTORY)
     try:
         fcntl.flock(descriptor, fcntl.LOCK_EX)
@@ -258,7 +258,7 @@ def _lock(parent: Path) -> t.Iterator[None]:
         os.close(descriptor)
 
 
-def _checksum(home: Path) -> str | None:
+def _read_checksum(home: Path) -> str | None:
     marker = home / MARKER
     try:
         content = marker.read_bytes()

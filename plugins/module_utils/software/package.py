@@ -2,7 +2,7 @@
 # Private to this collection: may change in any release.
 """A Debian package as an archive, for machines of any distribution: what it would install of the server, and no more.
 
-Installed, a package has one version at a time, and so no way back; it starts or removes services by its own scripts.
+Installed, a package has one version at a time, and so no rollback; it starts or removes services by its own scripts.
 From 24.10 on the vendor gives packages only. A package is an ar archive of two tar archives, one with its version.
 """
 
@@ -47,24 +47,24 @@ def is_package(path: str) -> bool:
 
 
 def open_package(path: str) -> tuple[tarfile.TarFile, str]:
-    """All files of the package, and its name and version as the vendor's archives have them: kurrentdb-v26.1.0."""
+    """Open the files of a package; also return its name and version, in the form kurrentdb-v26.1.0."""
     file = open(path, "rb")  # noqa: SIM115 closed with the archive
-    members = dict(_members(file))
-    with _tar(members, "control") as control:
-        lines = [line for info in control if info.name.strip("./") == "control" for line in _lines(control, info)]
-    said = dict(line.split(": ", 1) for line in lines if ": " in line)
-    version = said.get("Version", "").partition("-")[0]
-    return _tar(members, "data"), f"{said.get('Package', '')}-v{version}"
+    members = dict(_list_members(file))
+    with _open_tar(members, "control") as control:
+        lines = [line for info in control if info.name.strip("./") == "control" for line in _read_lines(control, info)]
+    fields = dict(line.split(": ", 1) for line in lines if ": " in line)
+    version = fields.get("Version", "").partition("-")[0]
+    return _open_tar(members, "data"), f"{fields.get('Package', '')}-v{version}"
 
 
 def content(paths: t.Iterable[tuple[str, ...]]) -> tuple[str, ...]:
-    """The directory of the server among the paths of files: of those in usr/share, the one with the most."""
+    """Return the directory of the server among the paths of files: of those in usr/share, the one with the most."""
     below = [path[:3] for path in paths if path[:2] == _CONTENT and len(path) > 3]
     return max(sorted(set(below)), key=below.count, default=_CONTENT)
 
 
-def _members(file: t.BinaryIO) -> t.Iterator[tuple[str, t.BinaryIO]]:
-    """Name and content of each part: a header of 60 bytes, then the data, padded to an even number of bytes."""
+def _list_members(file: t.BinaryIO) -> t.Iterator[tuple[str, t.BinaryIO]]:
+    """Yield name and content of each part: a header of 60 bytes, then the data, padded to an even length."""
     at = len(MAGIC)
     while True:
         file.seek(at)
@@ -76,8 +76,8 @@ def _members(file: t.BinaryIO) -> t.Iterator[tuple[str, t.BinaryIO]]:
         at += _HEADER_BYTES + size + size % 2
 
 
-def _tar(members: t.Mapping[str, t.BinaryIO], name: str) -> tarfile.TarFile:
-    found = next((each for each in members if each.partition(".")[0] == name), "")
+def _open_tar(members: t.Mapping[str, t.BinaryIO], name: str) -> tarfile.TarFile:
+    found = next((member for member in members if member.partition(".")[0] == name), "")
     if found.endswith(".zst"):
         raise ValueError(
             f"{found} is packed with zstd, which Python cannot read; repack it: dpkg-deb -R, then -Zgzip -b"
@@ -87,7 +87,7 @@ def _tar(members: t.Mapping[str, t.BinaryIO], name: str) -> tarfile.TarFile:
     return tarfile.open(fileobj=members[found], mode="r:*")
 
 
-def _lines(archive: tarfile.TarFile, info: tarfile.TarInfo) -> list[str]:
+def _read_lines(archive: tarfile.TarFile, info: tarfile.TarInfo) -> list[str]:
     file = archive.extractfile(info)
     return file.read(64 * 1024).decode("utf-8").splitlines() if file else []
 

@@ -34,50 +34,53 @@ _NO_SKIP = "--setopt=*.skip_if_unavailable=0"
 def hold(packages: t.Sequence[str], run: Run) -> None:
     """Let no upgrade replace these packages; unattended-upgrades leaves them out, too."""
     if packages:
-        _done(["apt-mark", "hold", *packages], run)
+        _run_checked(["apt-mark", "hold", *packages], run)
 
 
 @dataclass(frozen=True)
 class Updates:
-    """``pending``: such as ``libc6 2.36-9 to 2.36-10``. ``kept_back``: packages whose update apt would not install."""
+    """The updates of a machine.
+
+    ``pending``: such as ``libc6 2.36-9 to 2.36-10``. ``kept_back``: not installed by apt.
+    """
 
     pending: list[str]
     kept_back: list[str] = field(default_factory=list)
 
 
 def look(run: Run) -> Updates:
-    """Fetch the lists of packages, and read the updates. DistributionError if a source or the lock is not available."""
+    """Fetch the package lists, and read the updates; raise DistributionError if a source or the lock is unavailable."""
     by = program()
     if by == "apt-get":
         _fetch_lists(run)
         _await_lock(run)
-        return _of_apt(run)
+        return _ask_apt(run)
     if by == "dnf":
-        return _of_dnf(run, "--refresh")
+        return _ask_dnf(run, "--refresh")
     raise DistributionError(
         "there is neither apt-get nor dnf on this machine",
         where="updates",
-        hint="Nothing was changed. Give task files that update it: eventstore_turn, patch",
+        hint="Nothing was changed. Set the hook patch in eventstore_turn to task files that update it",
     )
 
 
 def _fetch_lists(run: Run) -> None:
-    """Without the option, which apt before 2.1.16 ignores, a source that does not answer is only a warning."""
+    """Update the package lists. Without Error-Mode, which apt before 2.1.16 ignores, a dead source only warns."""
     command = ["apt-get", "--quiet", "--option=APT::Update::Error-Mode=any", "update"]
     status, output, errors = when_unlocked(command, run)
     if status or "Failed to fetch" in errors:
-        raise _failure("apt-get update", output, errors)
+        raise _explain_failure("apt-get update", output, errors)
 
 
 def _await_lock(run: Run) -> None:
     """Wait for another update, such as the daily one, while the node still runs. Other faults are for ``install``."""
     status, output, errors = when_unlocked(["apt-get", "--quiet", "check"], run)
     if status and is_locked(errors):
-        raise _failure("apt-get check", output, errors)
+        raise _explain_failure("apt-get check", output, errors)
 
 
-def _of_apt(run: Run) -> Updates:
-    steps = _done([*_APT, "--simulate", "upgrade"], run)
+def _ask_apt(run: Run) -> Updates:
+    steps = _run_checked([*_APT, "--simulate", "upgrade"], run)
     found = {
         name: f"{name} {before} to {after}" if before else f"{name} {after}"
         for name, before, after in _INSTALLED.findall(steps)
@@ -88,10 +91,10 @@ def _of_apt(run: Run) -> Updates:
     return Updates([*found.values(), *unpacked], others)
 
 
-def _of_dnf(run: Run, *options: str) -> Updates:
-    status, output, errors = run(["dnf", "--quiet", *options, _NO_SKIP, "check-update", *_dnf_excludes()])
+def _ask_dnf(run: Run, *options: str) -> Updates:
+    status, output, errors = run(["dnf", "--quiet", *options, _NO_SKIP, "check-update", *_list_dnf_excludes()])
     if status not in (0, 100):  # 100: there are some
-        raise _failure("dnf check-update", output, errors)
+        raise _explain_failure("dnf check-update", output, errors)
     listed = [f"{name} {version}" for name, version in dict.fromkeys(_LISTED.findall(output))]
     return Updates((listed or ["(dnf does not name them)"]) if status else [])
 
@@ -99,23 +102,25 @@ def _of_dnf(run: Run, *options: str) -> Updates:
 def install(run: Run) -> None:
     """Install what is pending; DistributionError if some of it is left. Changed files of the configuration stay."""
     if program() == "apt-get":
-        _done(["dpkg", "--force-confdef", "--force-confold", "--configure", "-a"], run)  # apt would only ask for it
-        _done([*_APT, "upgrade"], run)
-        left = _of_apt(run).pending
+        _run_checked(
+            ["dpkg", "--force-confdef", "--force-confold", "--configure", "-a"], run
+        )  # apt would only ask for it
+        _run_checked([*_APT, "upgrade"], run)
+        left = _ask_apt(run).pending
     else:
         # Without --best, dnf passes over an update whose dependencies are missing, and succeeds.
-        _done(["dnf", "--assumeyes", _NO_SKIP, *_dnf_excludes(), "upgrade"], run)
-        left = _of_dnf(run).pending
+        _run_checked(["dnf", "--assumeyes", _NO_SKIP, *_list_dnf_excludes(), "upgrade"], run)
+        left = _ask_dnf(run).pending
     if left:
         raise DistributionError(
-            f"ended well, and has not installed {', '.join(left)}",
+            f"succeeded, but has not installed {', '.join(left)}",
             where=f"{program()} upgrade",
             hint="Run that command on the machine to see why. Correct it, or exclude these packages, and run it again",
         )
 
 
 def pinned_release() -> str:
-    """Why this machine sees no updates although there are some; empty if it sees them."""
+    """Explain why this machine sees no updates although there are some; empty if it sees them."""
     text = OS_RELEASE.read_text("utf-8", "replace") if OS_RELEASE.is_file() else ""
     if not re.search(r'(?m)^ID="?amzn"?$', text) or program() != "dnf" or RELEASEVER.exists():
         return ""
@@ -126,7 +131,7 @@ def pinned_release() -> str:
 
 
 def unprotected(services: t.Iterable[str]) -> dict[Path, str]:
-    """The files with which needrestart leaves these services alone, where they are missing."""
+    """Return the files with which needrestart leaves these services alone, where they are missing."""
     if not NEEDRESTART.is_dir():
         return {}
     texts = {
@@ -136,18 +141,18 @@ def unprotected(services: t.Iterable[str]) -> dict[Path, str]:
     return {path: text for path, text in texts.items() if not path.is_file() or path.read_text("utf-8") != text}
 
 
-def _dnf_excludes() -> list[str]:
+def _list_dnf_excludes() -> list[str]:
     return [f"--exclude={pattern}" for pattern in DATABASE]
 
 
-def _done(command: t.Sequence[str], run: Run) -> str:
+def _run_checked(command: t.Sequence[str], run: Run) -> str:
     status, output, errors = when_unlocked([*command], run)
     if status:
-        raise _failure(f"{command[0]} {command[-1]}", output, errors)
+        raise _explain_failure(f"{command[0]} {command[-1]}", output, errors)
     return output
 
 
-def _failure(command: str, output: str, errors: str) -> DistributionError:
+def _explain_failure(command: str, output: str, errors: str) -> DistributionError:
     return DistributionError(
         (errors or output).strip(), where=command, hint="Correct this on the machine, and run it again"
     )

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Why a machine has to reboot, whether a reboot has been in vain, and whether the machine reboots by itself."""
+"""Finds why a machine has to reboot, whether a reboot has been in vain, and whether the machine reboots by itself."""
 
 from __future__ import annotations
 
@@ -28,27 +28,27 @@ _YES = ("true", "yes", "1", "on", "enable")
 
 
 def reasons(run: Run) -> list[str]:
-    """Why the system asks for a reboot; empty if it does not."""
+    """Explain why the system asks for a reboot; empty if it does not."""
     found = []
     if REBOOT_REQUIRED.exists():
         by = REBOOT_REQUIRED.with_name(f"{REBOOT_REQUIRED.name}.pkgs")
         names = sorted(set(by.read_text(encoding="utf-8").split())) if by.exists() else []
         found.append(f"{REBOOT_REQUIRED} is there" + (f", for {', '.join(names)}" if names else ""))
-    found += _reasons_of_rpm(run)
-    kernel = _waiting_kernel()
+    found += _ask_rpm(run)
+    kernel = _find_waiting_kernel()
     if kernel and not _was_there_at_boot(kernel):
         found.append(f"it runs kernel {os.uname().release}, and {kernel} is installed")
     return found
 
 
 def not_booted() -> str:
-    """A newer kernel that the last boot has passed over, as the next one would; empty if there is none."""
-    kernel = _waiting_kernel()
+    """Return a newer kernel that the last boot has passed over, as the next one would; empty if there is none."""
+    kernel = _find_waiting_kernel()
     return kernel if kernel and _was_there_at_boot(kernel) else ""
 
 
-def _reasons_of_rpm(run: Run) -> list[str]:
-    """What needs-restarting says, as a command or as the plugin of dnf; without both, what rpm has installed."""
+def _ask_rpm(run: Run) -> list[str]:
+    """Ask needs-restarting, as a command or as the plugin of dnf; if neither works, ask rpm what was updated."""
     commands = [["needs-restarting"]] if shutil.which("needs-restarting") else []
     commands += [["dnf", "--disablerepo=*", "needs-restarting"]] if program() == "dnf" else []
     for command in commands:
@@ -62,42 +62,49 @@ def _reasons_of_rpm(run: Run) -> list[str]:
         return []
     _status, output, _errors = run(["rpm", "--query", "--queryformat=%{NAME} %{INSTALLTIME}\n", *_CORE])
     installed = re.findall(r"^(\S+) (\d+)$", output, re.MULTILINE)
-    updated = sorted({name for name, time in installed if int(time) > _booted_at()})
+    updated = sorted({name for name, time in installed if int(time) > _read_boot_time()})
     return [f"updated since the boot: {', '.join(updated)}"] if updated else []
 
 
-def _booted_at() -> float:
-    """By the first process: a container has the kernel's time of boot from its host."""
+def _read_boot_time() -> float:
+    """Return the start time of the first process: in a container, the kernel's boot time is that of the host."""
     return procfs.started_at(1) or 0.0
 
 
-def _waiting_kernel() -> str:
+def _find_waiting_kernel() -> str:
     return newer_kernel(os.uname().release, [path.name for path in KERNELS.glob("vmlinuz-*")])
 
 
 def _was_there_at_boot(release: str) -> bool:
-    """By the inodes' time, as packages give their files old ones; an interrupted update writes the initrd later."""
-    return all(path.lstat().st_ctime < _booted_at() for path in KERNELS.iterdir() if release in path.name)
+    """Tell whether a kernel and its initrd are older than the boot.
+
+    It goes by the inodes' time, as packages give their files old ones; an interrupted update writes the initrd later.
+    """
+    return all(path.lstat().st_ctime < _read_boot_time() for path in KERNELS.iterdir() if release in path.name)
 
 
 def newer_kernel(runs: str, images: t.Iterable[str]) -> str:
-    """The newest of the kernels that is newer than that which runs, of its kind, such as cloud-amd64; or empty."""
+    """Return the newest kernel of the same kind, such as cloud-amd64, if it is newer than ``runs``; else ""."""
     releases = [image.partition("-")[2] for image in images]
-    newer = [release for release in releases if _kind(release) == _kind(runs) and _order(release) > _order(runs)]
-    return max(newer, key=_order, default="")
+    newer = [
+        release
+        for release in releases
+        if _parse_kind(release) == _parse_kind(runs) and _make_sort_key(release) > _make_sort_key(runs)
+    ]
+    return max(newer, key=_make_sort_key, default="")
 
 
-def _kind(release: str) -> list[str]:
+def _parse_kind(release: str) -> list[str]:
     return [word for word in re.findall(r"[a-z]+", release) if word not in _OF_DISTRIBUTION]
 
 
-def _order(release: str) -> list[tuple[int, str]]:
-    """As rpm sorts: numbers by their value, and a number is newer than a word."""
+def _make_sort_key(release: str) -> list[tuple[int, str]]:
+    """Return a sort key as rpm has it: numbers by their value, and a number is newer than a word."""
     return [(int(part), "") if part.isdigit() else (-1, part) for part in re.findall(r"[a-z]+|\d+", release)]
 
 
 def unattended(run: Run) -> str:
-    """The time at which automatic updates reboot the machine, ``now`` if right after them; empty if never."""
+    """Return the time at which automatic updates reboot the machine, ``now`` if right after them; empty if never."""
     if program() == "dnf":
         return "now" if _dnf_reboots(run) else ""
     if program() != "apt-get":
@@ -109,7 +116,7 @@ def unattended(run: Run) -> str:
 
 
 def _dnf_reboots(run: Run) -> bool:
-    """Whether a timer lets dnf-automatic install updates, and reboot (from dnf 4.15 on)."""
+    """Tell whether a timer lets dnf-automatic install updates, and reboot (from dnf 4.15 on)."""
     options = configparser.ConfigParser(interpolation=None, strict=False)
     with contextlib.suppress(configparser.Error, UnicodeDecodeError):  # dnf-automatic does not run then
         options.read(DNF_AUTOMATIC, "utf-8")

@@ -19,36 +19,36 @@ _WHICH = {"kurrentdb": " (the vendor's kurrent-lts has long-term releases only, 
 
 
 def fetch(package: str, folder: str, run: Run) -> str:
-    """The path of an archive with the files of ``package``, such as kurrentdb=26.1.0.
+    """Return the path of an archive with the files of ``package``, such as kurrentdb=26.1.0.
 
     ``folder`` is empty. A package may have a revision, as in 24.10.4-1.
     """
     by, name = program(), package.partition("=")[0]
-    steps, pattern = _dnf(package, folder) if by == "dnf" else _apt(package)
-    said = {} if by else {"": "there is neither apt-get nor dnf"}  # the last error of each kind of step
+    steps, pattern = _plan_dnf(package, folder) if by == "dnf" else _plan_apt(package)
+    failures = {} if by else {"": "there is neither apt-get nor dnf"}  # the last error of each kind of step
     if not by:
         steps = []
     for step in steps:
         status, output, errors = when_unlocked([by, *step], run, cwd=folder)
-        found = glob.glob(os.path.join(glob.escape(folder), pattern))
-        if status == 0 and not found and by == "dnf":  # it is installed, and there is nothing to do
+        files = glob.glob(os.path.join(glob.escape(folder), pattern))
+        if status == 0 and not files and by == "dnf":  # it is installed, and there is nothing to do
             again = ["reinstall" if word == "install" else word for word in step]
             status, output, errors = when_unlocked([by, *again], run, cwd=folder)
-            found = glob.glob(os.path.join(glob.escape(folder), pattern))
-        if status == 0 and found:
-            return _opened(found[0], run)
+            files = glob.glob(os.path.join(glob.escape(folder), pattern))
+        if status == 0 and files:
+            return _convert(files[0], run)
         if status:
-            said[step[1]] = (errors or output).strip()
+            failures[step[1]] = (errors or output).strip()
     raise DistributionError(
-        f"{by or 'this machine'} cannot get it: {'; '.join(said.values())}",
+        f"{by or 'this machine'} cannot get it: {'; '.join(failures.values())}",
         where=package,
         hint="Nothing was unpacked. Add the repository with this version to the machine"
-        f"{_WHICH.get(name, '')}, or give an archive",
+        f"{_WHICH.get(name, '')}, or set an archive",
     )
 
 
 def when_unlocked(command: list[str], run: Run, **options: str) -> tuple[int, str, str]:
-    """Run it, and again while apt says that another one, such as a daily update, has its lock. dnf waits itself.
+    """Run a command, and repeat it while another process, such as a daily update, has apt's lock. dnf waits itself.
 
     Apt's option DPkg::Lock::Timeout does not count for the lock of the lists (tried with 2.6.1).
     """
@@ -61,24 +61,27 @@ def when_unlocked(command: list[str], run: Run, **options: str) -> tuple[int, st
 
 
 def is_locked(errors: str) -> bool:
-    """Whether apt, or dpkg, says that another process has its lock."""
+    """Tell whether apt, or dpkg, says that another process has its lock."""
     return bool(re.search("Could not get lock|lock was locked|is locked by another process", errors))
 
 
-def _apt(package: str) -> tuple[list[list[str]], str]:
+def _plan_apt(package: str) -> tuple[list[list[str]], str]:
     downloads = [["--quiet", "download", package], ["--quiet", "download", f"{package}-*"]]
     return [*downloads, ["--quiet", "update"], *downloads], "*.deb"
 
 
-def _dnf(package: str, folder: str) -> tuple[list[list[str]], str]:
-    """``dnf download`` would need a plugin, and checks no signature. dnf5 knows --destdir only for that one."""
+def _plan_dnf(package: str, folder: str) -> tuple[list[list[str]], str]:
+    """Return the dnf commands that fetch a package, and the pattern of its file.
+
+    ``dnf download`` would need a plugin, and checks no signature; dnf5 knows --destdir only for that one.
+    """
     name = package.replace("=", "-")
     step = ["--quiet", "--assumeyes", "install", "--downloadonly", f"--setopt=destdir={folder}", name]
     return [step, ["--refresh", *step]], f"{glob.escape(name)}-*.rpm"
 
 
-def _opened(path: str, run: Run) -> str:
-    """The same files in an archive that Python can read."""
+def _convert(path: str, run: Run) -> str:
+    """Convert a package to an archive that Python can read, and return its path."""
     source, archive = shlex.quote(path), f"{path}.archive"
     # With a file as its argument, rpm2archive writes PATH.tgz up to 4.18.1, and to its output from then on.
     command = f"rpm2archive - < {source}" if path.endswith(".rpm") else f"dpkg-deb --fsys-tarfile {source}"

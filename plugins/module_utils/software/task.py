@@ -84,9 +84,9 @@ def run(module: AnsibleModule) -> dict[str, t.Any]:
 
 def _run(module: AnsibleModule) -> dict[str, t.Any]:
     params, is_check = module.params, module.check_mode
-    home = _home(params)
+    home = _check_options(params)
     owner = accounts.numbers(params["owner"], params["group"], check_mode=is_check)
-    changes = _Changes(directories=_wrong_directories(params, owner), programs=_wrong_programs(params))
+    changes = _Changes(directories=_find_wrong_directories(params, owner), programs=_find_wrong_programs(params))
     before = installed.versions(home.parent)
     changes.leftovers = installed.leftovers(home.parent)
     if changes.leftovers and not is_check:
@@ -108,7 +108,7 @@ def _provide_version(module: AnsibleModule, home: Path, changes: _Changes) -> No
     source = params["src"] or params["url"] or params["package"] or params["copy_of"]
     if not _is_there(params, home, source):
         if params["remote_src"] or not params["src"]:
-            changes.entries = _bring(module, home)
+            changes.entries = _install_version(module, home)
         else:
             changes.needs.append("archive")
             changes.entries = []
@@ -158,8 +158,8 @@ def _is_there(params: dict[str, t.Any], home: Path, given: str | None) -> bool:
     return installed.is_complete(home, params["executable"], params["checksum"] if given else None)
 
 
-def _wrong_directories(params: dict[str, t.Any], owner: tuple[int, int]) -> list[str]:
-    """Those of the directories that are not there, or belong to another."""
+def _find_wrong_directories(params: dict[str, t.Any], owner: tuple[int, int]) -> list[str]:
+    """Return the directories that are missing, or belong to another user."""
     if params["state"] != "present":
         return []
     if params["config_dir"] in params["directories"]:
@@ -172,8 +172,8 @@ def _wrong_directories(params: dict[str, t.Any], owner: tuple[int, int]) -> list
     return wrong + [path for path in params["directories"] if not is_given(path, owner, params["directories"])]
 
 
-def _wrong_programs(params: dict[str, t.Any]) -> list[dict[str, str]]:
-    """Those of the programs that are not there, are others, or cannot be executed by everybody."""
+def _find_wrong_programs(params: dict[str, t.Any]) -> list[dict[str, str]]:
+    """Return the programs that are missing, differ, or cannot be executed by everybody."""
     if params["state"] != "present":
         return []
     wrong = []
@@ -189,8 +189,8 @@ def _wrong_programs(params: dict[str, t.Any]) -> list[dict[str, str]]:
     return wrong
 
 
-def _bring(module: AnsibleModule, home: Path) -> list[str]:
-    """Out of check mode, bring the version to this host; its top-level entries, where they are known."""
+def _install_version(module: AnsibleModule, home: Path) -> list[str]:
+    """Install the version, except in check mode; return its top-level entries, where they are known."""
     params = module.params
     if params["copy_of"]:
         source = Path(params["copy_of"])
@@ -204,13 +204,13 @@ def _bring(module: AnsibleModule, home: Path) -> list[str]:
         path = repositories.fetch(params["package"], tempfile.mkdtemp(dir=module.tmpdir), module.run_command)
     else:
         path = params["src"] or _download(module)
-    found = params["checksum"] or checksum(path)
-    check_checksum(path, found)
+    digest = params["checksum"] or checksum(path)
+    check_checksum(path, digest)
     with open_archive(path, package=(params["package"] or "").replace("=", "-v")) as archive:
         archive.require(params["executable"])
         archive.require_version(home.name)
         if not module.check_mode:
-            installed.unpack(archive, home, params["executable"], found)
+            installed.unpack(archive, home, params["executable"], digest)
         return archive.top_level()
 
 
@@ -238,8 +238,8 @@ def _download(module: AnsibleModule) -> str:
     return path
 
 
-def _home(params: dict[str, t.Any]) -> Path:
-    """``home``, with all that can be wrong with options."""
+def _check_options(params: dict[str, t.Any]) -> Path:
+    """Check the options of the task, and return ``home``."""
     home = Path(os.path.normpath(params["home"]))
     if not home.is_absolute() or len(home.parts) < 3:
         raise DistributionError(

@@ -13,12 +13,12 @@ Run = t.Callable[..., "tuple[int, str, str]"]  # AnsibleModule.run_command
 
 
 def program() -> str:
-    """What updates this machine; empty if it is neither apt nor dnf."""
+    """Return the package manager of this machine; empty if it is neither apt nor dnf."""
     return next((name for name in ("apt-get", "dnf") if shutil.which(name)), "")
 
 
 def database_packages(run: Run) -> list[str]:
-    """The installed packages of the database that no one has put on hold; none where nothing can be put on hold."""
+    """List the installed packages of the database that are not on hold; none without apt."""
     if program() != "apt-get":
         return []
     _status, output, _errors = run(["dpkg-query", "--show", "--showformat=${db:Status-Abbrev} ${Package}\n", *DATABASE])

@@ -26,7 +26,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host import pro
 CONNECT_TIMEOUT_S = 1.0
 ATTEMPTS = 3  # a port can be in use, or have been a minute ago
 # Only root can use the first ones, and no program gets one by chance. Without root it takes some that Linux gives to no
-# program by itself; Windows and address translations do, so that from these only machines of the cluster claim.
+# program by itself; Windows and NAT do, so that from these only machines of the cluster claim.
 ROOT_PORTS, USER_PORTS = range(600, 1024), range(61000, 62000)
 PORTS = ROOT_PORTS if os.geteuid() == 0 else USER_PORTS
 
@@ -45,7 +45,7 @@ class Claim:
         self.unseen: dict[Endpoint, str] = {}
 
     def rivals(self) -> list[Endpoint]:
-        """Where others are that claim, each with the port from which it does."""
+        """Return the address and source port of each other process that claims a stop."""
         found = set()
         for local, remote in procfs.connections():
             if self._is_claim(local, remote) and any(procfs.overlap(local, endpoint) for endpoint in self._own):
@@ -59,7 +59,7 @@ class Claim:
         return is_here or remote.host in self._machines
 
     def attempt(self, others: t.Sequence[Endpoint]) -> list[Endpoint]:
-        """Claim unless others do; the owner who is in the way, and none if the claim holds.
+        """Claim the stop unless others do; return the rivals, or nothing if the claim holds.
 
         Of two that see each other, the one with the lower port waits for the other one to give way.
         """
@@ -99,7 +99,7 @@ class Claim:
                 return
 
     def _reach(self, endpoint: Endpoint) -> str:
-        """Connect to a node; a text if that fails."""
+        """Connect to a node; return the error if that fails, else ""."""
         with contextlib.suppress(OSError):
             found = socket.getaddrinfo(*endpoint, type=socket.SOCK_STREAM)
             self._machines.update(str(address[0]) for *_kind, address in found)
@@ -111,7 +111,7 @@ class Claim:
 
 
 def _connection(port: int, endpoint: Endpoint) -> socket.socket:
-    """As socket.create_connection, with a port that others may leave from, too; OSError if no address answers."""
+    """Connect from a source port that other sockets may share; raise OSError if no address answers."""
     failure = OSError("the name gives no address")
     for family, kind, protocol, _name, address in socket.getaddrinfo(*endpoint, type=socket.SOCK_STREAM):
         connection = socket.socket(family, kind, protocol)

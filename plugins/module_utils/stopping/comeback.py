@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""After a restart: waits until its nodes are back, those that the rejoin has ended too, and no election follows.
+"""Waits after a restart until the nodes are back, also those that exited at the rejoin, and no election follows.
 
 It waits while there is progress: a copy may take hours, but a node that stands still is a failure.
 """
@@ -20,9 +20,9 @@ if t.TYPE_CHECKING:
 
 
 class Comeback:
-    """``before``: the nodes in sync before the stop. ``watch`` takes the sweeps of ``look``.
+    """The wait after one restart. ``before``: the nodes in sync before the stop. ``watch`` records the sweeps.
 
-    ``stall_s``: so long nothing may move; ``calm_s``: so long there has to be one leader and one epoch.
+    ``stall_s``: the longest time without progress. ``calm_s``: how long leader and epoch must be stable.
     """
 
     def __init__(
@@ -44,7 +44,7 @@ class Comeback:
         self._most_behind = 0
 
     def wait(self, cluster_name: str, problem: t.Callable[[], str]) -> dict[str, t.Any]:
-        """What was seen; ServiceError if ``problem`` says one, or nothing moves any more.
+        """Wait, and return what was seen; raise ServiceError if ``problem`` reports one, or progress has stopped.
 
         ``back_s``: seconds from the stop until its nodes were caught up for good; ``copied_bytes``: at the least.
         """
@@ -57,12 +57,12 @@ class Comeback:
             now = time.monotonic()
             lacks = conditions.missing(cluster, self._stop)
             self._note_back(cluster, now, is_back=not lacks)
-            lacks = lacks or self._absent(cluster)
-            for key, left in self._still_to_do(cluster, is_back=not lacks):
+            lacks = lacks or self._report_absent(cluster)
+            for key, left in self._measure_progress(cluster, is_back=not lacks):
                 if key not in self._best or left < self._best[key]:
                     self._best[key] = left
                     self._moved = now
-            return lacks or self._unrest()
+            return lacks or self._report_unstable()
 
         def is_over(lacks: list[str]) -> bool:
             nonlocal stuck
@@ -97,22 +97,24 @@ class Comeback:
         elif self._back_s is None:
             self._back_s = round(now - self._watch.stopped_at, 3)
 
-    def _still_to_do(self, cluster: ClusterView, *, is_back: bool) -> t.Iterator[tuple[object, float]]:
-        """What to wait for, each with a number that falls with progress."""
+    def _measure_progress(self, cluster: ClusterView, *, is_back: bool) -> t.Iterator[tuple[object, float]]:
+        """Yield each thing that is waited for, with a number that falls with progress."""
         for node in cluster.nodes:
             lag = cluster.lag_bytes(node)
             yield (node.key, node.state, lag is None), lag or 0
         if is_back:
             yield "calm", -self._watch.calm_s
 
-    def _absent(self, cluster: ClusterView) -> list[str]:
-        """The nodes that a rejoin has ended: of others that were in sync before."""
+    def _report_absent(self, cluster: ClusterView) -> list[str]:
+        """Report the nodes that were in sync before the stop and are not now: a rejoin can make other nodes exit."""
         away = [node for node in cluster.nodes if node.key in self._before and node not in cluster.in_sync]
         return [f"{node.name} was in sync before the stop, and is not in sync now" for node in away]
 
-    def _unrest(self) -> list[str]:
-        """Whether elections may still follow: a healthy cluster had its next one 1 s after that of the rejoin, two
-        leaders, and a node that ended itself 1.6 s after that (measured on 5.0.11).
+    def _report_unstable(self) -> list[str]:
+        """Report that the cluster is not stable yet.
+
+        A healthy one had an election 1 s after that of the rejoin, two leaders, and a node that exited 1.6 s after that
+        (measured on 5.0.11).
         """
         calm_s = self._watch.calm_s
         return [] if calm_s >= self._calm_s else [f"the cluster had one leader and one epoch only for {calm_s:.1f} s"]

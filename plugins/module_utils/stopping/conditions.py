@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Whether database nodes may be stopped: what the cluster would be without them, and why it must not come to that.
+"""Decides whether database nodes may be stopped, by what the cluster would be without them.
 
 Pure: the sweeps come in, the refusals go out. Keywords of a play (serial, throttle, any_errors_fatal) do not keep a
 quorum, so this is asked in the process that stops, and each condition alone says no.
@@ -31,7 +31,7 @@ _UNKNOWN: ByNode = types.MappingProxyType({})
 
 @dataclass(frozen=True)
 class Stop:
-    """The end of a service; ``nodes``: for each database node that it runs, every address the node has.
+    """The stop of a service. ``nodes``: all addresses of each database node that it runs.
 
     ``cluster_size``: the largest with which they run, None if unknown.
     """
@@ -50,15 +50,15 @@ class Case:
     def __init__(self, history: t.Sequence[ClusterView], stop: Stop, sizes: ByNode = _UNKNOWN) -> None:
         self.stop = stop
         # A node that goes and does not count has no say: a stuck one could not be restarted otherwise.
-        self.history = [_ignoring_views_of(cluster, nodes_stopped_by(cluster, stop)) for cluster in history]
+        self.history = [_ignore_views_of(cluster, nodes_stopped_by(cluster, stop)) for cluster in history]
         self.cluster = self.history[-1]
         self.stopped = nodes_stopped_by(history[-1], stop)
         gone = {node.key for node in self.stopped}
         self.left = [node for node in self.cluster.in_sync if node.key not in gone]
-        self.needed = self._needed(sizes)
+        self.needed = self._count_needed(sizes)
 
-    def _needed(self, sizes: ByNode) -> int:
-        """How many nodes must remain. A leader counts by its own ClusterSize; without it, whichever node is elected."""
+    def _count_needed(self, sizes: ByNode) -> int:
+        """Count the nodes that must remain: by the leader's ClusterSize, or without it by that of any successor."""
         master = self.cluster.master
         counting = [master] if master in self.left else self.left
         own = [quorum(sizes.get(node.key, self.cluster.cluster_size)) for node in counting if node]
@@ -68,7 +68,7 @@ class Case:
 def refusals(
     history: t.Sequence[ClusterView], stop: Stop, sizes: ByNode = _UNKNOWN, *, whole: bool = False
 ) -> list[Problem]:
-    """Why the service must not be stopped now; empty when the cluster keeps a majority without its nodes.
+    """Return the reasons against the stop; empty if the cluster keeps a majority without the service's nodes.
 
     ``whole``: a majority is not enough, as the machine will be away for long: no other node may be away.
     """
@@ -80,24 +80,24 @@ def refusals(
 
 
 def _votes(node: ServerView) -> bool:
-    """Whether it counts for a quorum, or did before it fell silent; yes, if that is unknown."""
+    """Tell whether a node counts for a quorum, or did before it fell silent; True if that is unknown."""
     return not node.member or node.member.is_voting
 
 
 def nodes_stopped_by(cluster: ClusterView, stop: Stop) -> list[ServerView]:
-    """The members of the cluster that the stop takes down."""
+    """Return the members of the cluster that the stop takes down."""
     return [node for node in cluster.nodes if any(node.addresses & addresses for addresses in stop.nodes)]
 
 
 def missing(cluster: ClusterView, stop: Stop) -> list[str]:
-    """What the nodes of a service that was started again still lack, each in words; empty when all are back."""
+    """Report the nodes of a restarted service that are not caught up yet; empty when all are back."""
     back = nodes_stopped_by(cluster, stop)
     lacks = [
-        f"{node.name} is {(node.answers and node.state) or 'silent'}{_behind(cluster, node)}"
+        f"{node.name} is {(node.answers and node.state) or 'silent'}{_describe_lag(cluster, node)}"
         for node in back
         if not (node in cluster.in_sync or _is_replica(node)) or not _is_caught_up(cluster, node)
     ]
-    unseen = [each for each in stop.nodes if not any(each & node.addresses for node in back)]
+    unseen = [addresses for addresses in stop.nodes if not any(addresses & node.addresses for node in back)]
     if unseen:
         lacks.append(f"{len(unseen)} of the nodes of {stop.service} are not in gossip")
     return lacks
@@ -111,7 +111,7 @@ def surplus(
     before: int = 0,
     sizes: ByNode = _UNKNOWN,
 ) -> Problem | None:
-    """Why a voting node with this ClusterSize must not start next to those that run; None if it may.
+    """Return the problem if a voting node with this ClusterSize must not start next to those that run.
 
     A leader of 20.6 and later ends such a node, but not before it joins, and what starts it again brings it back: a
     cut of the network at that moment has left two leaders, and 115 to 296 acknowledged events were lost (measured).
@@ -126,15 +126,15 @@ def surplus(
     shown = ", ".join(f"{node.name} with {size}" for node, size in zip(others, theirs))
     return Problem(
         "surplus-node",
-        f"with ClusterSize {cluster_size}, this node could make two leaders: {len(others)} other voting nodes run "
-        f"({shown})",
+        f"with ClusterSize {cluster_size}, this node could make two leaders (split brain): {len(others)} other voting "
+        f"nodes run ({shown})",
         "If the ClusterSize changes, run playbook eventstore.cluster.scale; if the node was replaced, disable this "
         "service; or make it a read-only replica (eventstore_role)",
     )
 
 
 def fingerprint(cluster: ClusterView) -> str:
-    """What an election, or the start or end of a node changes: leader, epoch, and who says that it is in sync.
+    """Summarize what an election, a start or a stop changes: leader, epoch, and the nodes that are in sync.
 
     The others hear of a node up to a second later (gossip interval); that they have is its own condition.
     """
@@ -146,7 +146,7 @@ def fingerprint(cluster: ClusterView) -> str:
     return f"master {master.key if master else None}, epoch {epoch}, in sync: {', '.join(instances)}"
 
 
-def _ignoring_views_of(cluster: ClusterView, gone: t.Sequence[ServerView]) -> ClusterView:
+def _ignore_views_of(cluster: ClusterView, gone: t.Sequence[ServerView]) -> ClusterView:
     unheard = {node.target for node in gone if node.target and node not in cluster.in_sync}
     return ClusterView([view for view in cluster.views if view.target not in unheard], cluster.cluster_size)
 
@@ -157,11 +157,11 @@ def _is_caught_up(cluster: ClusterView, node: ServerView) -> bool:
 
 
 def _is_replica(node: ServerView) -> bool:
-    """It copies the log, and does not count for the quorum."""
+    """Tell whether a node is a read-only replica: it copies the log, and does not count for the quorum."""
     return bool(node.own and node.own.state == REPLICA)
 
 
-def _behind(cluster: ClusterView, node: ServerView) -> str:
+def _describe_lag(cluster: ClusterView, node: ServerView) -> str:
     lag = cluster.lag_bytes(node)
     return f", {lag} bytes behind the leader" if lag else ""
 
@@ -172,7 +172,7 @@ def _behind(cluster: ClusterView, node: ServerView) -> str:
 def _its_nodes_are_known(case: Case) -> t.Iterator[Problem]:
     for addresses in case.stop.nodes:
         if not any(addresses & node.addresses for node in case.stopped):
-            shown = ", ".join(str(each) for each in sorted(addresses)) or "none that can be seen"
+            shown = ", ".join(str(address) for address in sorted(addresses)) or "none that can be seen"
             yield Problem(
                 "not-a-member",
                 f"{case.stop.service} runs a database node that is not one of the given endpoints (it has {shown})",
@@ -181,17 +181,19 @@ def _its_nodes_are_known(case: Case) -> t.Iterator[Problem]:
 
 
 def _its_nodes_belong_to_no_other_cluster(case: Case) -> t.Iterator[Problem]:
-    """A node that does not count has no say in this cluster, but it may count in its own: endpoints can be mixed up."""
+    """Refuse a node that does not count here but may count in its own cluster: endpoints can be mixed up."""
     for node in case.stopped:
         own = node.own
-        if own is None or not own.is_in_sync or node.key in {each.key for each in case.cluster.in_sync}:
+        if own is None or not own.is_in_sync or node.key in {other.key for other in case.cluster.in_sync}:
             continue
         listed = node.view.listed if node.view else ()
         strangers = [
-            each for each in listed if each.is_in_sync and each.is_alive and not case.cluster.node_at(each.key)
+            member
+            for member in listed
+            if member.is_in_sync and member.is_alive and not case.cluster.node_at(member.key)
         ]
-        if any(each.key != node.key for each in strangers):
-            names = ", ".join(str(each.key) for each in strangers)
+        if any(member.key != node.key for member in strangers):
+            names = ", ".join(str(member.key) for member in strangers)
             yield Problem(
                 "not-a-member",
                 f"{node.name} is {node.state} of another cluster, with nodes that are not given endpoints ({names})",
@@ -234,7 +236,7 @@ def _a_majority_is_left(case: Case) -> t.Iterator[Problem]:
             "no-majority",
             f"{len(case.left)} of {cluster.cluster_size} nodes would remain in sync{names} and {case.needed} "
             "are needed: no write would be acknowledged",
-            f"Start these nodes first: {_down(case)}" if _down(case) else _ALONE,
+            f"Start these nodes first: {_list_down(case)}" if _list_down(case) else _ALONE,
         )
 
 
@@ -242,7 +244,7 @@ def _those_left_are_caught_up(case: Case) -> t.Iterator[Problem]:
     cluster = case.cluster
     late = [node for node in case.left if not _is_caught_up(cluster, node)]
     if late and len(case.left) - len(late) < case.needed <= len(case.left):
-        names = "; ".join(f"{node.name}{_behind(cluster, node)}" for node in late)
+        names = "; ".join(f"{node.name}{_describe_lag(cluster, node)}" for node in late)
         yield Problem("behind", f"remaining nodes have not caught up: {names}", _WAIT)
 
 
@@ -285,7 +287,7 @@ _WAIT = (
 _ALONE = "The cluster cannot lose all nodes of this service at the same time"
 
 
-def _down(case: Case) -> str:
+def _list_down(case: Case) -> str:
     counted = {node.key for node in case.cluster.in_sync}
     gone = {node.key for node in case.stopped}
     return ", ".join(node.label for node in case.cluster.nodes if node.key not in counted | gone)

@@ -34,7 +34,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
 
 
 class Exclusive:
-    """``cluster``: the option of es_service. ``refused``: what a refusal begins with, such as "not scavenged"."""
+    """One such job. ``cluster``: as in es_service. ``refused``: the start of a refusal, such as "not scavenged"."""
 
     def __init__(self, cluster: t.Mapping[str, t.Any], refused: str) -> None:
         self._policy, self._refused = StopPolicy(cluster), refused
@@ -42,21 +42,21 @@ class Exclusive:
         self.warnings: list[str] = []
 
     def target(self, name: str) -> view.Target:
-        """The endpoint of this name."""
-        found = [each for each in self._policy.targets if each.name == name and each.kind != view.MANAGER]
+        """Return the endpoint of this name."""
+        found = [target for target in self._policy.targets if target.name == name and target.kind != view.MANAGER]
         if not found:
-            raise ServiceError("it is none of the endpoints", where=name, hint="Give its name as in cluster.endpoints")
+            raise ServiceError("no node in cluster.endpoints has this name", where=name, hint="Set name to one of them")
         return found[0]
 
     def version(self, target: view.Target) -> str:
-        """The version that the node runs; GossipError if it does not answer."""
-        answer = next(each for each in self._policy.sweep().views if each.target == target)
+        """Return the version that the node runs; GossipError if it does not answer."""
+        answer = next(seen for seen in self._policy.sweep().views if seen.target == target)
         if not answer.es_version:
             raise GossipError(f"{self._refused}: the node does not answer: {answer.text}", where=target.label)
         return answer.es_version
 
     def require_spare(self, target: view.Target) -> None:
-        """ServiceError unless the cluster would keep its quorum if this node failed now."""
+        """Raise ServiceError unless the cluster would keep its quorum if this node failed now."""
         cluster = election.awaited(self._policy.sweep)
         if cluster.single:
             return
@@ -71,11 +71,11 @@ class Exclusive:
 
     @contextlib.contextmanager
     def held(self, node: view.Target) -> t.Iterator[t.Callable[[], None]]:
-        """Keep stops away; the function that it gives has to be called again and again.
+        """Keep stops away, and yield a function that renews the lease or claim; the caller must call it regularly.
 
         LeaseHeld if a stop is in progress. A later loss is only added to ``warnings``: an operator may break a lease.
         """
-        lease, claim = self._policy.lease_client(self._refused), Claim([node.address])
+        lease, claim = self._policy.make_lease_client(self._refused), Claim([node.address])
         # Its own node too, where a stop and other work on the same machine look.
         nodes = [target.address for target in self._policy.targets]
         if lease:

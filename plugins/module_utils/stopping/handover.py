@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Makes another node the leader, from 20.6 on: before a planned stop, for a cluster that grows, or on someone's word.
+"""Makes another node the leader, from 20.6 on: before a planned stop, for a cluster that grows, or on request.
 
-A leader with clients connected over gRPC takes 8 s to end. Meanwhile it refuses new connections, and the others go on
-following it, so that no one could write for 9 s; with a hand-over first for 1.2 s (measured on 26.1.0). A leader that
+A leader with clients connected over gRPC takes 8 s to exit. Meanwhile it refuses new connections, and the others go on
+following it, so that no one could write for 9 s; with a switchover first for 1.2 s (measured on 26.1.0). A leader that
 resigns can win the next election: on 23.10.6 it did 3 times of 13, and with priority -1 none of 12, but 2 of 8 on an
 overloaded machine. So the outcome is checked, and not assumed.
 """
@@ -29,7 +29,7 @@ LAST = -1  # the priority of a node that is not to lead; those of configurations
 ATTEMPTS = 3
 # Without an election by then there is none: the longest took 11.8 s, on an overloaded machine.
 ELECTION_S = 15.0
-# An election can end a node, which cuts its log and comes back: after 14 to 33 s (measured).
+# An election can make a node exit, which truncates its log and comes back: after 14 to 33 s (measured).
 BACK_S = 90.0
 
 # A node, and the path of an empty POST that it gets as from an operator; an EventStoreError where the node refuses.
@@ -49,10 +49,10 @@ class Result:
     warnings: list[str] = field(default_factory=list)
 
 
-class Turn(t.NamedTuple):
-    """The cluster before a stop. ``successors``: the nodes to hand over to, none if no hand-over is called for.
+class Switchover(t.NamedTuple):
+    """The cluster before a stop. ``successors``: the nodes that may become leader; empty if no switchover is needed.
 
-    ``refusal``: why one that is called for cannot be made.
+    ``refusal``: why a switchover that is needed cannot be made.
     """
 
     cluster: ClusterView
@@ -62,38 +62,38 @@ class Turn(t.NamedTuple):
 
 def awaited(
     look: t.Callable[[], ClusterView], host: str, leaving: t.Collection[str], *, wait_s: float, whole: bool = False
-) -> Turn:
-    """Wait for what the guard of the stop will wait for, if a node of ``host`` leads or may be elected meanwhile.
+) -> Switchover:
+    """Wait until the conditions of a stop hold, if a node of ``host`` leads or may be elected meanwhile.
 
     ``leaving``: where the quorum may be lost, the machines that are stopped. Their nodes do not take the lead.
     """
 
-    def now() -> tuple[Turn, bool]:
+    def now() -> tuple[Switchover, bool]:
         cluster = look()
         own = [node for node in cluster.nodes if node.target and node.target.host == host]
         stop = conditions.Stop(host, tuple(node.addresses for node in own))
         if not own or not cluster.is_modern:
-            return Turn(cluster), True
+            return Switchover(cluster), True
         if cluster.master not in own:
-            return Turn(cluster), cluster.master is not None or not election.is_open(cluster)
+            return Switchover(cluster), cluster.master is not None or not election.is_open(cluster)
         gone = {host, *leaving}
         staying = [node for node in cluster.nodes if not (node.target and node.target.host in gone)]
         successors = [node.key for node in staying if node in cluster.in_sync]
         if len(successors if leaving else staying) < cluster.quorum_size:  # no one will write, whoever leads
-            return Turn(cluster), True
+            return Switchover(cluster), True
         problems = [problem.text for problem in conditions.refusals([cluster], stop, whole=whole)]
-        return Turn(cluster, successors, "; ".join(problems)), not problems
+        return Switchover(cluster, successors, "; ".join(problems)), not problems
 
     return wait_until(now, lambda found: found[1], timeout_s=wait_s).last[0]
 
 
 def refusal(cluster: ClusterView, to: t.Collection[Endpoint]) -> Problem | None:
-    """Why no hand-over can begin: it takes a leader that all agree on, and another node that can follow it."""
+    """Return the problem that prevents a switchover: it needs one agreed leader, and a node to succeed it."""
     if not cluster.is_modern:
         text = "nodes up to 5.x cannot resign"
         return Problem("cannot-resign", text, "Restart the machine of the leader: another node becomes leader")
     if cluster.master is None or not (cluster.has_quorum and cluster.agreed):
-        text = "the leader cannot hand over, because the nodes do not agree on one leader with quorum"
+        text = "a switchover is not possible, because the nodes do not agree on one leader with quorum"
         return Problem("no-one-master", text, "Run playbook eventstore.cluster.status")
     candidates = {node.key for node in cluster.in_sync} & set(to)
     if to and not candidates:
@@ -110,7 +110,7 @@ def hand_over(look: t.Callable[[], ClusterView], post: Post, to: t.Collection[En
     problem = refusal(cluster, to)
     if problem:
         raise ServiceError.of(problem)
-    master = _master(cluster)
+    master = _get_leader(cluster)
     wanted = set(to) or {node.key for node in cluster.in_sync} - {master.key}
     result = Result(master.name, master.name)
     if master.key in wanted:
@@ -119,7 +119,7 @@ def hand_over(look: t.Callable[[], ClusterView], post: Post, to: t.Collection[En
     try:
         for node in others:
             post(node, PRIORITY.format(LAST))
-        while _master(cluster).key not in wanted:
+        while _get_leader(cluster).key not in wanted:
             if result.resigned == ATTEMPTS:
                 problem = Problem(
                     "master-stays",
@@ -128,34 +128,37 @@ def hand_over(look: t.Callable[[], ClusterView], post: Post, to: t.Collection[En
                     "service of that node",
                 )
                 raise ServiceError.of(problem)
-            post(_master(cluster), RESIGN)
+            post(_get_leader(cluster), RESIGN)
             result.resigned += 1
-            cluster = _after_election(cluster, look, wanted)
-            result.after = _master(cluster).name
+            cluster = _await_election(cluster, look, wanted)
+            result.after = _get_leader(cluster).name
     finally:
         result.warnings += filter(None, [_restore(node, post) for node in others])
     return result
 
 
-def _after_election(
+def _await_election(
     before: ClusterView, look: t.Callable[[], ClusterView], wanted: t.Container[Endpoint]
 ) -> ClusterView:
-    """The cluster when an election is over, or there was none, and all nodes that were in sync are so again."""
+    """Wait until an election is over, or none has come, and all nodes that were in sync are so again."""
     began = time.monotonic()
     there = {node.key for node in before.in_sync}
 
     def is_over(now: ClusterView) -> bool:
         if now.master is None or not (now.has_quorum and now.agreed and {node.key for node in now.in_sync} >= there):
             return False
-        return now.master.key in wanted or _epoch(now) != _epoch(before) or time.monotonic() - began > ELECTION_S
+        return (
+            now.master.key in wanted or _get_epoch(now) != _get_epoch(before) or time.monotonic() - began > ELECTION_S
+        )
 
     waited = wait_until(look, is_over, timeout_s=BACK_S)
     if waited.ok:
         return waited.last
-    away = ", ".join(node.name for node in before.in_sync if node.key not in {each.key for each in waited.last.in_sync})
+    back = {node.key for node in waited.last.in_sync}
+    away = ", ".join(node.name for node in before.in_sync if node.key not in back)
     problem = Problem(
         "not-back",
-        f"{BACK_S:g} s after {_master(before).name} resigned, the cluster is not as before: "
+        f"{BACK_S:g} s after {_get_leader(before).name} resigned, the cluster is not as before: "
         + (f"{away} not in sync" if away else "the nodes do not agree"),
         "Run playbook eventstore.cluster.status, and read the logs of these nodes",
     )
@@ -163,21 +166,21 @@ def _after_election(
 
 
 def _restore(node: ServerView, post: Post) -> str:
-    """Give a node its own priority back; a text if it does not take it."""
+    """Give a node its own priority back; return a warning if that fails."""
     own = node.own.node_priority if node.own else 0
     try:
-        post(node, PRIORITY.format(0 if own == LAST else own))  # LAST: an earlier hand-over was killed
+        post(node, PRIORITY.format(0 if own == LAST else own))  # LAST: an earlier switchover was killed
     except EventStoreError as error:
         return f"{node.name} keeps priority {LAST} until it is restarted: {error}"
     return ""
 
 
-def _master(cluster: ClusterView) -> ServerView:
+def _get_leader(cluster: ClusterView) -> ServerView:
     return t.cast("ServerView", cluster.master)
 
 
-def _epoch(cluster: ClusterView) -> int | None:
-    own = _master(cluster).own
+def _get_epoch(cluster: ClusterView) -> int | None:
+    own = _get_leader(cluster).own
     return own.epoch_number if own else None
 
 
@@ -187,7 +190,7 @@ __all__ = [
     "RESIGN",
     "Post",
     "Result",
-    "Turn",
+    "Switchover",
     "awaited",
     "hand_over",
     "refusal",

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Whether the other nodes of its cluster let a node start: one too many, or one without data, could outvote them."""
+"""Decides whether a node may join its cluster: one too many, or one without data, could outvote the others."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ class KnownData(t.NamedTuple):
 
 
 def surplus(policy: StopPolicy, own: t.AbstractSet[Endpoint], cluster_size: int, before: int = 0) -> str:
-    """Why a voting node must not start next to those that run; empty if it may, or if the operator says so.
+    """Explain why a voting node must not start next to those that run; empty if it may, or if the operator says so.
 
     ``before``: the ClusterSize with which it runs until then.
     """
@@ -43,7 +43,7 @@ def surplus(policy: StopPolicy, own: t.AbstractSet[Endpoint], cluster_size: int,
 
 
 def known_data(policy: StopPolicy, stop: conditions.Stop) -> KnownData:
-    """What is known of the data of these nodes, and of all others: which database, whether any, or None."""
+    """Split what is known of the nodes' data into the nodes of ``stop`` and all others."""
     own = {address for addresses in stop.nodes for address in addresses}
     known = KnownData(own={}, others={})
     for target in policy.targets:
@@ -55,7 +55,7 @@ def known_data(policy: StopPolicy, stop: conditions.Stop) -> KnownData:
 
 
 def other_database(policy: StopPolicy, stop: conditions.Stop, database: str) -> Problem | None:
-    """Why a node must not join the others with its database: they have another one, and it would delete its own."""
+    """Return the problem if the others have another database: the node would delete its own to join them."""
     own, known = known_data(policy, stop)
     others = [name for name, has in known.items() if isinstance(has, str) and identity.are_different(has, database)]
     if not others or policy.new:
@@ -64,13 +64,13 @@ def other_database(policy: StopPolicy, stop: conditions.Stop, database: str) -> 
         identity.TWO,
         f"{', '.join(own)} has another database than {', '.join(others)}, or one from before a restore; one side "
         "would delete its events to join the other",
-        "Playbook eventstore.cluster.site says how to keep either; -e start_empty=<machine> gives up the one there",
+        "Playbook eventstore.cluster.site says how to keep either; -e start_empty=<host> discards that host's",
         f"{stop.service} of {policy.name} was not started",
     )
 
 
 def refuse_new(policy: StopPolicy, stop: conditions.Stop, *, check_mode: bool, alone: bool = True) -> None:
-    """ServiceError if these nodes, without data, could outvote others. ``alone``: these may start now, too."""
+    """Raise ServiceError if these nodes, without data, could outvote others. ``alone``: the service has no others."""
     new, has_data = known_data(policy, stop)
     # Where no one has looked at the machines, the first start of a cluster cannot be told from one after a loss.
     if policy.new or not has_data or not policy.data:
@@ -93,10 +93,10 @@ def _has_quorum_without(policy: StopPolicy, stop: conditions.Stop) -> bool:
 
 
 def refuse_to_empty(policy: StopPolicy | None, stop: conditions.Stop) -> None:
-    """ServiceError unless the others have a quorum, from which a node that is started empty gets everything."""
+    """Raise ServiceError unless the others have quorum: a node that starts empty copies everything from them."""
     if policy is None:
-        text = "start_empty is given, and cluster is not, so whether the others have a quorum cannot be asked"
-        hint, where = "Give cluster with name, endpoints and cluster_size", f"{stop.service} was not started"
+        text = "start_empty is set and cluster is not, so the quorum of the other nodes cannot be checked"
+        hint, where = "Set cluster with name, endpoints and cluster_size", f"{stop.service} was not started"
         raise ServiceError.of(Problem(EMPTY, text, hint, where))
     cluster = election.awaited(lambda: policy.sweep(max(policy.size, stop.cluster_size or 0, 1)))
     gone = {node.key for node in conditions.nodes_stopped_by(cluster, stop)}
@@ -104,7 +104,7 @@ def refuse_to_empty(policy: StopPolicy | None, stop: conditions.Stop) -> None:
     if cluster.master is None or len(left) < cluster.quorum_size:
         problem = Problem(
             EMPTY,
-            f"start_empty is given, but without its own {len(left)} of {cluster.cluster_size} nodes are in sync "
+            f"start_empty is set, but without this service {len(left)} of {cluster.cluster_size} nodes are in sync "
             f"and {cluster.quorum_size} are needed: acknowledged writes could be lost",
             "Restore the quorum of the nodes that have data first: playbook eventstore.cluster.recover",
             f"{stop.service} of {policy.name} was not started",
@@ -113,7 +113,7 @@ def refuse_to_empty(policy: StopPolicy | None, stop: conditions.Stop) -> None:
 
 
 def refuse_empty(empty: t.Sequence[str], has_data: HasData, cluster: str) -> Problem | None:
-    """Why nodes without data must not start while the others have no quorum; None at the first start of a cluster."""
+    """Return the problem with empty nodes that start while the others have no quorum; None for a new cluster."""
     full = [name for name, has in has_data.items() if has]
     unknown = [name for name, has in has_data.items() if has is None]
     if has_data and not full and not unknown:

@@ -32,7 +32,7 @@ HEADERS = {"Content-Type": "application/json", "Accept": "application/json"}
 
 @dataclass(frozen=True)
 class Lease:
-    """``owner`` has had it for ``held_s`` seconds and keeps it for ``left_s`` more; no one has it without an owner."""
+    """A lease that ``owner`` has held for ``held_s`` seconds and keeps for ``left_s`` more; free without an owner."""
 
     owner: str = ""
     held_s: float = 0.0
@@ -75,7 +75,7 @@ class LeaseHeld(ServiceError):
 
 @dataclass
 class _Answers:
-    """How many managers lent it, which other owner has it, who did not answer and why, how many know no leases."""
+    """The managers' answers: how many granted the lease, its other owner, the errors, how many have no leases."""
 
     granted: int = 0
     other: Lease | None = None
@@ -84,7 +84,7 @@ class _Answers:
 
 
 class LeaseClient:
-    """Takes the lease from a majority of managers, keeps it and gives it back."""
+    """A client that acquires the lease from a majority of the managers, renews it and releases it."""
 
     def __init__(
         self, managers: t.Sequence[Endpoint], owner: str, *, cluster: str, refused: str = "not stopped"
@@ -99,7 +99,7 @@ class LeaseClient:
         self._asked: list[Future[tuple[int, Lease]]] = []
 
     def take(self, seconds: float) -> bool:
-        """Get it or keep it; LeaseHeld if that fails. False where managers know no leases and no one else has one."""
+        """Acquire or extend the lease, or raise LeaseHeld. Return False if the managers do not support leases."""
         answers = self._ask_all(Request(self._owner, seconds, self._token))
         if answers.granted >= self._needed:
             return True
@@ -109,22 +109,22 @@ class LeaseClient:
         other, silent = answers.other, answers.silent
         where = f"lease of {self._cluster}"
         if other:
-            hint = f"Wait for it. If it has ended without giving the lease back: break_lease: '{other.owner}'"
+            hint = f"Wait for it. If that run was killed and left its lease, set break_lease: '{other.owner}'"
             raise LeaseHeld.of(
                 Problem("lease-held", f"{self._refused}: another stop is in progress: {other}", hint, where)
             )
         text = f"{self._refused}: {len(silent)} of {len(self._managers)} managers grant no lease: {'; '.join(silent)}"
-        hint = f"A majority of them, {self._needed}, has to: start the managers first"
+        hint = f"A majority of the managers, {self._needed}, must grant it: start them first"
         raise LeaseHeld.of(Problem("no-lease", text, hint, where))
 
     def renew(self, seconds: float) -> bool:
-        """Keep what was taken and never lost since; False if that cannot be said of a majority of the managers."""
+        """Extend the lease; return False unless a majority of the managers confirms that it was never lost."""
         answers = self._ask_all(Request(self._owner, seconds, self._token, renew=True))
         without = 0 if answers.other else answers.without_leases
         return answers.granted + without >= self._needed
 
     def release(self) -> None:
-        """End the own lease. A manager that does not hear it lets it expire."""
+        """Release the own lease. A manager that does not get the request lets it expire."""
         wait(self._asked)  # a slow manager would lend it after this
         self._ask_all(Request(self._owner, 0, self._token))
 
@@ -161,8 +161,8 @@ def _post(manager: Endpoint, request: Request) -> tuple[int, Lease]:
         return answer.status, Lease()
     if answer.status not in (200, 409):
         # A manager says in words why it refuses, which address and which option.
-        said = printable(answer.body.decode("utf-8", "replace").strip(), 500)
-        raise GossipError(said or f"expected a lease, got status {answer.status}", where=where)
+        reason = printable(answer.body.decode("utf-8", "replace").strip(), 500)
+        raise GossipError(reason or f"expected a lease, got status {answer.status}", where=where)
     try:
         data = parse_json(answer.body)
         return answer.status, Lease(str(data["owner"]), float(data["held_s"]), float(data["left_s"]))

@@ -25,18 +25,18 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wai
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.policy import StopPolicy
 
-# For so long a cluster has to rest before a stop: the next election came 1.0 s after that of a rejoin, and ended a node
-# 1.6 s later (measured on 5.0.11).
+# A cluster must be stable for so long before a stop: the next election came 1.0 s after that of a rejoin, and a node
+# exited 1.6 s later (measured on 5.0.11).
 REST_S = 2.0
 # A decision that is older than this is made again. Without a pause it is some ms old.
 FRESH_S = 5.0
-# After a pause of this length the kernel ends this process before it continues. Claim and lease last longer.
+# After a pause of this length the kernel kills this process before it continues. Claim and lease last longer.
 LATE_S = 30
 ATTEMPTS = 3
 
 
 def now() -> float:
-    """Seconds, also while the machine is suspended, which Linux' monotonic clock leaves out."""
+    """Return seconds on a clock that also runs while the machine is suspended, unlike Linux' monotonic clock."""
     return time.clock_gettime(getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC))
 
 
@@ -47,17 +47,17 @@ class Permission:
         self.warnings: list[str] = []
 
     def confirm(self) -> None:
-        """Right before the stop, in the process that sends it: decide again where that was too long ago."""
+        """Decide again if the decision is too old. Call it right before the stop, in the process that sends it."""
 
     def wait_until_back(self, _problem: t.Callable[[], str]) -> dict[str, t.Any]:
-        """After a restart: what was seen. It ends as soon as ``problem()`` returns a text."""
+        """Wait for the nodes after a restart, and return what was seen. A message from ``problem()`` ends the wait."""
         return {}
 
     def keep(self) -> None:
-        """Extend it for another stop and start of the same service."""
+        """Extend the permission for another stop and start of the same service."""
 
-    def master_version(self) -> str:
-        """The version of the leader, which is waited for; empty if there is none."""
+    def find_leader_version(self) -> str:
+        """Wait for a leader, and return its version; empty if there is none."""
         return ""
 
 
@@ -83,16 +83,16 @@ def permit(
     elif stop.cluster_size == 1:
         yield Permission()
     else:
-        raise ServiceError.of(_no_one_to_ask(stop))
+        raise ServiceError.of(_report_missing_cluster(stop))
 
 
 class Asked(Permission):
-    """The other nodes can do without these. The methods stand in the order in which a restart needs them."""
+    """A permission that depends on the other nodes. The methods stand in the order in which a restart needs them."""
 
     def __init__(self, policy: StopPolicy, stop: conditions.Stop, *, hold_s: float, waits: bool) -> None:
         super().__init__()
         if not policy.targets:
-            raise ServiceError("endpoints are missing", where="cluster", hint="Give those of all its nodes")
+            raise ServiceError("endpoints are missing", where="cluster", hint="Set the endpoints of all its nodes")
         self._policy, self._stop = policy, stop
         self._where = f"{stop.service} of {policy.name}"
         self._size = max(policy.size, stop.cluster_size or 0, 1)
@@ -101,7 +101,7 @@ class Asked(Permission):
         self._seconds = min(MAX_S, hold_s + self._rest_s + self._wait_s + LEASE_S)
         own = [address for addresses in stop.nodes for address in addresses]
         self._watch, self._claim = Watch(own), Claim(own)
-        self._lease = policy.lease_client()
+        self._lease = policy.make_lease_client()
         self._cluster = ClusterView((), 1)
         self._asked_at = float("-inf")
 
@@ -139,7 +139,7 @@ class Asked(Permission):
         return waited.last
 
     def decide(self) -> None:
-        """Return when the cluster can do without these nodes, and had no election, start or end for a while."""
+        """Return when the cluster can do without these nodes, and has had no election, start or stop for a while."""
         history: list[ClusterView] = []
         rests_since = asked_at = 0.0
 
@@ -160,14 +160,16 @@ class Asked(Permission):
         # The usual wait is for the end of the rest, which a long pause would miss.
         waited = wait_until(look, may_stop, timeout_s=self._rest_s + self._wait_s, longest_pause_s=0.04)
         if not waited.ok:
-            raise self._refused(history[-1], waited.last or [_UNSTABLE])
+            raise self._explain_refusal(history[-1], waited.last or [_UNSTABLE])
         self._cluster, self._asked_at = history[-1], asked_at
 
     def confirm(self) -> None:
         """Return when the decision is fresh and no one else can stop. Nothing that takes time may follow it."""
         for _attempt in range(ATTEMPTS):
-            is_held = self._lease.renew(self._seconds) if self._lease else self._claims()
-            self._policy.alarm(LATE_S)  # a pause before this is seen in the next line, and a later one ends the process
+            is_held = self._lease.renew(self._seconds) if self._lease else self._claim_stop()
+            self._policy.alarm(
+                LATE_S
+            )  # a pause before this is seen in the next line, and a later one kills the process
             if is_held and now() - self._asked_at <= FRESH_S:
                 self._watch.stop(time.monotonic())
                 return
@@ -185,7 +187,7 @@ class Asked(Permission):
         )
         raise ServiceError.of(problem)
 
-    def _claims(self) -> bool:
+    def _claim_stop(self) -> bool:
         """Claim the stop, and ask the nodes once more: False if it has to be decided again."""
         cluster, self._asked_at = self._cluster, now()
         away = conditions.nodes_stopped_by(cluster, self._stop)
@@ -211,7 +213,7 @@ class Asked(Permission):
         return True
 
     def wait_until_back(self, problem: t.Callable[[], str]) -> dict[str, t.Any]:
-        """Return when all nodes are back and the cluster is calm; ServiceError if ``problem()`` or a stand says no."""
+        """Wait until all nodes are back and the cluster is stable; raise ServiceError on a problem or a stall."""
         # A leader that has got a larger ClusterSize has places for nodes that were clones before.
         size = max(self._size, *(target.cluster_size for target in self._policy.targets))
         renewed = time.monotonic()
@@ -228,11 +230,11 @@ class Asked(Permission):
         return comeback.wait(policy.name, problem)
 
     def keep(self) -> None:
-        """As it was for the first stop."""
+        """Extend the lease by the time that the first stop had."""
         self._renew(self._seconds)
 
-    def master_version(self) -> str:
-        """After a stop of the leader, the others elect one first."""
+    def find_leader_version(self) -> str:
+        """Return the version of the leader. After a stop of the leader, wait for the others to elect one."""
 
         def look() -> str:
             master = self._sweep(self._size).master
@@ -249,7 +251,7 @@ class Asked(Permission):
         self._watch.add(cluster, time.monotonic())
         return cluster
 
-    def _refused(self, cluster: ClusterView, problems: list[Problem]) -> ServiceError:
+    def _explain_refusal(self, cluster: ClusterView, problems: list[Problem]) -> ServiceError:
         names = ", ".join(node.name for node in conditions.nodes_stopped_by(cluster, self._stop))
         reasons = "; ".join(problem.text for problem in problems)
         name = self._policy.name
@@ -261,17 +263,17 @@ class Asked(Permission):
         )
 
 
-_UNSTABLE = Problem("not-settled", "the cluster did not stay as it is for the settle time", "Run it again")
+_UNSTABLE = Problem("not-settled", "the cluster was not stable for the settle time", "Run it again")
 
 
-def _no_one_to_ask(stop: conditions.Stop) -> Problem:
+def _report_missing_cluster(stop: conditions.Stop) -> Problem:
     size = stop.cluster_size or "an unknown number of"
     return Problem(
         "cluster-not-given",
         f"not stopped: it runs a database node of a cluster of {size} nodes, and cluster is not set, so the quorum "
         "of the other nodes cannot be checked",
-        "Set cluster with name, endpoints and cluster_size; or with name and override to skip the quorum's check"
-        + ("" if stop.cluster_size else ". ClusterSize is not known of a file written after the node's start"),
+        "Set cluster with name, endpoints and cluster_size; or with name and override to skip the quorum check"
+        + ("" if stop.cluster_size else ". ClusterSize is unknown if the file was written after the node's start"),
         stop.service,
     )
 

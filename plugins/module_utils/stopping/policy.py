@@ -22,14 +22,15 @@ Identity = tuple[str, str, str]
 
 _TYPED = {
     "override": "Nothing was stopped. Type the name of the cluster that may lose its quorum",
-    "new": "Nothing was started. Type the name of the cluster that may begin anew",
+    "new": "Nothing was started. Type the name of the cluster that may start without data",
 }
 
 
 class StopPolicy:
-    """``alarm``: signal.alarm in a process that may end when it was paused before a stop; the caller then sets it to 0.
+    """The parsed option ``cluster``, and the queries to the nodes that it names.
 
-    ``data``: which nodes have data, or of which database; None for those of which that is not known.
+    ``alarm``: signal.alarm, in a process that may be killed if it is paused before a stop; the caller then sets it
+    to 0. ``data``: which nodes have data, or of which database; None for those of which that is not known.
     """
 
     def __init__(self, given: t.Mapping[str, t.Any], alarm: t.Callable[[int], object] = lambda _seconds: None) -> None:
@@ -73,7 +74,7 @@ class StopPolicy:
         return view.ClusterView(query.ask(self.targets, SWEEP_TIMEOUT_S, self._sweeper), size or self.size or None)
 
     def sizes(self, cluster: view.ClusterView) -> conditions.ByNode:
-        """The ClusterSize of each node that says it: a node counts by its own, and no gossip shows it.
+        """Ask each node for its ClusterSize: a node counts by its own, and gossip does not show it.
 
         Nodes from 20.6 on say it to everyone without TLS, and over TLS to other nodes; up to 5.x only users are told.
         """
@@ -90,19 +91,21 @@ class StopPolicy:
         return {key: size for key, size in found.items() if size}
 
     def refusals(self, history: t.Sequence[view.ClusterView], stop: conditions.Stop) -> list[Problem]:
-        """As ``conditions.refusals``."""
+        """Call ``conditions.refusals`` with the ClusterSize of each node."""
         return conditions.refusals(history, stop, self.sizes(history[-1]), whole=self.whole)
 
-    def lease_client(self, refused: str = "not stopped") -> LeaseClient | None:
-        """None without managers. ``refused``: what a refusal begins with."""
-        managers = [each.internal or each.address for each in self.targets if each.kind == view.MANAGER]
+    def make_lease_client(self, refused: str = "not stopped") -> LeaseClient | None:
+        """Make a client for the lease; None without managers. ``refused``: what a refusal begins with."""
+        managers = [target.internal or target.address for target in self.targets if target.kind == view.MANAGER]
         return LeaseClient(managers, self.owner, cluster=self.name, refused=refused) if managers else None
 
 
 def size_in(body: bytes) -> int | None:
-    """The ClusterSize in an answer of ``GET /info/options``."""
+    """Return the ClusterSize in an answer of ``GET /info/options``."""
     with contextlib.suppress(FormatError, ValueError, TypeError, KeyError, AttributeError):
-        return next((int(each["value"]) for each in parse_json(body) if each["name"].lower() == "clustersize"), None)
+        return next(
+            (int(option["value"]) for option in parse_json(body) if option["name"].lower() == "clustersize"), None
+        )
     return None
 
 

@@ -20,7 +20,7 @@ def path(tmp_path):
 
 
 def names(path):
-    return sorted(each.name for each in path.parent.iterdir())
+    return sorted(entry.name for entry in path.parent.iterdir())
 
 
 @pytest.mark.parametrize("umask", [0o000, 0o077])

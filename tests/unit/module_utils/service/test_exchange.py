@@ -54,7 +54,7 @@ class Steps:
     def stop(self, _result, _confirm=None):
         self._step("stop")
 
-    def crash_loop_problem(self):
+    def check_crash_loop(self):
         return ""
 
 
@@ -121,7 +121,7 @@ class Machine:
         self.noted, self.strays = f"{path}/old", []
         monkeypatch.setattr(systemd, "UNITS", path / "units")
         monkeypatch.setattr(systemd, "show", lambda _unit, *names: {name: self.shown.get(name, "") for name in names})
-        monkeypatch.setattr(Control, "_strays", lambda control: self.strays if control.running.places() else [])
+        monkeypatch.setattr(Control, "_find_strays", lambda control: self.strays if control.running.places() else [])
 
     def _service(self, kind, name, options, program):
         config, known = self.path / f"{name}.yaml", option_set("database", self.planned)
@@ -245,7 +245,7 @@ def test_a_running_node_that_would_be_another_one_is_not_stopped(machine, monkey
 
 
 def test_a_node_without_a_way_back_is_not_stopped(log):
-    with pytest.raises(ServiceError, match="there would be no way back"):
+    with pytest.raises(ServiceError, match="a rollback would be impossible"):
         Noted(log, Steps("eventstore", log, program="/absent")).prepare(Outcome(), present=True)
     assert log == []
 
@@ -302,5 +302,5 @@ def test_the_way_back_releases_only_what_the_take_over_has_put_on_hold(package):
         *["eventstore.service can be started:", "True"] * 2,
     ]
     assert not bar.exists()
-    assert [each for each in asked if each.startswith("apt-mark")] == ["apt-mark unhold eventstoredb-ee"]
+    assert [command for command in asked if command.startswith("apt-mark")] == ["apt-mark unhold eventstoredb-ee"]
     assert asked[-1] == "enable eventstore.service"

@@ -171,7 +171,7 @@ def test_a_unit_made_by_hand_is_a_second_service_too(
     unit.write_text(f"[Service]\nExecStart={start.format(db=db, script=program)}\n")
     known = {"LoadState": "loaded", "UnitFileState": "enabled", "FragmentPath": str(unit)}
     monkeypatch.setattr(
-        systemd, "show", lambda name, *names: {each: known.get(each, "") if name == unit.name else "" for each in names}
+        systemd, "show", lambda name, *names: {key: known.get(key, "") if name == unit.name else "" for key in names}
     )
     package.config.unlink()
     data.note(package.machine()["nodes"][0]["config"], str(db))
@@ -209,8 +209,8 @@ def test_a_service_for_the_data_of_a_node_that_runs_in_another_one_is_not_to_be_
         systemd,
         "show",
         lambda name, *names: {
-            each: {**known, "FragmentPath": str(fragments[name])}.get(each, "") if name in fragments else ""
-            for each in names
+            key: {**known, "FragmentPath": str(fragments[name])}.get(key, "") if name in fragments else ""
+            for key in names
         },
     )
     machine = package.machine(eventstore_data_dir=str(db))

@@ -54,7 +54,7 @@ NODES = [
 
 @pytest.mark.parametrize(("members", "expected"), NODES)
 def test_what_is_a_node(members, expected):
-    assert [each.pid for each in process_tree.nodes(members)] == expected
+    assert [member.pid for member in process_tree.nodes(members)] == expected
 
 
 def test_processes_with_an_address_in_common_are_one_node():

@@ -41,10 +41,10 @@ def test_listeners(kind, version, text, expected):
     file = f"IntIp: 127.0.61.203\nExtIp: 127.0.61.204\n{text}\n"
     given = effective(option_set(kind, version), file=file)
     found = readiness.listeners(given)
-    assert [f"{each.port_option} {each.endpoint.port}" for each in found] == expected
-    for each in found:
-        assert each.endpoint.host == ("127.0.61.203" if each.port_option.startswith("Int") else "127.0.61.204")
-        assert each.ip_option == each.port_option[:3] + "Ip"
+    assert [f"{listener.port_option} {listener.endpoint.port}" for listener in found] == expected
+    for listener in found:
+        assert listener.endpoint.host == ("127.0.61.203" if listener.port_option.startswith("Int") else "127.0.61.204")
+        assert listener.ip_option == listener.port_option[:3] + "Ip"
     assert readiness.contact(given) == Contact(kind, Endpoint("127.0.61.204", 2113 if kind == "database" else 30778))
 
 
@@ -70,7 +70,7 @@ CONTACTS = [
 @pytest.mark.parametrize(("version", "text", "listens", "certificate"), CONTACTS)
 def test_a_node_with_one_http_port(version, text, listens, certificate):
     given = effective(option_set("database", version), file=text)
-    assert [f"{each.port_option} {each.endpoint.port}" for each in readiness.listeners(given)] == listens
+    assert [f"{listener.port_option} {listener.endpoint.port}" for listener in readiness.listeners(given)] == listens
     assert readiness.contact(given) == Contact("database", Endpoint("127.0.61.204", 2113), True, certificate)
 
 

@@ -29,7 +29,7 @@ class Steps:
             effective=None,
             provider=None,
             options=SimpleNamespace(version="4.1.4"),
-            nodes_to_be=lambda: [data.place_of(EFFECTIVE, "/etc/es.yaml")],
+            list_planned_nodes=lambda: [data.place_of(EFFECTIVE, "/etc/es.yaml")],
             inspect=lambda _node: Readiness(lacks, {"url": "http://x/info", "version": says}),
         )
 
@@ -47,7 +47,7 @@ class Steps:
     def stop(self, _result):
         self._step("stop")
 
-    def crash_loop_problem(self):
+    def check_crash_loop(self):
         return self._loops
 
 
@@ -79,7 +79,7 @@ def upgrade(log, monkeypatch):
 
         monkeypatch.setattr(server_traits, "lost_on_return", lambda _start, _end: lost)
         permitted = SimpleNamespace(
-            wait_until_back=wait_until_back, keep=lambda: log.append("keep"), master_version=lambda: master
+            wait_until_back=wait_until_back, keep=lambda: log.append("keep"), find_leader_version=lambda: master
         )
         result = Outcome()
         made = Noted(log, Steps("old", log, fails=previous), files, revive=revive, **new)
@@ -162,7 +162,7 @@ def test_an_upgrade_needs_its_way_back_unless_it_is_given_up(log):
     Noted(log, old, files, revive=True).prepare(Outcome(), present=True)
     old.running.definition.program = "/none/4.0.3/eventstored"
     Noted(log, old, files, revive=False).prepare(Outcome(), present=True)
-    with pytest.raises(ServiceError, match=r"/none/4\.0\.3/eventstored: the program of 4\.0\.3 is not there"):
+    with pytest.raises(ServiceError, match=r"/none/4\.0\.3/eventstored: the program of 4\.0\.3 is missing"):
         Noted(log, old, files, revive=True).prepare(Outcome(), present=True)
     assert log == []
 
@@ -177,7 +177,7 @@ def test_the_way_back_is_to_what_a_node_of_the_previous_version_needs(tmp_path):
     params |= {"version": "20.10.6", "executable": "/opt/20/eventstored", "run_dir": str(tmp_path)}
     given = {"from": "5.0.11", "executable": "/opt/5/eventstored", "arguments": [], "files": [config], "revive": True}
     module = SimpleNamespace(params=params, check_mode=False, warn=print, hide=lambda _values: None)
-    made = task._upgrade(module, given)
+    made = task._make_upgrade(module, given)
     assert made.running.definition.environment == {}
     assert made._previous.running.definition.environment == {"LD_LIBRARY_PATH": "/opt/5"}
 

@@ -43,7 +43,7 @@ def codes(history: list[view.ClusterView], going: conditions.Stop) -> set[str]:
 
 def with_epoch(number: int, words: dict[str, str], epoch: int) -> view.View:
     """The view of a node in whose gossip the epoch has this number."""
-    return _changed(number, words, lambda each: dataclasses.replace(each, epoch_number=epoch))
+    return _changed(number, words, lambda member: dataclasses.replace(member, epoch_number=epoch))
 
 
 def _changed(number: int, words: dict[str, str], change: object) -> view.View:
@@ -55,8 +55,12 @@ def _changed(number: int, words: dict[str, str], change: object) -> view.View:
 def restarted(words: dict[str, str], ip: str) -> view.ClusterView:
     """The same cluster, in which one node is another instance."""
 
-    def change(each: members.Member) -> members.Member:
-        return dataclasses.replace(each, instance_id="0" * 8 + each.instance_id[8:]) if each.key.host == ip else each
+    def change(member: members.Member) -> members.Member:
+        return (
+            dataclasses.replace(member, instance_id="0" * 8 + member.instance_id[8:])
+            if member.key.host == ip
+            else member
+        )
 
     return cluster(*(_changed(number, words, change) for number in (1, 2, 3)))
 
@@ -251,10 +255,14 @@ def test_what_is_permitted(history, going):
 def test_without_any_one_condition_a_case_turns_red(condition, monkeypatch):
     """The mutation: a condition that no case needs would be dead, and one that fails would go unnoticed."""
     monkeypatch.setattr(
-        conditions, "CONDITIONS", tuple(each for each in conditions.CONDITIONS if each is not condition)
+        conditions, "CONDITIONS", tuple(other for other in conditions.CONDITIONS if other is not condition)
     )
     wrong = [name for name, (history, going, expected) in REFUSED_CASES.items() if codes(history, going) != expected]
     assert wrong
+
+
+def test_a_replica_is_checked_for_its_membership_and_not_for_the_quorum():
+    assert codes([cluster(node(1, LEADERLESS), node(4, LEADERLESS))], stop(4, 9)) == {"not-a-member"}
 
 
 @pytest.mark.parametrize(
@@ -351,7 +359,7 @@ def test_two_masters_are_possible_after_the_wrong_step(others, before, size, is_
 def test_a_node_is_known_by_any_of_its_addresses():
     for port in (2112, 2113):
         going = conditions.Stop("x", (frozenset({Endpoint("10.0.0.2", port), Endpoint("10.0.0.2", 1112)}),))
-        assert [each.name for each in conditions.nodes_stopped_by(all_say(HEALTHY), going)] == ["n2"]
+        assert [stopped.name for stopped in conditions.nodes_stopped_by(all_say(HEALTHY), going)] == ["n2"]
 
 
 @pytest.mark.parametrize(

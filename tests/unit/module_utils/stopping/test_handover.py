@@ -142,7 +142,7 @@ def test_nodes_up_to_5_cannot_resign():
 # -- before a stop -----------------------------------------------------------------------------------------------------
 
 
-def turn(cluster: Cluster, host: str = "host1", *leaving: str) -> handover.Turn:
+def turn(cluster: Cluster, host: str = "host1", *leaving: str) -> handover.Switchover:
     return handover.awaited(cluster.look, host, leaving, wait_s=15.0)
 
 

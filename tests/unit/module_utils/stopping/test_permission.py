@@ -79,7 +79,7 @@ def sweeps(monkeypatch):
 
 @pytest.fixture
 def lent(monkeypatch):
-    """A lease_client that gets what ``answers`` says, and notes what was asked of it."""
+    """A lease client that gets what ``answers`` says, and notes what was asked of it."""
 
     class LeaseClient:
         answers = itertools.repeat(True)
@@ -436,19 +436,23 @@ def test_it_waits_until_the_node_is_back(sweeps):
 def test_a_master_that_comes_back_with_a_larger_size_has_a_place_for_the_clone(sweeps):
     """As a cluster of 3.4.0 grows: the leader was the last of three with the former ClusterSize."""
     sizes = dict(enumerate((3, 5, 5, 5), start=1))
-    given = [{"kind": "database", "address": f"10.0.0.{each}:2113", "cluster_size": sizes[each]} for each in sizes]
-    sweeps[0][:] = [[node(each, cluster_of("Slave", "Master", "Slave", "Clone")) for each in sizes]]
+    given = [
+        {"kind": "database", "address": f"10.0.0.{number}:2113", "cluster_size": sizes[number]} for number in sizes
+    ]
+    sweeps[0][:] = [[node(number, cluster_of("Slave", "Master", "Slave", "Clone")) for number in sizes]]
     permitted = permit(cluster(given, calm=0.1))
-    sweeps[0][:] = [[node(each, cluster_of("Master", "Slave", "Slave", "Slave")) for each in sizes]]
+    sweeps[0][:] = [[node(number, cluster_of("Master", "Slave", "Slave", "Slave")) for number in sizes]]
     assert permitted.wait_until_back(lambda: "")["state"]
 
 
 @pytest.mark.parametrize(("size", "alive"), [(3, 2), (5, 3)])
 def test_sizes_that_a_task_makes_too_small_let_no_quorum_be_lost(sweeps, size, alive):
     """The guard counts by the size with which the node runs."""
-    given = [{"kind": "database", "address": f"10.0.0.{each}:2113", "cluster_size": 1} for each in range(1, size + 1)]
+    given = [
+        {"kind": "database", "address": f"10.0.0.{number}:2113", "cluster_size": 1} for number in range(1, size + 1)
+    ]
     states = cluster_of("Slave", "Master", *["Slave"] * (alive - 2), *["Slave dead"] * (size - alive))
-    sweeps[0][:] = [[node(each, states if each <= alive else REFUSED) for each in range(1, size + 1)]]
+    sweeps[0][:] = [[node(number, states if number <= alive else REFUSED) for number in range(1, size + 1)]]
     with pytest.raises(ServiceError, match="no-majority"):
         permit(cluster(given, cluster_size=size), replace(NODE2, cluster_size=size))
 
@@ -458,9 +462,9 @@ def test_the_version_of_the_master_that_the_others_elect(sweeps):
     sweeps[0][:] = [WHOLE]
     permitted = permit(cluster())
     sweeps[0][:] = [nobody, ELECTED]
-    assert permitted.master_version() == ELECTED[1].es_version != ""
+    assert permitted.find_leader_version() == ELECTED[1].es_version != ""
     sweeps[0][:] = [nobody]
-    assert permitted.master_version() == ""
+    assert permitted.find_leader_version() == ""
 
 
 def test_a_node_that_comes_no_nearer(sweeps):
