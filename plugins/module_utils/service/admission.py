@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Whether the nodes of a service may start with the data that they have, and the notes that say so at the next boot."""
+"""Decides whether the nodes of a service may start with the data that they have, and notes that for the next boot."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ class Admission:
         return free
 
     def release(self, result: Outcome) -> bool:
-        """End the holds of the nodes; return whether there was one."""
+        """Release the holds of the nodes; return whether there was one."""
         found = self._find_holds()
         for place, hold in found:
             result.change(str(holds.path_of(place.config)), f"held by {hold.operation}\n", "")
@@ -112,7 +112,7 @@ class Admission:
 
     def _inherit(self, place: data.Place) -> str:
         """Find the history of the data that an empty node will copy from the others."""
-        others = list(self._describe_nodes(place)[1].values())
+        others = list(self._describe_nodes(place).others.values())
         found = {identity.history_in(other) for other in others if isinstance(other, str)} - {identity.ANY_HISTORY}
         if len(found) == 1:
             return found.pop()
@@ -120,7 +120,7 @@ class Admission:
         return identity.ORIGINAL if is_new_cluster else identity.ANY_HISTORY
 
     def _adopt_history(self, place: data.Place, directory: str) -> None:
-        """Give a node that is in sync the history of all others: it has copied their log, or cut its own to it."""
+        """Give a node that is in sync the history of the others: it has copied their log, or truncated its own."""
         own, others = self._describe_nodes(place)
         mark = history.read_mark(directory)
         seen = [identity.history_in(found) for found in own.values() if isinstance(found, str)]
@@ -135,8 +135,10 @@ class Admission:
         if cluster.has_quorum and len(cluster.in_sync) == len(cluster.nodes):
             history.record(place.config, directory, mark._replace(history=str(known.pop())))
 
-    def _describe_nodes(self, place: data.Place) -> tuple[dict[str, t.Any], dict[str, t.Any]]:
-        return joining.known_data(self._cluster, self.name_nodes([place])) if self._cluster else ({}, {})
+    def _describe_nodes(self, place: data.Place) -> joining.KnownData:
+        if not self._cluster:
+            return joining.KnownData(own={}, others={})
+        return joining.known_data(self._cluster, self.name_nodes([place]))
 
     def _check_version(self, place: data.Place) -> Problem | None:
         mark, version = history.read_mark(place.db), self._running.options.version
@@ -155,7 +157,7 @@ class Admission:
             return None
         description = f"{found.identity}/{history.read_history(place.config, place.db)}"
         problem = joining.other_database(cluster, self.name_nodes([place]), description)
-        others = self._describe_nodes(place)[1]
+        others = self._describe_nodes(place).others
         is_alone = cluster.data and others and all(other is None for other in others.values())
         if problem or cluster.new or not is_alone or not history.is_exchanged(place.config, place.db):
             return problem

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Brings one service to a state, with any provider: checks first, then acts, then proves."""
+"""Brings one service to a state, with any provider: checks first, then acts, then verifies."""
 
 from __future__ import annotations
 
@@ -37,13 +37,13 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import Running
     from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.policy import StopPolicy
 
-# How long the kernel may take to end a killed process.
+# How long the kernel may take to remove a killed process.
 KILL_TIMEOUT_S = 10.0
-# A node that truncates its database ends once and comes back (measured on 3.4.0); one that keeps ending does not.
+# A node that truncates its database exits once and comes back (measured on 3.4.0); one that keeps exiting does not.
 STARTS = 4
 # How long a node that was started may take until it has made its database, before it opens a port.
 DATABASE_TIMEOUT_S = 5.0
-# By then, a node that cannot start has ended several times; one with a large database is still opening it.
+# By then, a node that cannot start has exited several times; one with a large database is still opening it.
 NODES_TIMEOUT_S = 20.0
 OUTPUT_LINES = 10  # of a service that failed, for the operator
 # A chunk or a checkpoint is missing or does not fit. Of a missing chunk, 3.4.0 says only the second (measured).
@@ -82,7 +82,7 @@ class Control:
             cluster.introduce(known)
 
     def bring_to(self, state: str) -> Outcome:
-        """``started``, ``restarted``, ``reloaded``, ``installed``, ``stopped`` or ``absent``; ServiceError if not."""
+        """Bring the service to ``state``, a choice of the option of that name; raise ServiceError if that fails."""
         present = None if state in ("stopped", "reloaded") else state != "absent"
         with contextlib.ExitStack() as held:
             if not self._check_mode:
@@ -90,45 +90,55 @@ class Control:
             result = Outcome()
             active, main = self._provider.is_active(), self._provider.pid()
             pids = self.running.pids()
-            ends, stops, starts = states.steps(state, is_up=main is not None, runs=active or bool(pids))
+            steps = states.steps(state, is_up=main is not None, runs=active or bool(pids))
             self._refuse_contradictions(main, pids)
             comes_back = state == "stopped" and bool(self._cluster and self._cluster.hold)
             if comes_back or state in ("started", "restarted"):
                 self._admission.refuse_held()
-            if starts:
-                self._refuse_obstacles(result, pids, stops=stops)
-                if stops and not self._start_empty:  # of the nodes that a boot has refused
-                    self._refuse_strays()
-            elif comes_back and stops:
-                self._refuse_obstacles(None, pids, stops=stops)
-            if not ends:
+            self._refuse_start(result, pids, steps, comes_back=comes_back)
+            if not steps.ends:
                 self.prepare(result, present=present)
-            permitted = permission.Permission()
-            if stops:
-                after = "stopped\n" if ends else "running, started again\n"
-                result.change(self._definition.name, "running\n", after)
-                permitted = self._stop_with_permission(result, held, comes_back=comes_back)
-            elif comes_back:
-                self._admission.hold()
-            elif starts:
-                result.change(self._definition.name, "stopped\n", "running\n")
-            if ends:  # what is to go is removed after the stop
+            permitted = self._take_down(result, held, steps, comes_back=comes_back)
+            if steps.ends:  # what is to go is removed after the stop
                 self.install(result, present=present, enabled=self._enabled)
             if state == "absent":
                 self._leave_notes(result)
-            if starts:
-                self.begin(result, permitted, joins=not stops or self._start_empty)
+            if steps.starts:
+                self.begin(result, permitted, joins=not steps.stops or self._start_empty)
             elif main is not None and state == "started":
-                self._or_empty(result, lambda: self._check_running(result, main), joins=True)
+                self._start_or_move_aside(result, lambda: self._check_running(result, main), joins=True)
             elif state == "reloaded":
                 self._reload(result, main)
             return result
+
+    def _refuse_start(self, result: Outcome, pids: t.Sequence[int], steps: states.Steps, *, comes_back: bool) -> None:
+        """Raise ServiceError if a start would fail: that of this task, or a later one if the service ``comes_back``."""
+        if steps.starts:
+            self._refuse_obstacles(result, pids, stops=steps.stops)
+            if steps.stops and not self._start_empty:  # of the nodes that a boot has refused
+                self._refuse_strays()
+        elif comes_back and steps.stops:
+            self._refuse_obstacles(None, pids, stops=True)
+
+    def _take_down(
+        self, result: Outcome, held: contextlib.ExitStack, steps: states.Steps, *, comes_back: bool
+    ) -> permission.Permission:
+        """Stop the service and hold its nodes, as far as the steps ask for it, and add its new state to the diff."""
+        if steps.stops:
+            after = "stopped\n" if steps.ends else "running, started again\n"
+            result.change(self._definition.name, "running\n", after)
+            return self._stop_with_permission(result, held, comes_back=comes_back)
+        if comes_back:
+            self._admission.hold()
+        elif steps.starts:
+            result.change(self._definition.name, "stopped\n", "running\n")
+        return permission.Permission()
 
     def _stop_with_permission(
         self, result: Outcome, held: contextlib.ExitStack, *, comes_back: bool
     ) -> permission.Permission:
         """Stop the service when the cluster permits it; the permission lasts as long as ``held``."""
-        result.warnings += self._scavenges(self.running.pids())
+        result.warnings += self._warn_of_scavenges(self.running.pids())
         # It may take its whole timeout to stop, and again to start.
         hold_s = 2 * self._definition.timeout_s + KILL_TIMEOUT_S
         nodes = self.running.nodes()
@@ -151,23 +161,25 @@ class Control:
         return permitted
 
     def _leave_notes(self, result: Outcome) -> None:
-        """End the holds of a service that is removed, and note where its data are, as its configuration goes next."""
+        """Release the holds of a removed service, and note where its data are, as its configuration goes next."""
         self._admission.release(result)
-        for place in () if self._check_mode else self.running.places():
+        if self._check_mode:
+            return
+        for place in self.running.places():
             if place.config and not place.in_memory and not data.noted(place.config) and data.find(place.db):
                 data.note(place.config, os.path.realpath(place.db))
 
     def prepare(self, result: Outcome, *, present: bool | None) -> None:
-        """Do what comes before anything is stopped: write what is to run."""
+        """Install the service before anything is stopped."""
         self.install(result, present=present, enabled=self._enabled)
 
     def begin(self, result: Outcome, permitted: permission.Permission, *, joins: bool) -> None:
-        """Start it, and wait until its nodes are back. ``joins``: nothing of it has run until now."""
-        self._or_empty(result, lambda: self.start(result), joins=joins)
-        result.seen = permitted.wait_until_back(self.crash_loop_problem)
+        """Start the service, and wait until its nodes are back. ``joins``: none of its processes has run until now."""
+        self._start_or_move_aside(result, lambda: self.start(result), joins=joins)
+        result.seen = permitted.wait_until_back(self.check_crash_loop)
 
-    def crash_loop_problem(self) -> str:
-        """A message if the service or one of its nodes does not come back or keeps ending, else empty."""
+    def check_crash_loop(self) -> str:
+        """Return a message if the service or one of its nodes does not come back or keeps exiting, else ""."""
         problem = self._revive() if self._definition.kind == "database" else ""
         if problem:
             return problem
@@ -179,7 +191,7 @@ class Control:
         return ""
 
     def _revive(self) -> str:
-        """Start a node that has ended to cut its log, where no provider does; a message if it is not to come back."""
+        """Start a node that exited to truncate its log, if no provider does; return a message if it stays down."""
         active = self._provider.is_active()
         if self._provider.pid() is not None:
             return ""
@@ -195,7 +207,7 @@ class Control:
     # -- steps -----------------------------------------------------------------------------------------------------
 
     def _refuse_contradictions(self, main: int | None, members: t.Sequence[int]) -> None:
-        """ServiceError where the task calls a service what it is not, so that it would be handled as another thing."""
+        """Raise ServiceError if kind or provider of the task are not those of the running service."""
         if self._cluster and self._cluster.override:
             return
         name, kind = self._definition.name, self._definition.kind
@@ -208,51 +220,32 @@ class Control:
                 where=name,
                 hint="Nothing was changed. Set kind and name of the running service",
             )
-        others = self._provider.contradictions(members)
+        others = self._provider.find_contradictions(members)
         if others:
             raise ServiceError(
                 others[0], where=name, hint="Nothing was changed. Set provider and name of the running service"
             )
 
     def _refuse_obstacles(self, result: Outcome | None, members: t.Sequence[int], *, stops: bool) -> None:
-        """Raise ServiceError if it could not start. Without ``result`` that is later, after work on its data."""
+        """Raise ServiceError if the service could not start. Without ``result`` it starts after work on its data."""
         definition = self._definition
         if self.running.effective:
             readiness.contact(self.running.effective)  # which refuses a port of 0
         problems = self._provider.obstacles(check_mode=self._check_mode)
-        program = Path(definition.program)
-        if not program.is_absolute():
-            problems.append(f"the executable {program} is not an absolute path")
-        elif not program.is_file():
-            if not self._check_mode:  # an earlier task may bring it
-                problems.append(f"the executable {program} does not exist")
-        elif definition.program == definition.argv[0] and not os.access(program, os.X_OK):
-            problems.append(f"the executable {program} is not executable (chmod 0755 {program})")
+        problems += self._check_program()
         # What is not stopped before is in the way, but for nodes that outlived a manager: the next one adopts them.
         own = {pid for pid in members if stops or (definition.kind == "manager" and not process_tree.is_manager(pid))}
-        nodes = self.running.nodes_to_be()
-        manager = [(self.running.config, self.running.effective)] if definition.kind == "manager" else []
-        for config, effective in [*manager, *((node.config, node.effective) for node in nodes)]:
-            if effective:
-                problems += readiness.obstacles(effective, name=definition.name, config=config, own=own)
-        # The server itself refuses no second process on its database.
-        problems += [
-            f"{procfs.describe(pid)} runs with a configuration file of {definition.name}; stop it, or use "
-            "state: restarted"
-            for pid in self.running.with_same_files()
-            if pid not in own
-        ]
+        nodes = self.running.list_planned_nodes()
+        problems += self._check_ports(nodes, own)
+        problems += self._check_other_processes(own)
         for node in nodes:
             problems += readiness.data_used_by_others(node.db, config=node.config, own=own)
             if node.effective and not (result and self._check_mode):  # an earlier task may bring the files
                 problems += filter(None, [readiness.certificate_fault(node.effective)])
-        problems += self._surplus(stops=stops)
-        problems += self._lost_data(result) if result else []
-        if definition.is_dotnet:
-            from ansible_collections.eventstore.cluster.plugins.module_utils.config import keyed
-
-            found = keyed.other_options(self.running.options, os.path.dirname(definition.program))
-            problems += [f"{each.where}: {each.text}. {each.hint}" for each in found]
+        problems += self._check_surplus(stops=stops)
+        if result:
+            problems += self._check_lost_data(result)
+        problems += self._check_other_options()
         if problems:
             raise ServiceError(
                 "; ".join(dict.fromkeys(problems)),
@@ -262,8 +255,49 @@ class Control:
         if not stops:
             self._refuse_new()
 
+    def _check_program(self) -> list[str]:
+        """Report an executable that cannot be run."""
+        definition = self._definition
+        program = Path(definition.program)
+        if not program.is_absolute():
+            return [f"the executable {program} is not an absolute path"]
+        if not program.is_file():  # in check mode, an earlier task may bring it
+            return [] if self._check_mode else [f"the executable {program} does not exist"]
+        if definition.program == definition.argv[0] and not os.access(program, os.X_OK):
+            return [f"the executable {program} is not executable (chmod 0755 {program})"]
+        return []
+
+    def _check_ports(self, nodes: t.Sequence[data.Place], own: t.Container[int]) -> list[str]:
+        """Report the ports on which the manager or a node could not listen. The ``own`` processes free theirs."""
+        name, running = self._definition.name, self.running
+        problems = []
+        if self._definition.kind == "manager" and running.effective:
+            problems += readiness.obstacles(running.effective, name=name, config=running.config, own=own)
+        for node in nodes:
+            if node.effective:
+                problems += readiness.obstacles(node.effective, name=name, config=node.config, own=own)
+        return problems
+
+    def _check_other_processes(self, own: t.Container[int]) -> list[str]:
+        """Report other processes with the service's files: the server refuses no second process on its database."""
+        return [
+            f"{procfs.describe(pid)} runs with a configuration file of {self._definition.name}; stop it, or use "
+            "state: restarted"
+            for pid in self.running.find_with_same_files()
+            if pid not in own
+        ]
+
+    def _check_other_options(self) -> list[str]:
+        """Report options that a node from 20.6 on would read from other files than its own."""
+        if not self._definition.is_dotnet:
+            return []
+        from ansible_collections.eventstore.cluster.plugins.module_utils.config import keyed
+
+        problems = keyed.other_options(self.running.options, os.path.dirname(self._definition.program))
+        return [f"{problem.where}: {problem.text}. {problem.hint}" for problem in problems]
+
     def _refuse_new(self) -> None:
-        """ServiceError if nodes without data could outvote others. Next to nodes with data, they are started later."""
+        """Raise ServiceError if nodes without data could outvote others. Next to nodes with data, they start later."""
         voting = [place for place in self.running.places() if place.votes and not place.in_memory]
         new = [place for place in voting if data.has_data(place) is False]
         if not self._cluster or not new:
@@ -286,8 +320,8 @@ class Control:
         except ServiceError as refusal:
             result.warnings.append(f"{refusal}. {data.EMPTY_HINT}")
 
-    def _surplus(self, *, stops: bool) -> list[str]:
-        """Why the cluster has no place for the node, or none with its new ClusterSize."""
+    def _check_surplus(self, *, stops: bool) -> list[str]:
+        """Report a node for which the cluster has no place, or none with its new ClusterSize."""
         effective = self.running.effective
         if not self._cluster or not effective or self._definition.kind != "database":
             return []
@@ -305,19 +339,19 @@ class Control:
         pids = self.running.pids()
         return [place for place in self.running.places() if not data.used_for(place.config, pids)]
 
-    def _strays(self) -> t.Iterator[tuple[data.Place, Problem]]:
+    def _find_strays(self) -> t.Iterator[tuple[data.Place, Problem]]:
         """Yield the nodes that would join with other data; with start_empty also those that run."""
         return self._admission.find_strays(self.running.places() if self._start_empty else self._find_stopped())
 
     def _refuse_strays(self) -> None:
-        for _place, problem in self._strays():
+        for _place, problem in self._find_strays():
             raise ServiceError.of(problem)
 
     def start(self, result: Outcome) -> None:
         if self._check_mode:
             self._admission.release(result)
             return
-        with self._without_lost_data(result):
+        with self._give_up_lost_data(result):
             self._admission.admit(self.running.places())
             self._admission.release(result)
             for place in self._later:  # as if its data were lost
@@ -328,8 +362,8 @@ class Control:
             self._wait_for_nodes(result)
             self._note_data(result, timeout_s=DATABASE_TIMEOUT_S)
 
-    def _or_empty(self, result: Outcome, start: t.Callable[[], None], *, joins: bool) -> None:
-        """Start; with start_empty, a database that prevents it goes aside, and the node copies all data."""
+    def _start_or_move_aside(self, result: Outcome, start: t.Callable[[], None], *, joins: bool) -> None:
+        """Call ``start``. With start_empty, move aside a database that prevents it; the node then copies all data."""
         try:
             if joins:
                 self._refuse_strays()
@@ -338,7 +372,7 @@ class Control:
             if not self._start_empty or not {DAMAGED, identity.TWO, "data-newer", "data-exchanged"} & {*failure.codes}:
                 raise
             joining.refuse_to_empty(self._cluster, self.running.nodes())
-            places = [place for place, _problem in self._strays()] or self.running.places()
+            places = [place for place, _problem in self._find_strays()] or self.running.places()
             for place in places:
                 result.change(place.db, f"the database of {place.name}\n", "")
             if self._check_mode:
@@ -371,16 +405,16 @@ class Control:
         waited = wait_until(observe, lambda seen: seen is None or not seen.problem, timeout_s=timeout_s)
         if waited.last is None:
             if pid is not None and not ended():
-                _signal(pid, signal.SIGKILL)  # it has ended by its own words, and would only be in the way
+                _send_signal(pid, signal.SIGKILL)  # it has said that it exits, and would only be in the way
                 wait_until(ended, bool, timeout_s=KILL_TIMEOUT_S)
-            if fresh and exit_reasons.read(self._provider.output()).again and not self.crash_loop_problem():
+            if fresh and exit_reasons.read(self._provider.output()).again and not self.check_crash_loop():
                 provider = self._provider
                 again = wait_until(lambda: provider.pid() if provider.is_active() else None, bool, timeout_s=timeout_s)
                 self._wait_until_ready(result, again.last, fresh=True)
                 return
-            raise self._failure(f"it exited within {waited.elapsed_s:.1f} s")
+            raise self._explain_failure(f"it exited within {waited.elapsed_s:.1f} s")
         if waited.last.problem:
-            raise self._failure(
+            raise self._explain_failure(
                 f"pid {pid} runs, but within {timeout_s:g} s {name} did not answer as a {self._definition.kind} "
                 f"service does: {waited.last.problem}. It was left running. {readiness.SLOW}; if not, restart it "
                 "(state: restarted)"
@@ -391,7 +425,7 @@ class Control:
             self.refuse_other_version(waited.last.answer)
 
     def _wait_for_nodes(self, result: Outcome) -> None:
-        """A manager answers whatever its nodes do: ServiceError with its last word if none of them starts."""
+        """Raise ServiceError if no node of a manager starts: the manager answers whatever its nodes do."""
         commands = self.running.node_commands
         if not commands:
             return
@@ -405,36 +439,36 @@ class Control:
             result.warnings += problems
             return
         if all(map(CORRUPT.search, problems)):
-            raise self._damaged("; ".join(problems))
+            raise self._explain_damage("; ".join(problems))
         raise ServiceError("; ".join(problems), where=self._definition.name, hint="Fix this; the manager starts them")
 
     def refuse_other_version(self, answer: t.Mapping[str, t.Any]) -> None:
-        """ServiceError if the software is another version's, whose options and ways are others."""
-        said, wanted = answer.get("version", ""), self.running.options.version
-        if not is_release(said, wanted):
+        """Raise ServiceError if the node answers in another version, which has other options and behaviour."""
+        running_version, wanted = answer.get("version", ""), self.running.options.version
+        if not is_release(running_version, wanted):
             raise ServiceError(
-                f"it answers as {said}, and not as {wanted}",
+                f"it answers as {running_version}, and not as {wanted}",
                 where=answer["url"],
                 hint=f"Install {wanted}, or set version (eventstore_version) to that of the installed software",
             )
 
     def _lives_on(self) -> bool:
-        """Whether a node of 3.x has given up and does not end; later ones do, within seconds."""
+        """Tell whether a node of 3.x has given up and does not exit; later versions exit within seconds."""
         is_old = self._definition.kind == "database" and not self.running.options.traits.orderly_sigterm
         return is_old and readiness.SAYS_IT_EXITS in self._provider.output()
 
-    def _failure(self, problem: str) -> ServiceError:
+    def _explain_failure(self, problem: str) -> ServiceError:
         output = self._provider.output()
         end = exit_reasons.read(output)
         problem = f"{problem}: {end.reason}" if end.reason else problem
         last = "\n".join(exit_reasons.last_words(output, OUTPUT_LINES))
         hint = f"Its last output:\n{last}" if last else "It printed nothing"
         if CORRUPT.search(output):
-            return self._damaged(problem, f". {hint}")
+            return self._explain_damage(problem, f". {hint}")
         hint = f"{end.hint}. {hint}" if end.hint else hint
         return ServiceError(problem, where=self._definition.name, hint=hint)
 
-    def _damaged(self, problem: str, output: str = "") -> ServiceError:
+    def _explain_damage(self, problem: str, output: str = "") -> ServiceError:
         return ServiceError.of(
             Problem(
                 DAMAGED,
@@ -446,8 +480,8 @@ class Control:
 
     def _check_running(self, result: Outcome, pid: int) -> None:
         if self._start_empty:  # a manager that runs has not started a node whose data are gone
-            self._lost_data(result)  # fails where the others have no quorum
-        with self._without_lost_data(result) as starts_empty:
+            self._check_lost_data(result)  # fails where the others have no quorum
+        with self._give_up_lost_data(result) as starts_empty:
             is_let_in = self._admission.admit(self._find_stopped())
             is_let_in |= self._admission.release(result)
             if not self._check_mode:
@@ -459,7 +493,7 @@ class Control:
     def _compare(self, result: Outcome, pid: int) -> None:
         if not self.running.effective:  # check mode, and the configuration is not there
             return
-        reasons = self.running.restart_reasons(pid)
+        reasons = self.running.find_restart_reasons(pid)
         if not reasons:
             self._wait_until_ready(result, pid, fresh=False)
             if not self._check_mode:
@@ -480,8 +514,8 @@ class Control:
         if not self._check_mode:
             result.answer = reload.run(self.running, t.cast("int", pid)).answer
 
-    def _scavenges(self, pids: t.Sequence[int]) -> list[str]:
-        """What a stop interrupts."""
+    def _warn_of_scavenges(self, pids: t.Sequence[int]) -> list[str]:
+        """Return a warning for each scavenge that a stop interrupts."""
         return [
             f"{place.name} of {self._definition.name} on {os.uname().nodename} is being scavenged, and its stop "
             "interrupts that. Start the scavenge again afterwards (playbook eventstore.cluster.scavenge)"
@@ -490,7 +524,7 @@ class Control:
         ]
 
     def stop(self, result: Outcome, confirm: t.Callable[[], None] = lambda: None) -> None:
-        """End all its processes. ``confirm`` is called last before the first signal."""
+        """Stop all processes of the service. ``confirm`` is called right before the first signal."""
         if self._check_mode:
             return
         active, main = self._provider.is_active(), self._provider.pid()
@@ -504,9 +538,10 @@ class Control:
 
         def end(pids: list[int]) -> list[int]:
             # A manager takes its nodes along; of one that crashed they are still there.
-            for pid in set(pids) - asked if main not in pids else ():
-                asked.add(pid)
-                _signal(pid, signal.SIGTERM)
+            if main not in pids:
+                for pid in set(pids) - asked:
+                    asked.add(pid)
+                    _send_signal(pid, signal.SIGTERM)
             return pids
 
         def observe() -> list[int]:
@@ -526,12 +561,13 @@ class Control:
             signal.alarm(0)  # see StopPolicy
         timeout_s = self._definition.timeout_s
         waited = wait_until(observe, is_over, timeout_s=timeout_s)
-        for pid in waited.last if not waited.ok else ():
-            result.warnings.append(
-                f"{self._definition.name}: {procfs.describe(pid)} did not end within {timeout_s:g} s and was killed"
-            )
-            _signal(pid, signal.SIGKILL)
         if not waited.ok:
+            for pid in waited.last:
+                process = procfs.describe(pid)
+                result.warnings.append(
+                    f"{self._definition.name}: {process} did not exit within {timeout_s:g} s and was killed"
+                )
+                _send_signal(pid, signal.SIGKILL)
             waited = wait_until(observe, is_over, timeout_s=KILL_TIMEOUT_S)
         if not waited.ok:
             left = ", ".join(procfs.describe(pid) for pid in waited.last) or self._provider.status()
@@ -539,8 +575,8 @@ class Control:
 
     # -- data --------------------------------------------------------------------------------------------------------
 
-    def _losses(self) -> list[tuple[data.Place, Problem]]:
-        """The data that nodes would be started without."""
+    def _find_losses(self) -> list[tuple[data.Place, Problem]]:
+        """Find the data that nodes would be started without."""
         pids = self.running.pids()
         return [
             (place, loss)
@@ -548,9 +584,9 @@ class Control:
             for loss in (*data.losses(place, data.used_for(place.config, pids)), *packaged.forgotten(place))
         ]
 
-    def _lost_data(self, result: Outcome) -> list[str]:
-        """Why nodes must not be started on what is in their directories; nothing where the others can fill them."""
-        losses = self._losses()
+    def _check_lost_data(self, result: Outcome) -> list[str]:
+        """Report the nodes that must not start without their data, unless start_empty lets the others fill them."""
+        losses = self._find_losses()
         if losses and self._start_empty:
             joining.refuse_to_empty(self._cluster, self.running.nodes())
             return []
@@ -563,9 +599,9 @@ class Control:
         return problems
 
     @contextlib.contextmanager
-    def _without_lost_data(self, result: Outcome) -> t.Iterator[bool]:
-        """With start_empty, let nodes start without what they have lost. Of one that does not, the note comes back."""
-        losses = self._losses() if self._start_empty else []
+    def _give_up_lost_data(self, result: Outcome) -> t.Iterator[bool]:
+        """Let nodes start without their lost data, with start_empty. A node that fails gets its note back."""
+        losses = self._find_losses() if self._start_empty else []
         lost = {place.config: was for place, _loss in losses if (was := data.noted(place.config))}
         with contextlib.ExitStack() as given_up:
             for config, was in lost.items():
@@ -597,7 +633,7 @@ class Control:
             result.warnings.append(f"{self._definition.name}: the directory of its data is not recorded: {error}")
 
 
-def _signal(pid: int, number: signal.Signals) -> None:
+def _send_signal(pid: int, number: signal.Signals) -> None:
     with contextlib.suppress(ProcessLookupError):
         os.kill(pid, number)
 
