@@ -72,7 +72,7 @@
       ansible.builtin.command: "{{ timers_play }}/site.yml -e eventstore_backup_schedule=nightly"
       changed_when: true
       register: timers_refused
-      failed_when: timers_refused.rc == 0 or (timers_refused.stdout ~ timers_refused.stderr) is not search('nightly. is no time for systemd')
+      failed_when: timers_refused.rc == 0 or (timers_refused.stdout ~ timers_refused.stderr) is not search('nightly. is not a valid time')
 
     - name: Scavenge the nodes in place of backups
       ansible.builtin.command: "{{ timers_play }}/site.yml -e eventstore_backup_schedule= -e 'eventstore_scavenge_schedule=*:*:00'"

@@ -59,9 +59,9 @@ def configurations(site: Site) -> dict[str, bytes]:
         (UPGRADE, (*NAMED, "--limit", "node1"), 2, ["node2, node3 would be left out"]),
         (
             *(UPGRADE, ("-e", "eventstore_version=3.9.4", *STOP[1:]), 2),
-            ["this hop can roll", "Run playbook eventstore.cluster.rolling_upgrade"],
+            ["this hop allows a rolling upgrade", "Run playbook eventstore.cluster.rolling_upgrade"],
         ),
-        ("playbooks/rolling_upgrade.yml", NAMED, 2, ["this hop cannot roll", "eventstore.cluster.full_stop_upgrade"]),
+        ("playbooks/rolling_upgrade.yml", NAMED, 2, ["needs a full stop", "eventstore.cluster.full_stop_upgrade"]),
     ],
     ids=["check", "not named", "not accepted", "limit", "rolls", "cannot roll"],
 )
@@ -131,7 +131,7 @@ def test_a_full_stop_goes_on_where_it_was_interrupted_and_loses_nothing(site: Si
         said = text(second.stdout)
         assert "node3 is stopped; it last ran 4.0.3; it has failed" in said, second.stdout
         assert "node2 runs 4.0.3" in said
-        assert "A return to 3.4.0 is not planned" in said
+        assert "A rollback to 3.4.0 is not planned" in said
         assert versions() == {"node1": "4.0.3.0", "node2": "4.0.3.0", "node3": ""}
 
         (site.lab / "node3/data/lab-refuses").unlink()

@@ -59,7 +59,7 @@ def roll(site: Site, *arguments: str) -> tuple[str, float]:
 def test_another_node_leads_before_the_leader_is_stopped(site: Site) -> None:
     said, gap_s = roll(site, "-e", "eventstore_admin_password=changeit")
     assert gap_s < STOPPING_S / 2, said
-    assert "is stopped without a hand-over" not in said
+    assert "is stopped without a switchover" not in said
     assert "the longest time in which no write was acknowledged was" in said
     assert "which can be stopped now" in said
 
@@ -68,5 +68,5 @@ def test_without_a_password_the_cost_is_told(site: Site) -> None:
     site.change(eventstore_turn={})  # the canary needs the password too
     said, gap_s = roll(site)
     assert gap_s >= STOPPING_S
-    assert "clients may not be able to write for up to 10 s" in said
+    assert "clients may be unable to write for up to 10 s" in said
     assert "whether clients could write was not measured" in said

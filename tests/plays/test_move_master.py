@@ -61,7 +61,7 @@ def test_it_hands_over_to_the_wanted_node_and_says_the_cost_first(nodes: ModernN
     before, wanted = nodes.leader(), nodes.others()[-1]
     access = {"tls": {"ca": str(tmp_path / "ca.crt")}, "password": ADMIN[1], "machine": f"m{wanted}"}
     told = play(tmp_path, "--check", **access)
-    assert f"n{before} would hand over: writes pause for one election" in told
+    assert f"n{before} would resign: writes pause for one election" in told
     wrong = {**access, "password": "guessed"}
     assert "the password of user admin is wrong" in play(tmp_path, "--check", fails=True, **wrong)
     assert nodes.leader() == before
@@ -74,7 +74,7 @@ def test_it_hands_over_to_the_wanted_node_and_says_the_cost_first(nodes: ModernN
 def test_a_master_of_3_x_is_moved_by_a_restart_if_the_wanted_node_would_win(tmp_path: Path) -> None:
     with Nodes(dict(LEGACY)) as cluster:
         assert re.search(r'"?restart"?: "?m1', play(tmp_path, ips=LEGACY))
-        assert "n3 would not surely win the election" in play(tmp_path, ips=LEGACY, fails=True, machine="m3")
+        assert "n3 might not win the election" in play(tmp_path, ips=LEGACY, fails=True, machine="m3")
         assert "no node runs on m9. Name one of m1, m2, m3" in play(tmp_path, ips=LEGACY, fails=True, machine="m9")
         cluster.states["127.0.119.13"] = "Slave priority=1"
         told = play(tmp_path, ips=LEGACY, machine="m3")

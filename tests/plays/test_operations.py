@@ -107,7 +107,7 @@ def test_a_backup_is_of_a_slave_and_the_next_one_copies_what_is_new(cluster: Sit
     temporary = cluster.lab / slave / "data/1.scavenge.tmp"
     temporary.touch()
     try:
-        assert "the node is scavenged" in run(cluster, "backup", *where, fails=True)
+        assert "the node is being scavenged" in run(cluster, "backup", *where, fails=True)
     finally:
         temporary.unlink()
     inside = ("-e", f"eventstore_backup_dir={cluster.lab / slave / 'data/backups'}")

@@ -30,7 +30,7 @@ def test_a_roll_enables_again_what_its_election_broke_and_status_names_a_full_di
     for host in HOSTS:
         (cluster.lab / host / "data" / FAULTS).write_text("$streams")
     said = cluster.done("playbooks/rolling_restart.yml", "-e", "rolling_all=cluster1")
-    assert "projections-enabled: enabled again: $streams, which stood still since an election" in said
+    assert "projections-enabled: enabled again: $streams, which had stalled after an election" in said
     assert statuses(cluster) == dict.fromkeys(NAMES, "Running")
 
     (cluster.lab / "node2/data" / FREE).write_text(str(2**20))

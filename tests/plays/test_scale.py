@@ -150,7 +150,7 @@ def test_machines_leave_while_events_are_appended(site: Site) -> None:
         {"ansible.builtin.import_playbook": str(ROOT / "playbooks/scale.yml")},
     ]
     (site.folder / "both.yml").write_text(json.dumps(plays))
-    assert "for good" in site.done(str(site.folder / "both.yml"), "--check")
+    assert "permanently" in site.done(str(site.folder / "both.yml"), "--check")
     confirmed: tuple[str, ...] = ()
     if not FAMILIES[site.net]:
         assert "writes-stop" in site.refused("playbooks/scale.yml")

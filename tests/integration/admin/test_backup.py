@@ -84,7 +84,7 @@ def test_a_node_starts_with_a_backup_that_was_made_while_chunks_rolled_over(
             assert "could not be read: HTTP status 401" in proved["warnings"][0]
         manifest = Path(made["directory"], "backup.json")
         manifest.write_text(manifest.read_text().replace(acknowledged, str(uuid.uuid4())))
-        assert "has not the event" in run_module("es_backup_proof", prove)["msg"]
+        assert "does not have the event" in run_module("es_backup_proof", prove)["msg"]
         # A run that was killed has filled the disk.
         left, require = Path(made["directory"]).with_name(f"{store.UNFINISHED}killed"), copying.require_space
         left.mkdir()

@@ -166,7 +166,7 @@ def test_a_full_bucket_is_said_and_the_backup_stays_here(machine: Machine) -> No
     name = machine.back_up("20261223T020000Z", {"chunk-000001.000000": os.urandom(MIB)})
     code, text = machine.send(f"{COMMAND} --retries=1 --low-level-retries=1")
     assert code == 1
-    assert "eventstore_backup_send ended with 1: " in text
+    assert "eventstore_backup_send exited with 1: " in text
     assert (machine.backups / "orders" / name / "backup.json").is_file()
     assert (machine.data / "last-sent").read_text() == f"{full}\n"
 

@@ -79,7 +79,7 @@ def test_no_password_of_the_first_cluster_works_in_the_clone(
         assert run_module("es_clone", task, check=True)["changed"]
         assert sorted(tmp_path.rglob("*")) == before
         refused = run_module("es_clone", {**task, "backup_password": "wrong"})
-        assert "Set clone_password to that of admin" in refused["msg"]
+        assert "Set clone_password to the password of admin" in refused["msg"]
         cloned = run_module("es_clone", {**task, "backup_password": OLD})
         assert sorted(cloned.get("changes", cloned)) == ["app: disabled", "ops: disabled", "report: password"]
         restore = {"name": "n1", "data": data, "path": path, "version": version, "cluster": staging}

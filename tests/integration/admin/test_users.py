@@ -111,7 +111,7 @@ def test_a_wrong_password_is_tried_once_and_not_guessed(cluster: Cluster) -> Non
 def test_a_user_without_the_right_is_told_so(cluster: Cluster) -> None:
     cluster.nodes.users["admin"] = User(SECRET, ["$ops"])
     cluster.nodes.forget_history()
-    with pytest.raises(EventStoreError, match=r"user admin has no right to .*; its groups are \$ops"):
+    with pytest.raises(EventStoreError, match=r"user admin has no permission to .*; its groups are \$ops"):
         cluster.bring(Wanted("orders", OTHER))
 
 

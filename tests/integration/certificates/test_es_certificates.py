@@ -142,7 +142,7 @@ def test_a_certificate_that_others_take_for_a_clients_is_refused(tmp_path: Path,
     lay(node(), OLD)
     with running(tmp_path, leaf(THERE, signer=OLD), OLD) as peer:
         result = lay(node(common_name="other"), OLD, peers=[peer])
-    assert "takes it for a client, not for a node" in result["msg"]
+    assert "treats it as a client, not as a node" in result["msg"]
 
 
 def test_where_the_present_certificate_is_of_no_use_nothing_is_lost(tmp_path: Path, lay: t.Any) -> None:

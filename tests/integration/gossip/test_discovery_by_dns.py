@@ -61,7 +61,7 @@ def test_a_server_that_is_broken_for_aaaa_records_has_said_nothing_against_a_rec
         ("SERVFAIL", "answered SERVFAIL"),
         ("REFUSED", "answered REFUSED"),
         ("silent", "timed out"),
-        ("truncated", "more A records than fit into a packet, and over TCP, where all would fit, it does not answer"),
+        ("truncated", "more A records than fit into a packet, and the name server does not answer over TCP"),
     ],
 )
 def test_a_server_that_is_broken_for_a_records_is_told(way, expected):

@@ -94,7 +94,7 @@ def test_tls_and_plain_http_are_told_apart(cluster, ca, run_module):
     serve(cluster)
     facts = run_module("es_gossip_facts", {**args(ca), "tls": None})["ansible_facts"]["es_gossip"]
     assert set(problems(facts)) == {"no-quorum", "tls-expected"}
-    assert "Give tls with the CA (ca)" in problems(facts)["tls-expected"]
+    assert "Set tls.ca to the CA" in problems(facts)["tls-expected"]
 
 
 @pytest.mark.parametrize(

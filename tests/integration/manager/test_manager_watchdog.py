@@ -466,7 +466,7 @@ def test_a_node_that_answers_no_more_is_ended_if_the_operator_wants_that(machine
 
     monkeypatch.setattr(supervisor, "PING_INTERVAL_S", 0.05)
     supervise(machine, {}, during, silence_limit_s=0.3)
-    assert "the manager ends it, as WatchdogSilenceLimit says" in caplog.text
+    assert "the manager kills it, as WatchdogSilenceLimit says" in caplog.text
     assert "(signal 9, Killed): started again" in caplog.text
 
 

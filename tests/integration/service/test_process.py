@@ -499,7 +499,7 @@ def test_a_stubborn_service_is_killed_in_the_end(place):
     assert stopped["changed"]
     assert is_gone(pid)
     assert f"pid {pid}" in stopped["warnings"][0]
-    assert "did not end within 1 s and was killed" in stopped["warnings"][0]
+    assert "did not exit within 1 s and was killed" in stopped["warnings"][0]
 
 
 # -- refusals: everything at once, nothing started -------------------------------------------------------------------

@@ -113,7 +113,7 @@ def test_an_upgrade_switches_files_and_program_and_a_failed_one_switches_them_ba
     new_text = TEXT + b"NodePriority: 1\n"
     node.machine.put(f"{CONFIG}.{NEW}", new_text)
     pid = node.service["pid"]
-    with pytest.raises(ServiceError, match="no way back"):
+    with pytest.raises(ServiceError, match="a rollback would be impossible"):
         node.bring("restarted", NEW, upgrade={**UPGRADE, "executable": "c:\\gone.exe"})
     assert node.bring("restarted", NEW, upgrade=UPGRADE, check=True)["changed"]
     assert node.service["pid"] == pid

@@ -231,7 +231,7 @@ def test_a_host_is_known_by_the_address_in_its_host_vars(read, tmp_path):
     [
         ({"tls": {}}, "tls: expected ca"),
         ({"tls": {"ca": "absent.crt"}}, "absent.crt"),
-        ({"user": "ops", "password": "x"}, "a password goes over TLS only"),
+        ({"user": "ops", "password": "x"}, "a password is sent over TLS only"),
     ],
 )
 def test_what_is_missing_for_tls_is_named(read, options, said):

@@ -174,7 +174,7 @@ def test_bad_input_is_refused_before_anything_is_written(es_config, path, args, 
 
 
 DAMAGED = [
-    (b"ClusterSize: 3\nClusterSize: 5\n", "line 2: ClusterSize stands here a second time"),
+    (b"ClusterSize: 3\nClusterSize: 5\n", "line 2: ClusterSize is set a second time"),
     (b"a: b: c\n", "line 1, column 5: not valid YAML"),
     (b"- a list\n", "line 1: expected lines of the form"),
     (b"Db: /srv/\xff\n", "byte 10 is not UTF-8 text"),
@@ -244,7 +244,7 @@ DOUBTS = [
     ),
     (
         f"{ANY}AddInterfacePrefixes: false\nIntHttpPrefixes: http://*:2112/\nExtHttpPrefixes: http://*:2113/\n",
-        "IntIp (Config File): with AddInterfacePrefixes false the node gives 0.0.0.0 to the others",
+        "IntIp (Config File): with AddInterfacePrefixes false the node advertises 0.0.0.0",
     ),
     (f"{ANY}IntIp: 10.9.0.5\n".replace("IntIp: 0.0.0.0\n", ""), "the internal HTTP server has no prefix"),
     (f"{OWN}ClusterSize: 3\nIntIpAdvertiseAs: 198.51.100.5\n", "answers 400 Invalid host to 198.51.100.5"),
@@ -307,7 +307,7 @@ def test_a_file_for_a_server_of_today(es_config, path):
         ("24.10.4", {"DisableAdminUi": "yes"}, "'yes' is not true or false; the server does not start with it"),
         ("24.10.4", {"GossipSeed": ["[::1]:2113"]}, "is IPv6, which the server does not read in GossipSeed"),
         ("24.10.4", {"DefaultAdminPassword": "x"}, "can only be set by an environment variable"),
-        ("24.10.4", {"Licencing": {"LicenseKey": "x"}}, "no section that 24.10.4 knows; did you mean Licensing?"),
+        ("24.10.4", {"Licencing": {"LicenseKey": "x"}}, "not a section that 24.10.4 knows; did you mean Licensing?"),
         ("24.10.4", {"GossipSeed": []}, "GossipSeed (Yaml): is empty while DiscoverViaDns is false"),
         ("20.10.6", {"CertificateFile": ""}, "TLS needs a certificate"),
         ("24.10.4", {"CertificateFile": ""}, "TLS needs a certificate"),
@@ -330,7 +330,7 @@ def test_what_the_environment_does_to_a_server_of_today(es_config, path):
 
 def test_a_series_that_is_later_than_all_known_ones_is_doubted(es_config):
     result = es_config(version="27.0.0", options=MODERN)
-    assert "nothing is known of the options of 27.0.0, so those of 26.2.2 are taken" in result["warnings"][0]
+    assert "nothing is known of the options of 27.0.0, so those of 26.2.2 are assumed" in result["warnings"][0]
 
 
 def test_an_old_name_is_doubted(es_config):

@@ -21,7 +21,7 @@ from es_manager import jobs
 from tests.doubles.database import Database, back_up
 from tests.lab_site import ROOT
 
-GUIDE = (ROOT / "docs/docsite/rst/guide_year.rst").read_text(encoding="utf-8")
+GUIDE = (ROOT / "docs/docsite/rst/guide_backup.rst").read_text(encoding="utf-8")
 
 
 class Machine:

@@ -541,5 +541,5 @@ def test_an_option_that_a_patch_release_may_be_without_is_a_note(version, count)
     shared = {"eventstore_version": version, "eventstore_database_options": {"WriteStatsToDb": False}}
     made = planned(three(shared))
     notes = made["hosts"]["node1"]["notes"]
-    assert [note for note in notes if "WriteStatsToDb may be unknown" in note] == notes
+    assert [note for note in notes if "may not support WriteStatsToDb" in note] == notes
     assert len(notes) == count

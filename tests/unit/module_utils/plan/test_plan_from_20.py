@@ -216,7 +216,7 @@ def test_two_schedules_of_scavenges_are_a_note(section, licence, schedule, is_to
 
 def test_what_a_server_passes_over_or_will_not_know_is_a_note():
     made = planned("23.10.6", group={"eventstore_database_options": {"EnableExternalTcp": True}})
-    assert "later versions than 23.10 do not start with it" in made["hosts"]["node1"]["notes"][0]
+    assert "versions after 23.10 do not start with it" in made["hosts"]["node1"]["notes"][0]
 
 
 def test_an_inventory_in_ini_form_gives_json_as_a_text():
@@ -230,8 +230,8 @@ def test_unknown_options_are_planned_with_permission_only():
     made = planned("26.1.0", group={"eventstore_database_options": given})
     assert options(made).items() >= given.items()
     section, option = made["hosts"]["node1"]["notes"]
-    assert "MyPlugin: the server passes over it" in section
-    assert "OfNextYear: no option that 26.1.0 knows" in option
+    assert "MyPlugin: the server ignores it" in section
+    assert "OfNextYear: not an option that 26.1.0 knows" in option
 
 
 def test_a_misspelt_setting_of_a_section_is_a_note():
