@@ -113,7 +113,7 @@ def _end(directory: Path, pids: set[int]) -> None:
 
 def _servers(directory: Path) -> dict[int, str]:
     """Pid -> configuration file."""
-    files = {pid: process_tree.config_file(pid) for pid in procfs.all_pids()}
+    files = {pid: process_tree.find_config_file(pid) for pid in procfs.all_pids()}
     return {pid: file for pid, file in files.items() if file and Path(file).is_relative_to(directory)}
 
 

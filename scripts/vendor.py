@@ -48,13 +48,13 @@ def take(archive: str, checksum: str, lab: Path) -> str:
         name = archive.rpartition("/")[2]
     else:
         archive = str(Path(archive).resolve())
-        found = archives.checksum(archive)
+        found = archives.compute_checksum(archive)
         if checksum:
             archives.check_checksum(archive, checksum)
         program = _unpacker(archive)
         if program:
             archive = _repacked(Path(archive), program, lab)
-            found = archives.checksum(archive)
+            found = archives.compute_checksum(archive)
         checksum = found
         with archives.open_archive(archive) as opened:
             name = f"{opened.top} {Path(archive).name}"

@@ -16,12 +16,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members 
     MANAGER,
     ClusterInfo,
     Member,
-    seconds,
+    parse_time_stamp,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.membership import (
     DEAD_MEMBER_REMOVAL_S,
     MAX_MEMBERS,
-    changes,
+    describe_member_changes,
     require_relayable,
 )
 
@@ -109,10 +109,14 @@ class Membership:
         return self._replace({**self._members, target: dead}, why)
 
     def _replace(self, after: Members, why: str) -> list[str]:
-        oldest = seconds(self._now()) - DEAD_MEMBER_REMOVAL_S
-        after = {key: member for key, member in after.items() if member.is_alive or seconds(member.time_stamp) > oldest}
+        oldest = parse_time_stamp(self._now()) - DEAD_MEMBER_REMOVAL_S
+        after = {
+            key: member
+            for key, member in after.items()
+            if member.is_alive or parse_time_stamp(member.time_stamp) > oldest
+        }
         before, self._members = self._members, after
-        return changes(before, after, why)
+        return describe_member_changes(before, after, why)
 
 
 def _as_manager(member: Member) -> Member:
@@ -127,7 +131,9 @@ def _is_newer(member: Member, existing: Member) -> bool:
     theirs = member.epoch_number, member.writer_checkpoint
     if theirs != ours:
         return theirs > ours
-    return member.time_stamp != existing.time_stamp and seconds(member.time_stamp) > seconds(existing.time_stamp)
+    return member.time_stamp != existing.time_stamp and parse_time_stamp(member.time_stamp) > parse_time_stamp(
+        existing.time_stamp
+    )
 
 
 __all__ = ["Membership"]

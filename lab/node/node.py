@@ -12,7 +12,7 @@ import typing as t
 import uuid
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.addresses import advertised
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.addresses import find_advertised_address
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import discovery, members, membership
@@ -202,12 +202,12 @@ class Node:
     def _addresses(self) -> dict[str, t.Any]:
         """The fields of a Member that never change."""
         return {
-            "internal_tcp": advertised(self._values, "IntTcpPort"),
+            "internal_tcp": find_advertised_address(self._values, "IntTcpPort"),
             "internal_secure_tcp_port": self._values["IntSecureTcpPort"],
-            "external_tcp": advertised(self._values, "ExtTcpPort"),
+            "external_tcp": find_advertised_address(self._values, "ExtTcpPort"),
             "external_secure_tcp_port": self._values["ExtSecureTcpPort"],
-            "internal_http": advertised(self._values, "IntHttpPort"),
-            "external_http": advertised(self._values, "ExtHttpPort"),
+            "internal_http": find_advertised_address(self._values, "IntHttpPort"),
+            "external_http": find_advertised_address(self._values, "ExtHttpPort"),
         }
 
     # -- writes ------------------------------------------------------------------------------------------------------

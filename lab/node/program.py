@@ -80,7 +80,7 @@ def main() -> int:
 
 
 def _effective(options: OptionSet, arguments: list[str]) -> layers.Effective:
-    chosen = layers.config_file(options, arguments)
+    chosen = layers.find_config_file(options, arguments)
     path = Path(chosen) if chosen else DEFAULT_CONFIG
     text = None
     if chosen or path.is_file():
@@ -199,7 +199,7 @@ async def _open(
 
         return answer
 
-    heard = {(side, endpoint) for side in sides for endpoint in addresses.http_listeners(options.by_name, side)}
+    heard = {(side, endpoint) for side in sides for endpoint in addresses.list_http_listeners(options.by_name, side)}
     for side, endpoint in sorted(heard):
         server = HttpServer(endpoint, answer_at(side), max_body_bytes=MAX_BODY_BYTES)
         try:

@@ -9,7 +9,7 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.modules.es_backup import ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import Result, TaskFailure
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.fetching import Fetcher, unlogged
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.fetching import Fetcher, suppress_logging
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.turns import ExclusiveAction
 
@@ -37,7 +37,7 @@ class ActionModule(ExclusiveAction):
         return result
 
     def _run_command(self, command: str) -> str:
-        with unlogged(self._play_context, self._connection._play_context):
+        with suppress_logging(self._play_context, self._connection._play_context):
             return str(self._low_level_execute_command(command)["stdout"])
 
     def describe(self, result: Result) -> t.Iterator[str]:

@@ -24,11 +24,11 @@ class ActionModule(ControllerAction):
 
     def work(self, params: Result) -> Result:
         trust = self.load_trust(params["tls"])
-        there = nodes.living(params["endpoints"], trust)
+        there = nodes.find_living_nodes(params["endpoints"], trust)
         event = ""
         if not self._task.check_mode:
             try:
-                event = canary.fly(there, Admin(trust, params["user"], params["password"] or ""))
+                event = canary.write_canary(there, Admin(trust, params["user"], params["password"] or ""))
             except EventStoreError:
                 if params["required"]:
                     raise

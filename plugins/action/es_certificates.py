@@ -10,13 +10,17 @@ from ansible.errors import AnsibleError
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.certificates import checks, sets
 from ansible_collections.eventstore.cluster.plugins.module_utils.certificates.sets import Certificates
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, Problem, problem_lines
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    ConfigError,
+    Problem,
+    format_problem_lines,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep, tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificate import (
     Certificate,
     CertificateFacts,
-    in_pem,
+    parse_pem_blocks,
     read,
 )
 from ansible_collections.eventstore.cluster.plugins.modules.es_certificates import ARGUMENTS
@@ -84,9 +88,9 @@ class ActionModule(HostAction):
             is_kept = found["is_usable"] and (
                 arguments["part"] == sets.AUTHORITIES or folder.is_current(host, present, days)
             )
-            own, key = (next(iter(in_pem(present.bundle))), None) if is_kept else folder.sign(host)
+            own, key = (next(iter(parse_pem_blocks(present.bundle))), None) if is_kept else folder.sign(host)
             wanted = folder.certificates(host, own)
-            if is_kept and sets.following(present, wanted, arguments["part"]) == present:
+            if is_kept and sets.compute_next_set(present, wanted, arguments["part"]) == present:
                 return found
         given = {"authorities": wanted.authorities, "certificate": wanted.bundle, "key": key}
         return self._run_with({**arguments, **given})
@@ -113,7 +117,7 @@ def refuse_second_authority(folder: str, plan: Plan) -> None:
 def _fetch_certificates(endpoints: t.Sequence[t.Any]) -> list[tuple[view.Target, Certificate | None]]:
     """Return the certificate that each of these nodes serves, trusted or not."""
     targets = query.read_endpoints(endpoints, names=True)
-    with sweep.Sweeper(sweep.Access(tls.looking())) as sweeper:
+    with sweep.Sweeper(sweep.Access(tls.build_unverified_context())) as sweeper:
         answers = sweeper.sweep([sweep.Request(target.address, "/info") for target in targets], timeout_s=ANSWER_S)
     return [(target, read(answer.certificate)) for target, answer in zip(targets, answers)]
 
@@ -138,7 +142,7 @@ def _make_arguments(plan: Plan, host: str) -> Result:
         "group": machine["group"],
         "key_password": machine["nodes"][0]["options"].get("CertificatePrivateKeyPassword"),
         "peers": [
-            {"name": endpoint["name"], "address": endpoint["address"], "server_name": tls.server_names(endpoint)}
+            {"name": endpoint["name"], "address": endpoint["address"], "server_name": tls.join_server_names(endpoint)}
             for endpoint in plan["endpoints"]
             if endpoint["host"] != host
         ],
@@ -148,7 +152,7 @@ def _make_arguments(plan: Plan, host: str) -> Result:
 def _require_valid(problems: t.Sequence[Problem]) -> list[str]:
     """Raise TaskFailure with all problems that are more than advice; otherwise return the advice as lines."""
     wrong = [problem for problem in problems if problem.code not in checks.ADVICE]
-    lines = problem_lines([problem.facts() for problem in wrong or problems])
+    lines = format_problem_lines([problem.facts() for problem in wrong or problems])
     if wrong:
         text = "\n".join(["The certificates were given to no machine:", *lines])
         raise TaskFailure(text, codes=[problem.code for problem in wrong])

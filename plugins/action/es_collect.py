@@ -20,7 +20,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client im
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import facts
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import join
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import servers, units
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
+    list_machine_servers,
+    list_machine_units,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports import overview
 from ansible_collections.eventstore.cluster.plugins.modules.es_collect import ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result, TaskFailure
@@ -75,7 +78,7 @@ class ActionModule(HostAction):
 
     def _collect_cluster(self, plan: Plan, params: Result) -> Members:
         """Yield the plan and the HTTP answers of the cluster, or the error that prevented them."""
-        yield "plan.json", _encode_json(collect.masked(plan))
+        yield "plan.json", _encode_json(collect.mask_plan(plan))
         try:
             trust = {"ca": self._find_needle("files", plan["tls"]["ca"])} if plan["tls"] else None
             size = plan["cluster_size"]
@@ -83,13 +86,16 @@ class ActionModule(HostAction):
                 {**facts.DEFAULTS, "endpoints": plan["endpoints"], "cluster_size": size, "tls": trust}
             )
             yield "cluster.json", _encode_json(gossip)
-            yield "status.txt", "".join(f"{line.text}\n" for line in overview.table(gossip, plan)).encode()
+            yield (
+                "status.txt",
+                "".join(f"{line.text}\n" for line in overview.format_cluster_table(gossip, plan)).encode(),
+            )
             yield from self._collect_answers(plan, params)
         except EventStoreError as error:
             yield "not-collected.txt", f"{error}\n".encode()
 
     def _collect_answers(self, plan: Plan, params: Result) -> Members:
-        targets = nodes.listed(plan["endpoints"])
+        targets = nodes.list_database_nodes(plan["endpoints"])
         trust = self.load_trust(plan["tls"])
         admin = Admin(trust, "", "")
         with contextlib.suppress(EventStoreError):  # without a user, what everyone may read
@@ -113,8 +119,8 @@ def _list_sources(machine: MachinePlan, version: str) -> Result:
     return {
         "logs": sorted({path for path in logs if path}),
         "data": sorted({path for node in machine["nodes"] for path in node["data"]}),
-        "files": [server["config"] for server in servers(machine)],
-        "services": [unit["service"] for unit in units(machine)],
+        "files": [server["config"] for server in list_machine_servers(machine)],
+        "services": [unit["service"] for unit in list_machine_units(machine)],
     }
 
 

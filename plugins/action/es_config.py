@@ -10,7 +10,7 @@ from ansible.module_utils.basic import FILE_COMMON_ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import secret
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import task
-from ansible_collections.eventstore.cluster.plugins.module_utils.files.wanted import each_file
+from ansible_collections.eventstore.cluster.plugins.module_utils.files.wanted import list_file_params
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result, TaskFailure
 
 if t.TYPE_CHECKING:
@@ -34,11 +34,11 @@ class ActionModule(HostAction):
 
         params = self.read_arguments({**_POSIX, **self.task.ARGUMENTS}, **self.task.RULES)
         refuse_options(params, *_POSIX)
-        given, hidden, module = each_file(params), secret.given(params), files.Task(host, params)
+        given, hidden, module = list_file_params(params), secret.collect_task_secrets(params), files.Task(host, params)
         listed = ((file.get("options") or {}).get("WatchdogConfig") for file in given)
         files.prefetch(host, [*(file["path"] for file in given), *(str(path) for path in listed if path)])
         try:
             result = self.task.run(module, files)
         except EventStoreError as error:
-            raise TaskFailure(secret.redacted(str(error), hidden), codes=error.codes) from None
-        return t.cast("Result", secret.redacted({**result, "warnings": module.warnings}, hidden))
+            raise TaskFailure(secret.redact_secrets(str(error), hidden), codes=error.codes) from None
+        return t.cast("Result", secret.redact_secrets({**result, "warnings": module.warnings}, hidden))

@@ -11,7 +11,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.admin.definitio
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import ControllerAction, Result, Spec
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.definitions import NODES
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.query_files import wanted_projections
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.query_files import read_projections
 
 DEFINED: Spec = {
     "users": {"type": "list", "elements": "dict", "default": [], "options": users.SPEC},
@@ -33,17 +33,21 @@ class ActionModule(ControllerAction):
 
     def _find_unknown_keys(self) -> t.Iterator[str]:
         for name, option in DEFINED.items():
-            yield from keys.unknown(self._task.args.get(name), option["options"], name, streams.SERVER_NAMES)
+            yield from keys.describe_unknown_keys(
+                self._task.args.get(name), option["options"], name, streams.SERVER_NAMES
+            )
 
     def work(self, params: Result) -> Result:
         wanted_users = users.read(params["users"], params["user"])
         has_acl = any((params["default_acl"] or {}).values())
         wanted: list[Definition] = [streams.DefaultAcl(params["default_acl"])] if has_acl else []
-        wanted += wanted_projections(self, params["projections"], params["reset"])
+        wanted += read_projections(self, params["projections"], params["reset"])
         wanted += map(streams.Subscription, params["subscriptions"])
         if not wanted_users and not wanted:
             return {"changed": False, "changes": []}
         context = self.load_trust(params["tls"])
         login = users.Wanted(params["user"], params["password"] or "")
-        living = nodes.living(params["endpoints"], context)
-        return everything.bring(living, context, login, wanted_users, wanted, check=self._task.check_mode)
+        living = nodes.find_living_nodes(params["endpoints"], context)
+        return everything.apply_users_and_definitions(
+            living, context, login, wanted_users, wanted, check=self._task.check_mode
+        )

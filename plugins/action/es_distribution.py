@@ -12,7 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import E
 from ansible_collections.eventstore.cluster.plugins.module_utils.software.archive import (
     check_checksum,
     check_url,
-    checksum,
+    compute_checksum,
     open_archive,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.software.task import ARGUMENTS, RULES
@@ -39,7 +39,7 @@ class ActionModule(HostAction):
         if not params["remote_src"]:
             for program in params["programs"]:
                 program["src"] = self._find(program["src"])
-                program["checksum"] = program["checksum"] or checksum(program["src"])
+                program["checksum"] = program["checksum"] or compute_checksum(program["src"])
         args = {**self._task.args, "programs": params["programs"]}
         result = self.run_module(args)
         needs = result.pop("needs", [])

@@ -7,10 +7,10 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin import nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin
-from ansible_collections.eventstore.cluster.plugins.module_utils.admin.drift import drift
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.drift import find_drift
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import view
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.starts import planned
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.starts import compute_effective_options
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import USER, ControllerAction, Result
 
@@ -25,7 +25,9 @@ class ActionModule(ControllerAction):
     silent: t.Container[str] = ()
 
     def work(self, params: Result) -> Result:
-        targets = [target for target in nodes.listed(self.plan["endpoints"]) if target.name not in self.silent]
+        targets = [
+            target for target in nodes.list_database_nodes(self.plan["endpoints"]) if target.name not in self.silent
+        ]
         compared: list[str] = []
         try:
             problems = list(self._compare(targets, params, compared))
@@ -42,7 +44,9 @@ class ActionModule(ControllerAction):
                 raise admin.refusal(target, "read the options of nodes")
             if answer.status == 200:
                 compared.append(target.name)
-                yield from drift(planned(plan["version"], named[target.name]), parse_json(answer.body), target.name)
+                yield from find_drift(
+                    compute_effective_options(plan["version"], named[target.name]), parse_json(answer.body), target.name
+                )
 
 
 class Answering(ActionModule):

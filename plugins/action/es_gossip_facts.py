@@ -14,8 +14,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import q
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.facts import (
     ARGUMENT_SPEC,
     ConditionNotMet,
+    build_not_met_result,
     gather,
-    not_met,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import Progress
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ClusterView
@@ -39,7 +39,7 @@ class ActionModule(HostAction):
         return router.CONTROLLER if self._task.args.get("from") == "controller" else super().query_from()
 
     def act(self) -> Result:
-        params = query.in_parts(self.validate_argument_spec(ARGUMENT_SPEC, **query.RULES)[1])
+        params = query.expand_cluster_option(self.validate_argument_spec(ARGUMENT_SPEC, **query.RULES)[1])
         if params["from"] != "controller":
             return super().act()
         if params["tls"]:
@@ -56,7 +56,7 @@ class ActionModule(HostAction):
         try:
             return {"changed": False, "ansible_facts": {"es_gossip": gather(params, tell)}}
         except ConditionNotMet as error:
-            return not_met(error, params["fail"])
+            return build_not_met_result(error, params["fail"])
         except EventStoreError as error:
             return {"failed": True, "msg": str(error)}
 
@@ -66,6 +66,6 @@ def _name_address_options(plan: Plan) -> dict[str, str]:
     found = {}
     for host, machine in plan["hosts"].items():
         for node in machine["nodes"]:
-            port = addresses.http_ports(node["options"])[-1]
+            port = addresses.list_http_ports(node["options"])[-1]
             found[f"{host}/{node['name']}"] = f"{addresses.LISTENERS[port]} and {port}"
     return found

@@ -8,12 +8,12 @@ from datetime import datetime, timezone
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin
-from ansible_collections.eventstore.cluster.plugins.module_utils.admin.health import look
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.health import check_health
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import requested_version
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.reports.summary import two_databases
+from ansible_collections.eventstore.cluster.plugins.module_utils.reports.summary import report_two_databases
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import start_failures
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import support
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import USER, ControllerAction, Result
@@ -40,15 +40,15 @@ class ActionModule(ControllerAction):
         context = self.load_trust(plan["tls"])
         # The password is sent over TLS only. Later nodes without TLS have no users, and earlier ones no known faults.
         admin = Admin(context, params["user"], (params["password"] or "") if context else "")
-        health = look(nodes, leader, admin, plan, [] if self._task.check_mode else params["enable"])
+        health = check_health(nodes, leader, admin, plan, [] if self._task.check_mode else params["enable"])
         health.needs_user &= context is not None
         health.problems += _find_machine_problems(self.variables, plan, {node.name for node in nodes})
-        missing = requested_version.missing(plan, gossip)
+        missing = requested_version.check_version_is_set(plan, gossip)
         if missing:  # the rest was found with the ports and the access of another version
             gossip, health.problems = {**gossip, "problems": []}, [missing]
         elif params["support"]:
             running = (member["es_version"] for member in gossip["members"])
-            health.problems += support.problems(running, datetime.now(timezone.utc).date())
+            health.problems += support.check_vendor_support(running, datetime.now(timezone.utc).date())
         return {
             "changed": bool(health.enabled),
             "running": health.running,
@@ -61,8 +61,8 @@ class ActionModule(ControllerAction):
 def _find_machine_problems(task_vars: t.Mapping[str, t.Any], plan: Plan, answering: t.Container[str]) -> list[Problem]:
     """Report stopped nodes with their reasons, and two databases, if playbook status has inspected them."""
     machines = task_vars["hostvars"]
-    nodes = identity.seen({host: machines[host].get("status_services") or {} for host in plan["hosts"]})
-    two = two_databases(nodes, plan)
+    nodes = identity.index_seen_nodes({host: machines[host].get("status_services") or {} for host in plan["hosts"]})
+    two = report_two_databases(nodes, plan)
     # The reason for which a node exited can be older than its last start.
     silent_nodes = {name: node for name, node in nodes.items() if name not in answering}
-    return [*start_failures.problems(silent_nodes), *([two] if two else [])]
+    return [*start_failures.explain_stopped_nodes(silent_nodes), *([two] if two else [])]

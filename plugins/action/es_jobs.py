@@ -6,7 +6,7 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, problem_lines
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, format_problem_lines
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import results, settings, units
 from ansible_collections.eventstore.cluster.plugins.plugin_utils import backups
@@ -35,7 +35,7 @@ class ActionModule(ControllerAction):
         summary = backups.summarize(infos, unread, is_scheduled=is_scheduled)
         facts = [problem.facts() for problem in problems]
         if params["table"]:
-            for line in (*backups.tabulate(infos), *problem_lines(facts)):
+            for line in (*backups.tabulate(infos), *format_problem_lines(facts)):
                 show(line)
         return {"changed": False, "problems": facts, "backups": [fact._asdict() for fact in summary]}
 
@@ -56,7 +56,9 @@ class ActionModule(ControllerAction):
         for host, info in infos.items():
             for job, last in info["jobs"].items():
                 if last["code"] and job in scheduled[host]:  # the result stays when a timer is removed
-                    yield results.problem(job, last["text"], host, settings.prefix(self.plan["hosts"][host]))
+                    yield results.report_failed_job(
+                        job, last["text"], host, settings.build_unit_prefix(self.plan["hosts"][host])
+                    )
 
     def _find_jobs(self, host: str) -> t.Collection[str]:
         """Return the jobs that the inventory, or the play, gives to a machine."""
@@ -64,7 +66,7 @@ class ActionModule(ControllerAction):
         for name in (*settings.SCHEDULES.values(), "eventstore_backup_send"):
             is_of_play = name in self.variables and (self.host not in hostvars or name not in hostvars[self.host])
             given[name] = self.variables[name] if is_of_play else hostvars[host].get(name)
-        return settings.schedules(given)
+        return settings.read_schedules(given)
 
     def _ask(self, hosts: t.Collection[str]) -> list[Problem]:
         """Return the failed jobs that the managers and exporters of these machines serve."""
@@ -82,5 +84,5 @@ class ActionModule(ControllerAction):
         return [
             problem
             for host, answer in zip(served, answers)
-            for problem in results.problems(answer.body, host, settings.prefix(plan["hosts"][host]))
+            for problem in results.find_failed_jobs(answer.body, host, settings.build_unit_prefix(plan["hosts"][host]))
         ]

@@ -20,8 +20,11 @@ from ansible.plugins.filter.core import to_nice_yaml
 
 from ansible_collections.eventstore.cluster.plugins.action import es_service
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import settings
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.services import files, services
-from ansible_collections.eventstore.cluster.plugins.module_utils.software.archive import checksum
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.services import (
+    build_config_entries,
+    build_service_entries,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.software.archive import compute_checksum
 from ansible_collections.eventstore.cluster.plugins.modules.es_machine import ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import Action, Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.zipapp import manager
@@ -64,7 +67,7 @@ class ActionModule(Action):
         """Tell whether to queue calls: a service will be started, and probably no file has to be transferred."""
         look = self.variables.get("preflight_look") or {}
         is_there = look.get("software_installed") and not look.get("absent_user") and not look.get("absent_group")
-        starts = "services" in params["parts"] and not params["start_empty"] and services(self._machine)
+        starts = "services" in params["parts"] and not params["start_empty"] and build_service_entries(self._machine)
         return bool(is_there and starts and self._machine["platform"] == "linux")
 
     def _call(self, name: str, arguments: Result) -> Result:
@@ -105,7 +108,7 @@ class ActionModule(Action):
         return result
 
     def _install_software(self, copy_of: str | None) -> None:
-        if not services(self._machine):  # it leaves the cluster
+        if not build_service_entries(self._machine):  # it leaves the cluster
             return
         software, owner = self._machine["software"], self._machine["user"] or None
         archive = str(software["archive"] or "")
@@ -151,8 +154,10 @@ class ActionModule(Action):
 
     def _find_manager_path(self) -> str:
         """Return the path of the built-in manager; empty if unused, as on Windows, which has the vendor's."""
-        needed = self._machine["manager"] or self._machine["exporter"] or settings.schedules(self._read_schedules())
-        return settings.program(self._machine) if needed and self._machine["platform"] == "linux" else ""
+        needed = (
+            self._machine["manager"] or self._machine["exporter"] or settings.read_schedules(self._read_schedules())
+        )
+        return settings.locate_program(self._machine) if needed and self._machine["platform"] == "linux" else ""
 
     def _read_schedules(self) -> Result:
         """Return the schedules that the inventory sets, also the empty ones, which remove their timers."""
@@ -186,8 +191,12 @@ class ActionModule(Action):
             raise _PartFailed({"failed": True, "msg": text})
 
     def _write_files(self, suffix: str) -> None:
-        if services(self._machine):
-            given = {"version": self.plan["version"], "files": files(self._machine, suffix), "backup": not suffix}
+        if build_service_entries(self._machine):
+            given = {
+                "version": self.plan["version"],
+                "files": build_config_entries(self._machine, suffix),
+                "backup": not suffix,
+            }
             self._call("es_config", given)
         if self._machine["urlacls"]:
             self._call("es_urlacl", {"urls": self._machine["urlacls"]})
@@ -204,7 +213,7 @@ class ActionModule(Action):
             "cluster": cluster,
         }
         results = []
-        for service in services(self._machine):
+        for service in build_service_entries(self._machine):
             given = {name: value for name, value in service.items() if name != "files"}
             done = self._call("es_service", {**common, **given, "start_empty": start_empty})
             if done.get("reload_needed"):
@@ -269,7 +278,7 @@ class _MergedAction(es_service.ActionModule):
     def run_module(self, arguments: Result | None = None, **how: t.Any) -> Result:
         del arguments
         for program in self._queued.get("es_distribution", {}).get("programs", ()):
-            program["checksum"] = checksum(program["src"])
+            program["checksum"] = compute_checksum(program["src"])
         steps = json.dumps({**self._queued, "es_service": self._task.args})
         given = {"parts": ["services"], "steps": steps}
         return super().run_module(given, module_name="eventstore.cluster.es_machine", **how)

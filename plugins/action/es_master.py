@@ -31,18 +31,18 @@ class ActionModule(ControllerAction):
     def work(self, params: Result) -> Result:
         trust = self.load_trust(params["tls"])
         look = nodes.Look(params["endpoints"], params["cluster_size"], trust)
-        cluster = election.awaited(look)
+        cluster = election.await_election_end(look)
         if cluster.master is None or not (cluster.has_quorum and cluster.agreed):
             nodes.require_reached(cluster)
             text = "nothing was changed: the nodes do not agree on one leader with quorum"
             raise ServiceError.of(Problem("no-one-master", text, "Run playbook eventstore.cluster.status"))
-        wanted = nodes.nodes_on(cluster, params["machine"] or "")
+        wanted = nodes.select_nodes_on(cluster, params["machine"] or "")
         before = cluster.master.name
         if cluster.master in wanted:
             return {"changed": False, "before": before, "after": before, "restart": ""}
         if not cluster.is_modern:
             return self._plan_restart(cluster, wanted)
-        post = nodes.operator(cluster, trust, params["user"], params["password"] or "")
+        post = nodes.make_command_sender(cluster, trust, params["user"], params["password"] or "")
         show(f"{before} {'would resign' if self._task.check_mode else 'resigns'}: {nodes.RESIGN_COST}")
         if self._task.check_mode:
             return {"changed": True, "before": before, "after": "", "restart": ""}
@@ -57,7 +57,7 @@ class ActionModule(ControllerAction):
         }
 
     def _plan_restart(self, cluster: ClusterView, wanted: list[ServerView]) -> Result:
-        problem = nodes.restart_refusal(cluster, wanted)
+        problem = nodes.check_restart_elects(cluster, wanted)
         if problem:
             raise ServiceError.of(problem)
         node = t.cast("ServerView", cluster.master)

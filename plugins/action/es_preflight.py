@@ -13,13 +13,13 @@ from ansible.errors import AnsibleError
 from ansible_collections.eventstore.cluster.plugins.filter.es_machine_problems import es_machine_problems
 from ansible_collections.eventstore.cluster.plugins.filter.es_running_plan import es_running_plan
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
-from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import looks_of
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import collect_preflight_results
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     EventStoreError,
     Problem,
     ProblemFacts,
-    problem_lines,
+    format_problem_lines,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_use
@@ -55,7 +55,9 @@ class ActionModule(HostAction):
         if not found.get("failed"):
             problems = es_machine_problems(found["ansible_facts"]["es_gossip"], plan, hosts, hostvars, **given)
             if problems:
-                raise TaskFailure("\n".join(problem_lines(problems)), codes=[problem["code"] for problem in problems])
+                raise TaskFailure(
+                    "\n".join(format_problem_lines(problems)), codes=[problem["code"] for problem in problems]
+                )
         return {**found, "warnings": warnings}
 
     def _refuse_holds(self, operation: str, release_hold: str) -> None:
@@ -67,10 +69,12 @@ class ActionModule(HostAction):
                 f"release_hold names {', '.join(unknown)}, but the machines are {', '.join(self.plan['hosts'])}. "
                 "Nothing was changed."
             )
-        nodes = identity.seen(looks_of(self.variables["ansible_play_hosts_all"], self.variables["hostvars"]))
+        nodes = identity.index_seen_nodes(
+            collect_preflight_results(self.variables["ansible_play_hosts_all"], self.variables["hostvars"])
+        )
         found = holds.find_problems(nodes, operation=operation, released=released, is_running=is_other_run_here)
         if found:
-            raise TaskFailure("\n".join(problem_lines(problem.facts() for problem in found)), codes=[holds.HELD])
+            raise TaskFailure("\n".join(format_problem_lines(problem.facts() for problem in found)), codes=[holds.HELD])
 
     def _check_key(self) -> t.Iterator[ProblemFacts]:
         """Yield a problem if the controller has no key for the machine, and the machine's own does not match."""
@@ -161,6 +165,10 @@ def _strip_secrets(plan: Result) -> Result:
 
 def _strip_service(service: Result, kind: str, software: t.Mapping[str, t.Any]) -> Result:
     known = option_set(kind, ntpath.basename(software["home"]))
-    needed = {*planned.WHERE, *in_use.together(known)}
+    needed = {*planned.WHERE, *in_use.list_cluster_wide_options(known)}
     options = {name: value for name, value in service["options"].items() if name in needed}
-    return {**service, "options": options, "environment": planned.where_of(service.get("environment") or {})}
+    return {
+        **service,
+        "options": options,
+        "environment": planned.select_data_variables(service.get("environment") or {}),
+    }

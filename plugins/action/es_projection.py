@@ -6,7 +6,7 @@ from __future__ import annotations
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin import queries
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.definitions import NODES, DefinitionsAction
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.query_files import wanted_projections
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.query_files import read_projections
 
 
 class ActionModule(DefinitionsAction):
@@ -18,4 +18,4 @@ class ActionModule(DefinitionsAction):
     }
 
     def read_definitions(self, params: Result) -> list[queries.Query]:
-        return wanted_projections(self, params["projections"], params["reset"])
+        return read_projections(self, params["projections"], params["reset"])

@@ -14,8 +14,15 @@ from ansible_collections.eventstore.cluster.plugins.action import es_drift
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import ADVICE
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports import overview
-from ansible_collections.eventstore.cluster.plugins.module_utils.reports.summary import note_lines, summary
-from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns import REGISTERED, spans, turns
+from ansible_collections.eventstore.cluster.plugins.module_utils.reports.summary import (
+    format_machine_notes,
+    summarise_play,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns import (
+    REGISTERED,
+    format_restart_table,
+    list_watched_restarts,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import (
     USER,
     ControllerAction,
@@ -88,7 +95,7 @@ class ActionModule(ControllerAction):
         *notes, done = params["outcome"] or [""]
         is_idle = params["wait"] and gossip["healthy"] and not _has_changes(self.variables)
         if is_idle and done and all(line.startswith("- ") for line in notes):
-            return [*map(overview.Line, notes), *overview.sentence(gossip, done)]
+            return [*map(overview.Line, notes), *overview.format_cluster_sentence(gossip, done)]
         table = self._make_table(params, self.plan) if gossip else []
         return [*table, *map(overview.Line, params["outcome"])]
 
@@ -117,7 +124,7 @@ class ActionModule(ControllerAction):
             params["backups"] = jobs.get("backups", [])
             gossip["problems"] += [*self._find_drift(gossip, wait), *jobs["problems"], *wait["problems"]]
         hosts, left = known["ansible_play_hosts_all"], wait["finished"]
-        told = summary(
+        told = summarise_play(
             gossip,
             plan,
             hosts,
@@ -135,7 +142,8 @@ class ActionModule(ControllerAction):
             codes = ", ".join(
                 dict.fromkeys(problem["code"] for problem in gossip["problems"] if problem["code"] not in ADVICE)
             )
-            verdict = f"{plan['cluster_name']} {overview.verdict(gossip)}, {overview.counts(gossip)}"
+            counts = overview.format_node_counts(gossip)
+            verdict = f"{plan['cluster_name']} {overview.format_quorum_verdict(gossip)}, {counts}"
             params["failure"] = f"{verdict}. Not healthy: {codes}. The remedies are listed above."
         return result
 
@@ -156,7 +164,7 @@ class ActionModule(ControllerAction):
         ):
             return [overview.Line(f"{plan['cluster_name']}: no server runs yet")]
         is_status = bool(params["wait"]) and params["wait"]["status"]
-        return overview.table(params["gossip"], plan, brief=is_status and params["gossip"]["healthy"])
+        return overview.format_cluster_table(params["gossip"], plan, brief=is_status and params["gossip"]["healthy"])
 
 
 def _has_changes(variables: Result) -> bool:
@@ -185,10 +193,10 @@ def _collect_play_details(params: Result, variables: Result) -> Result:
     hosts, after = variables.get("ansible_play_hosts_all", []), params["gossip"].get("watched")
     machines = {str(host): variables["hostvars"][host] for host in hosts}
     looks = {host: values["preflight_look"] for host, values in machines.items() if "preflight_look" in values}
-    notes = note_lines({host: look.get("notes", []) for host, look in looks.items()})
-    timeline = spans(machines)
+    notes = format_machine_notes({host: look.get("notes", []) for host, look in looks.items()})
+    timeline = list_watched_restarts(machines)
     # The HTML report has the notes below, and a timeline in place of the table of restarts, whose last line is the sum.
-    shown = [*notes, *(turns(machines, after)[:-1] if after else [])]
+    shown = [*notes, *(format_restart_table(machines, after)[:-1] if after else [])]
     return {
         "asked": datetime.now(timezone.utc),
         "notes": notes,

@@ -12,7 +12,7 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import store
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result, TaskFailure
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.fetching import Fetcher, Sender, unlogged
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.fetching import Fetcher, Sender, suppress_logging
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
 
 
@@ -66,7 +66,7 @@ class ActionModule(HostAction):
         return None
 
     def _run_command(self, command: str) -> str:
-        with unlogged(self._play_context, self._connection._play_context):
+        with suppress_logging(self._play_context, self._connection._play_context):
             done = self._low_level_execute_command(command)
         if done["rc"]:
             raise ServiceError(done["stderr"].strip() or f"a command exited with {done['rc']}", where=command[:100])

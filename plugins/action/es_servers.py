@@ -11,8 +11,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import P
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import planned
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import notes
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.limits import TimeIsUp, limited, patience
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.relays import last_words
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.limits import (
+    TimeIsUp,
+    limit_time,
+    measure_patience,
+)
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.relays import find_last_reason
 
 # An inspection takes about 1 s. With this, playbook status shows its table within 30 s beside a machine that hangs.
 LOOK_S = 12.0
@@ -36,7 +40,7 @@ class ActionModule(HostAction):
         if "nodes" not in found:
             problem = Problem(
                 "not-looked-at",
-                f"the machine could not be inspected: {last_words(str(found.get('msg')))}",
+                f"the machine could not be inspected: {find_last_reason(str(found.get('msg')))}",
                 "Check the machine, the login and the password for sudo. Until then, status cannot tell why a node "
                 "does not run there, or which database it has",
             )
@@ -51,12 +55,12 @@ class ActionModule(HostAction):
 
     def _inspect(self, arguments: Result) -> Result:
         """Return the result of the module, or only ``msg``: playbook status also works without this machine."""
-        why = notes.why_down(self.host)
+        why = notes.read_down_reason(self.host)
         if why:
             return {"msg": why}
         began = time.monotonic()
         try:
-            with limited(LOOK_S, _extend_limit):
+            with limit_time(LOOK_S, _extend_limit):
                 found = self.run_module(arguments)
                 if found.get("nodes"):  # in the same task and time, so that status stays short
                     asked = {"cluster": self.plan["cluster_name"], "data": arguments["nodes"][0]["options"]["Db"]}
@@ -75,9 +79,9 @@ class ActionModule(HostAction):
 def _extend_limit() -> float:
     """Return the limit for a busy controller, where all machines are slow: at most twice the last duration."""
     last_s = notes.read(_LAST_LOOK)
-    return min(LOOK_S * patience(), 2 * last_s if last_s else float("inf"))
+    return min(LOOK_S * measure_patience(), 2 * last_s if last_s else float("inf"))
 
 
 def _strip_secrets(node: Result) -> Result:
     options = {name: value for name, value in node["options"].items() if name in planned.WHERE}
-    return {**node, "options": options, "environment": planned.where_of(node["environment"])}
+    return {**node, "options": options, "environment": planned.select_data_variables(node["environment"])}

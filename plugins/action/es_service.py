@@ -8,16 +8,19 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import STOPS
-from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns import alarms, turn
+from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns import (
+    format_restart_line,
+    list_write_loss_alarms,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.turns import (
     Operator,
     hand_over,
-    play_name,
-    progress_shown,
-    pulse,
-    stop_lock,
+    identify_play,
+    lock_stops,
+    make_pulse,
+    show_progress,
 )
 
 if t.TYPE_CHECKING:
@@ -37,13 +40,13 @@ class ActionModule(HostAction):
         from ansible_collections.eventstore.cluster.plugins.module_utils.service.task import (
             ARGUMENTS,
             RULES,
-            cluster_of,
+            make_stop_policy,
         )
         from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import service
 
         params = self.read_arguments(ARGUMENTS, **RULES)
         service.refuse_unsupported(params)
-        return service.WindowsService(host, params).bring_to(params["state"], cluster_of(params))
+        return service.WindowsService(host, params).bring_to(params["state"], make_stop_policy(params))
 
     def _run_exclusively(self, run: t.Callable[[], Result]) -> Result:
         """Run the module, and let no other play of this user stop a node of the cluster meanwhile."""
@@ -60,15 +63,15 @@ class ActionModule(HostAction):
                 "es_service was not started: with async, the next host could stop its node at the same time. Run the "
                 "task without async; it prints the progress of a restarted node."
             )
-        owner = f"{play_name()}:{self.host}"
-        with stop_lock(given, owner, shared=bool(given.get("override"))), contextlib.ExitStack() as during:
+        owner = f"{identify_play()}:{self.host}"
+        with lock_stops(given, owner, shared=bool(given.get("override"))), contextlib.ExitStack() as during:
             operator = Operator(self.variables, self._templar)
-            canary = during.enter_context(pulse(given, operator)) if restarts and operator.has_canary else None
+            canary = during.enter_context(make_pulse(given, operator)) if restarts and operator.has_canary else None
             handed = hand_over(
                 given, self.host, operator, self._list_leaving(restarts) if given.get("override") else ()
             )
             if restarts:  # a node that is stopped for good makes no progress
-                during.enter_context(progress_shown(given, self.host))
+                during.enter_context(show_progress(given, self.host))
             self._task.args["cluster"] = {"owner": owner, **given}
             result = run()
             warnings = handed.after(result)
@@ -89,8 +92,8 @@ class ActionModule(HostAction):
         watched = seen.pop("watched", None) if seen else None
         if watched:
             result["watched"] = watched
-            show(f"{self.host}: {turn(str(self._task.args.get('name')), watched)}")
-            result.setdefault("warnings", []).extend(f"{self.host}: {line}" for line in alarms(watched))
+            show(f"{self.host}: {format_restart_line(str(self._task.args.get('name')), watched)}")
+            result.setdefault("warnings", []).extend(f"{self.host}: {line}" for line in list_write_loss_alarms(watched))
 
 
 def _describe_data(cluster: object, task_vars: t.Mapping[str, t.Any]) -> dict[str, bool | str | None]:
@@ -99,4 +102,4 @@ def _describe_data(cluster: object, task_vars: t.Mapping[str, t.Any]) -> dict[st
     hosts = {str(entry["host"]) for entry in endpoints if isinstance(entry, dict) and entry.get("host")}
     hostvars = task_vars.get("hostvars", {})
     looks = {host: hostvars[host].get("preflight_look") or {} for host in hosts if host in hostvars}
-    return {name: identity.describe(node) for name, node in identity.seen(looks).items()}
+    return {name: identity.describe(node) for name, node in identity.index_seen_nodes(looks).items()}

@@ -6,7 +6,7 @@ from __future__ import annotations
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import settings, units
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import join
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.vaulted import decrypted
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.vaulted import decrypt
 
 
 class ActionModule(HostAction):
@@ -16,15 +16,20 @@ class ActionModule(HostAction):
 
     def run_on_posix(self) -> Result:
         given = {name: self.variables[name] for name in settings.VARIABLES if name in self.variables}
-        variables = decrypted(self._templar.template(given))
-        machine, wanted = self.plan["hosts"][self.host], self._task.args.get("schedules", settings.schedules(variables))
+        variables = decrypt(self._templar.template(given))
+        machine, wanted = (
+            self.plan["hosts"][self.host],
+            self._task.args.get("schedules", settings.read_schedules(variables)),
+        )
         return self.run_module(
             {
-                "name": settings.prefix(machine),
+                "name": settings.build_unit_prefix(machine),
                 "schedules": wanted,
-                "program": settings.program(machine),
+                "program": settings.locate_program(machine),
                 "config": join(machine["config_dir"], "jobs.json"),
-                "settings": settings.settings(self.plan, self.host, variables, self._find_peers()) if wanted else {},
+                "settings": settings.build_settings(self.plan, self.host, variables, self._find_peers())
+                if wanted
+                else {},
                 **self._task.args,
             }
         )

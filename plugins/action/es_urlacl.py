@@ -26,7 +26,7 @@ class ActionModule(HostAction):
         steps = urlacl.plan(wanted, sddl, existing)
         if steps:
             _apply(host, steps)
-        conflicts = urlacl.conflicts(wanted, sddl, existing)
+        conflicts = urlacl.find_conflicts(wanted, sddl, existing)
         return {
             "changed": bool(steps),
             "urls": [str(url) for url in wanted],
@@ -49,7 +49,7 @@ def _make_sddl(host: Host, params: Result) -> str:
     if params["sddl"] is not None:
         return urlacl.check_sddl(params["sddl"])
     user = params["user"]
-    sid = urlacl.known_sid(user) or host.ask(script.sid_of(user), expected="SID", where=f"user {user}")
+    sid = urlacl.find_known_sid(user) or host.ask(script.query_sid(user), expected="SID", where=f"user {user}")
     return urlacl.to_sddl(sid, listen=params["listen"], delegate=params["delegate"])
 
 

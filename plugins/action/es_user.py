@@ -6,7 +6,7 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin import nodes, users
-from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import PLAIN, versions
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import PLAIN, fetch_versions
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import ControllerAction, Result
 
@@ -25,9 +25,9 @@ class ActionModule(ControllerAction):
     def work(self, params: Result) -> Result:
         wanted = users.read(params["users"], params["user"])
         context = self.load_trust(params["tls"])
-        living = nodes.living(params["endpoints"], context)
+        living = nodes.find_living_nodes(params["endpoints"], context)
         own = users.Wanted(params["user"], params["password"])
-        users.require_readable([own, *wanted], versions(living, context))
+        users.require_readable([own, *wanted], fetch_versions(living, context))
         there = users.Users(living, context, params["user"], params["password"])
         if not there.log_in():
             wanted.insert(0, own)

@@ -10,8 +10,12 @@ import typing as t
 import yaml
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret import tells_of_secret
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ProblemFacts, problem_lines
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.adopt import adopt, common, unplaced
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ProblemFacts, format_problem_lines
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.adopt import (
+    adopt,
+    find_common_variables,
+    find_unplaced_hosts,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import addresses, router
 
 DOCUMENTATION = r"""
@@ -64,7 +68,7 @@ def es_adopt(
 ) -> str:
     """Write the inventory."""
     running = {str(host): _to_plain(hostvars[host]["adopt_found"]["servers"]) for host in hosts}
-    resolved = addresses.find(unplaced(running), hostvars)
+    resolved = addresses.find(find_unplaced_hosts(running), hostvars)
     inventory, unknown = adopt(running, name, {host: own for host, own in resolved.items() if isinstance(own, str)})
     group = inventory["eventstore"]
     has_ca = any(server.get("authorities") for servers in running.values() for server in servers)
@@ -73,7 +77,7 @@ def es_adopt(
     )
     known = {**shared, **next(iter(group["hosts"].values()), {})}
     unknown = [line for line in dict.fromkeys(unknown) if line.partition(":")[0] not in known]
-    lines = [*(f"- {' '.join(line.split())}" for line in unknown), *problem_lines(differing)]
+    lines = [*(f"- {' '.join(line.split())}" for line in unknown), *format_problem_lines(differing)]
     comments = "".join(f"# {line}\n" for line in lines)
     text = yaml.safe_dump(inventory, sort_keys=False, allow_unicode=True, width=120)
     return f"# Made from the running cluster. Not known, to be checked by you:\n{comments}---\n{text}"
@@ -81,7 +85,7 @@ def es_adopt(
 
 def _add_kept_variables(group: t.Any, kept: t.Mapping[str, dict[str, t.Any]], *, has_ca: bool) -> dict[str, t.Any]:
     """Add the ``kept`` variables to each host, or to the group if all hosts share them; return the shared ones."""
-    shared = {key: value for key, value in common(kept.values()).items() if key != "ansible_host"}
+    shared = {key: value for key, value in find_common_variables(kept.values()).items() if key != "ansible_host"}
     for host, values in group["hosts"].items():
         values.update({key: value for key, value in kept[host].items() if key not in shared})
     if has_ca and not any(CERTIFICATES in variables for variables in kept.values()):

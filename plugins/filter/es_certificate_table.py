@@ -37,7 +37,9 @@ _value:
 
 
 def es_certificate_table(hosts: Hosts, hostvars: HostVars) -> list[str]:
-    return overview.certificate_table({str(host): hostvars[host]["certificates_result"] for host in hosts}, time.time())
+    return overview.format_certificate_table(
+        {str(host): hostvars[host]["certificates_result"] for host in hosts}, time.time()
+    )
 
 
 class FilterModule:

@@ -49,4 +49,4 @@ class FilterModule:
     """The collection's filter es_files."""
 
     def filters(self) -> dict[str, t.Callable[..., t.Any]]:
-        return {"es_files": services.files}
+        return {"es_files": services.build_config_entries}

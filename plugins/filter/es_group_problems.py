@@ -6,7 +6,7 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ProblemFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.group import group_problems
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.group import check_group
 
 Hosts = t.Sequence[str]
 
@@ -52,7 +52,7 @@ _value:
 def es_group_problems(
     groups: t.Mapping[str, Hosts], group: object, hosts: Hosts, only: bool = False
 ) -> list[ProblemFacts]:
-    return [problem.facts() for problem in group_problems(groups, str(group), hosts, only=only)]
+    return [problem.facts() for problem in check_group(groups, str(group), hosts, only=only)]
 
 
 class FilterModule:

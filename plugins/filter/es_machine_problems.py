@@ -7,10 +7,10 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.checks import all_machines
-from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import looks_of
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import collect_preflight_results
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ProblemFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_use, scaling
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.requested_version import refusal
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.requested_version import check_new_deployment
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports import recovery, summary
 
@@ -85,20 +85,20 @@ def es_machine_problems(
     new_cluster: object = "",
 ) -> list[ProblemFacts]:
     """Return the problems that forbid a change of the machines."""
-    looks = looks_of(hosts, hostvars)
-    refused = refusal(plan, gossip, looks, accepted)
+    looks = collect_preflight_results(hosts, hostvars)
+    refused = check_new_deployment(plan, gossip, looks, accepted)
     if refused:  # the other problems were found for another version
         return [refused.facts()]
-    found = all_machines.problems(
+    found = all_machines.check_all_machines(
         gossip, plan, looks, last_version=str(last_version), other_version=other_version, only_version=only_version
     )
-    nodes, is_new = identity.seen(looks), new_cluster == plan["cluster_name"]
+    nodes, is_new = identity.index_seen_nodes(looks), new_cluster == plan["cluster_name"]
     starts = any(not node["running"] for node in nodes.values()) and not is_new
-    more = [summary.two_databases(nodes, plan) if starts else None]
+    more = [summary.report_two_databases(nodes, plan) if starts else None]
     if not only_version:  # else nothing is written, and the playbook starts the nodes in its own order
-        more += [] if other_version else in_use.problems(plan, looks)
-        more += scaling.successors(plan, t.cast("t.Any", gossip), nodes)
-        more += [None if is_new else recovery.new_nodes(gossip, plan, looks)]
+        more += [] if other_version else in_use.check_cluster_wide_changes(plan, looks)
+        more += scaling.check_successors(plan, t.cast("t.Any", gossip), nodes)
+        more += [None if is_new else recovery.check_new_nodes(gossip, plan, looks)]
     return [*found, *(problem.facts() for problem in more if problem)]
 
 

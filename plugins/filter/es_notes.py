@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import looks_of
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import collect_preflight_results
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports import summary
 
 Hosts = t.Sequence[str]
@@ -35,10 +35,12 @@ _value:
 
 
 def es_notes(hosts: Hosts, hostvars: HostVars) -> list[str]:
-    looks = looks_of(hosts, hostvars)
+    looks = collect_preflight_results(hosts, hostvars)
     if not looks:
         looks = {host: hostvars[host].get("preflight_plan", {}).get("hosts", {}).get(host, {}) for host in hosts}
-    return summary.note_lines({host: [str(note) for note in look.get("notes", [])] for host, look in looks.items()})
+    return summary.format_machine_notes(
+        {host: [str(note) for note in look.get("notes", [])] for host, look in looks.items()}
+    )
 
 
 class FilterModule:

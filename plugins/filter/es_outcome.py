@@ -40,7 +40,7 @@ _value:
 
 
 def es_outcome(plan: Plan, done: object, hosts: Hosts, left: Hosts, check: bool = False) -> list[str]:
-    return summary.outcome(plan, str(done), hosts, left, check=check)
+    return summary.format_play_outcome(plan, str(done), hosts, left, check=check)
 
 
 class FilterModule:

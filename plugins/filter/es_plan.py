@@ -12,9 +12,9 @@ from ansible.utils.display import Display
 from jinja2 import Undefined
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import TopologyError
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.group import confirmation_warning
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.group import warn_of_default_name
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.requested_version import note
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.requested_version import note_assumed_version
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.variables import (
     ANSIBLE_VARIABLES,
@@ -22,7 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.variables 
     SECRETS,
 )
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import addresses
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.vaulted import decrypted, is_vaulted
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.vaulted import decrypt, is_vaulted
 
 # Before 2.19, a template with an undefined variable stays as it is. From 2.19 on, remaining braces are literal.
 UNDEFINED_STAY = tuple(int(part) for part in ANSIBLE_VERSION.split(".")[:2]) < (2, 19)
@@ -96,11 +96,11 @@ def es_plan(
         machines = {str(host): {**_read_variables(host, hostvars), **other} for host in hosts}
         unclear = addresses.complete(machines, hostvars)
         made = plan(machines, with_leaving=with_leaving)
-        made["problems"] = addresses.explained(made["problems"], unclear)
+        made["problems"] = addresses.explain_problems(made["problems"], unclear)
     except TopologyError as error:
         raise AnsibleFilterError(f"es_plan: {error}") from None
-    doubtful = "" if made["problems"] else note(made["version"], said=made["version_said"])
-    for warning in filter(None, (confirmation_warning(made["cluster_name"], hostvars[hosts[0]]), doubtful)):
+    doubtful = "" if made["problems"] else note_assumed_version(made["version"], said=made["version_said"])
+    for warning in filter(None, (warn_of_default_name(made["cluster_name"], hostvars[hosts[0]]), doubtful)):
         Display().warning(warning)
     return made
 
@@ -134,7 +134,7 @@ def _read_value(host: str, name: str, variables: t.Mapping[str, t.Any]) -> t.Any
 def _to_plain(value: t.Any) -> t.Any:
     """Return the value with all its templates resolved, and with plain strings for vaulted and !unsafe ones."""
     if is_vaulted(value):
-        return decrypted(value)
+        return decrypt(value)
     if isinstance(value, t.Mapping):
         return {str(key): _to_plain(item) for key, item in value.items()}
     if isinstance(value, (list, tuple)):

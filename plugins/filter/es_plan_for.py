@@ -45,7 +45,7 @@ _value:
 def es_plan_for(plan: Plan, playbook: str, hosts: t.Sequence[str]) -> Plan:
     """Return the plan, with a refusal as its only problem if the playbook does not run on one of the hosts."""
     machines = [host for host, machine in plan["hosts"].items() if host in hosts and machine["platform"] == "windows"]
-    refusal = support.refusal(playbook, machines)
+    refusal = support.check_playbook_support(playbook, machines)
     return {**plan, "problems": [refusal.facts()]} if refusal else plan
 
 

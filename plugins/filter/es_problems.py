@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ProblemFacts, problem_lines
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ProblemFacts, format_problem_lines
 
 DOCUMENTATION = r"""
 name: es_problems
@@ -41,7 +41,7 @@ def es_problems(problems: t.Sequence[ProblemFacts] | t.Mapping[str, t.Any]) -> s
     """Format problems as text, each once; or the messages of a failed task."""
     if isinstance(problems, t.Mapping):
         return "; ".join(str(result["msg"]) for result in problems.get("results", [problems]) if result.get("failed"))
-    return "\n".join(problem_lines(problems))
+    return "\n".join(format_problem_lines(problems))
 
 
 class FilterModule:

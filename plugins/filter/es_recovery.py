@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import looks_of
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import collect_preflight_results
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports import recovery
@@ -58,12 +58,12 @@ def es_recovery(
         for result in read:
             node, file = result["item"]
             checkpoints.setdefault(str(host), {}).setdefault(str(node), {})[str(file)] = str(result.get("content", ""))
-    looks = looks_of(results, hostvars) if hostvars else {}
+    looks = collect_preflight_results(results, hostvars) if hostvars else {}
     for host, look in looks.items():
         for seen in look["nodes"]:
             for name, content in seen.get("checkpoints", {}).items():
                 checkpoints.setdefault(host, {}).setdefault(str(seen["name"]), {})[str(name)] = str(content or "")
-    return recovery.recover(gossip, plan, checkpoints)
+    return recovery.plan_recovery(gossip, plan, checkpoints)
 
 
 class FilterModule:

@@ -6,7 +6,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import move_aside, progress
-from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import looks_of
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import collect_preflight_results
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 
@@ -62,7 +62,7 @@ def es_restore_step(
             "restored-before", f"restore_again is {again}, but the cluster is {name}", "Nothing was restored"
         )
     else:
-        nodes = identity.seen(looks_of(plan["hosts"], hostvars))
+        nodes = identity.index_seen_nodes(collect_preflight_results(plan["hosts"], hostvars))
         found = progress.decide(nodes, str(backup), move_aside.now(), again=bool(again), is_clone=clone)
     if isinstance(found, Problem):
         return {"history": "", "is_put": False, "problems": [found.facts()]}

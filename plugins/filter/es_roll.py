@@ -53,7 +53,7 @@ def es_roll(plan: Plan, hosts: Hosts, hostvars: HostVars, all: object = "") -> d
         }
         for host in hosts
     }
-    return turns.roll(plan, found, str(all))
+    return turns.plan_rolling_restart(plan, found, str(all))
 
 
 class FilterModule:

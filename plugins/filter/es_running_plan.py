@@ -6,7 +6,7 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.filter.es_plan import es_plan as planned
-from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import looks_of
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import collect_preflight_results
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import encryption
 
@@ -40,7 +40,7 @@ _value:
 
 def es_running_plan(plan: Plan, hostvars: HostVars) -> Plan:
     """Return the plan with the version and the TLS setting of the running nodes."""
-    runs = encryption.as_it_runs(plan, looks_of(plan["hosts"], hostvars))
+    runs = encryption.find_running_protocol(plan, collect_preflight_results(plan["hosts"], hostvars))
     return planned(list(plan["hosts"]), hostvars, runs.get("version", ""), runs.get("tls", "")) if runs else plan
 
 

@@ -38,4 +38,4 @@ class FilterModule:
     """The collection's filter es_services."""
 
     def filters(self) -> dict[str, t.Callable[..., t.Any]]:
-        return {"es_services": services.services}
+        return {"es_services": services.build_service_entries}

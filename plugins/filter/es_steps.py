@@ -7,7 +7,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.checks import all_machines
-from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import looks_of
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import collect_preflight_results
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import GossipFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import scaling
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
@@ -63,12 +63,14 @@ def es_steps(
     gossip: GossipFacts, plan: Plan, hosts: Hosts, hostvars: HostVars, *, lost: str = "", stop_cluster: str = ""
 ) -> dict[str, t.Any]:
     """Plan the next step of a cluster that grows or shrinks."""
-    looks = looks_of(hosts, hostvars)
-    nodes = identity.seen(looks)
-    problems = [problem.facts() for problem in scaling.problems(plan, gossip, nodes, lost=lost, confirmed=stop_cluster)]
+    looks = collect_preflight_results(hosts, hostvars)
+    nodes = identity.index_seen_nodes(looks)
+    problems = [
+        problem.facts() for problem in scaling.check_scaling(plan, gossip, nodes, lost=lost, confirmed=stop_cluster)
+    ]
     staying = {host: look for host, look in looks.items() if not plan["hosts"][host]["leaving"]}
-    problems += all_machines.problems(gossip, plan, staying, sizes_change=True)
-    return {"problems": problems, "way": [], **({} if problems else scaling.next_step(plan, gossip, nodes))}
+    problems += all_machines.check_all_machines(gossip, plan, staying, sizes_change=True)
+    return {"problems": problems, "way": [], **({} if problems else scaling.plan_next_step(plan, gossip, nodes))}
 
 
 class FilterModule:

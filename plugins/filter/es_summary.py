@@ -63,7 +63,7 @@ def es_summary(
     not_met: object = "",
     version: bool = False,
 ) -> summary.Summary:
-    return summary.summary(
+    return summary.summarise_play(
         gossip, plan, hosts, left, hostvars, done=str(done), check=check, not_met=str(not_met), version=version
     )
 

@@ -35,7 +35,7 @@ _value:
 
 
 def es_table(gossip: ClusterFacts, plan: Plan) -> list[str]:
-    return [line.text for line in overview.table(gossip, plan)]
+    return [line.text for line in overview.format_cluster_table(gossip, plan)]
 
 
 class FilterModule:

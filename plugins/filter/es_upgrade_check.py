@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import looks_of
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import collect_preflight_results
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import refusals
@@ -70,7 +70,7 @@ def es_upgrade_check(
     gossip: ClusterFacts, plan: Plan, hosts: Hosts, hostvars: HostVars, **asked: t.Any
 ) -> dict[str, t.Any]:
     """Tell whether the next hop may begin."""
-    return refusals.check(gossip, plan, looks_of(hosts, hostvars), refusals.Asked(**asked))
+    return refusals.check(gossip, plan, collect_preflight_results(hosts, hostvars), refusals.Asked(**asked))
 
 
 class FilterModule:

@@ -7,7 +7,7 @@ import textwrap
 import typing as t
 from datetime import datetime, timezone
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import problem_lines
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import format_problem_lines
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import report, support
@@ -78,13 +78,13 @@ def es_upgrade_plan(
     start: object = "",
     shortest: bool = False,
 ) -> dict[str, t.Any]:
-    found = report.upgrade(gossip, plan, str(target), stopped=stopped, start=str(start), shortest=shortest)
+    found = report.plan_upgrade_route(gossip, plan, str(target), stopped=stopped, start=str(start), shortest=shortest)
     if not found["lines"]:
         return found
     versions = [*(member["es_version"] for member in gossip["members"]), *(hop["to"] for hop in found["hops"])]
     told = [note for hop in found["hops"] for note in hop["notes"]]  # among them the defects of what is to come
-    advice = support.problems(versions, datetime.now(timezone.utc).date())
-    new = problem_lines([problem.facts() for problem in advice if f"{problem.text}. {problem.hint}" not in told])
+    advice = support.check_vendor_support(versions, datetime.now(timezone.utc).date())
+    new = format_problem_lines([problem.facts() for problem in advice if f"{problem.text}. {problem.hint}" not in told])
     # As the lines above them, which fit next to what Ansible puts before them.
     return {
         **found,

@@ -48,7 +48,7 @@ def es_upgrade_stand(*arguments: t.Any, **named: t.Any) -> dict[str, t.Any]:
         version="4.0.0",
         collection_name="eventstore.cluster",
     )
-    return status.status(*arguments, **named)
+    return status.report_upgrade_status(*arguments, **named)
 
 
 class FilterModule:

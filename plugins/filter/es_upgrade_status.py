@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import looks_of
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import collect_preflight_results
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import status
@@ -56,7 +56,7 @@ def es_upgrade_status(
     gossip: ClusterFacts, plan: Plan, hop: t.Mapping[str, t.Any], hosts: Hosts, hostvars: HostVars
 ) -> dict[str, t.Any]:
     failures = {host: hostvars[host]["upgrade_failure"] for host in hosts if "upgrade_failure" in hostvars[host]}
-    return status.status(gossip, plan, hop, looks_of(hosts, hostvars), failures)
+    return status.report_upgrade_status(gossip, plan, hop, collect_preflight_results(hosts, hostvars), failures)
 
 
 class FilterModule:

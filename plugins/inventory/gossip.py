@@ -115,7 +115,11 @@ from ansible.plugins.inventory import BaseInventoryPlugin, Cacheable, Constructa
 from ansible.vars.plugins import get_vars_from_inventory_sources
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.machines import Machine, gather, machines
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.machines import (
+    Machine,
+    gather,
+    group_by_machine,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import GossipFacts
 
 SUFFIXES = tuple(f"{stem}.{end}" for stem in ("gossip", "eventstore") for end in ("yml", "yaml"))
@@ -142,7 +146,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         group = inventory.add_group(self._sanitize_group_name(self.get_option("group")))
         inventory.set_variable(group, "es_gossip", gossip)
         names = self._map_known_hosts()
-        for machine in machines(gossip):
+        for machine in group_by_machine(gossip):
             self._add(machine, group, names.get(machine.host))
 
     def _warn_of_unknown_options(self, given: t.Iterable[str], path: str) -> None:

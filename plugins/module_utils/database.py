@@ -116,7 +116,7 @@ def find(directory: str) -> Data | None:
             _read_position(directory, EPOCH, otherwise=-1),
             head[: identity.HEADER_BYTES],
             # A node that has lost the first election is told to truncate all, and then has no database of its own.
-            identity.of_chunk(head, find_log_end(writer, truncate)),
+            identity.read_database_id(head, find_log_end(writer, truncate)),
             truncate,
         )
     except (FileNotFoundError, NotADirectoryError):

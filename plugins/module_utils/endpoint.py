@@ -57,7 +57,7 @@ def is_ip(host: str) -> bool:
     return True
 
 
-def by_number(host: str) -> tuple[int, int, str]:
+def rank_address(host: str) -> tuple[int, int, str]:
     """Return a sort key that orders addresses as numbers, and puts names last."""
     if not is_ip(host):
         return 7, 0, host
@@ -76,4 +76,4 @@ def is_name(host: str) -> bool:
     return bool(labels) and all(map(_LABEL.match, labels)) and not labels[-1].isdigit()
 
 
-__all__ = ["Endpoint", "by_number", "is_any", "is_ip", "is_name"]
+__all__ = ["Endpoint", "is_any", "is_ip", "is_name", "rank_address"]

@@ -38,26 +38,26 @@ class Problem:
         return {"code": self.code, "text": self.text, "hint": self.hint, "where": self.where}
 
 
-def sentence(text: str) -> str:
+def end_sentence(text: str) -> str:
     """Add a full stop, unless the text is empty or already ends with one or with a question mark."""
     return text if not text or text.endswith((".", "?")) else f"{text}."
 
 
-def problem_places(problems: t.Iterable[ProblemFacts]) -> dict[tuple[str, str, str], list[str]]:
+def group_problem_places(problems: t.Iterable[ProblemFacts]) -> dict[tuple[str, str, str], list[str]]:
     """Map each distinct problem, as its code and two sentences, to all places that have it."""
     places: dict[tuple[str, str, str], list[str]] = {}
     for problem in problems:
-        where = places.setdefault((problem["code"], sentence(problem["text"]), sentence(problem["hint"])), [])
+        where = places.setdefault((problem["code"], end_sentence(problem["text"]), end_sentence(problem["hint"])), [])
         if problem.get("where") and problem["where"] not in where:
             where.append(problem["where"])
     return places
 
 
-def problem_lines(problems: t.Iterable[ProblemFacts]) -> list[str]:
+def format_problem_lines(problems: t.Iterable[ProblemFacts]) -> list[str]:
     """Format one line for each problem: its code, where, what is wrong, what to do."""
     return [
         f"- {code}: {', '.join(where)}{': ' if where else ''}{text} {hint}".rstrip()
-        for (code, text, hint), where in problem_places(problems).items()
+        for (code, text, hint), where in group_problem_places(problems).items()
     ]
 
 
@@ -85,7 +85,7 @@ class EventStoreError(Exception):
 
     def __str__(self) -> str:
         text = f"{self.where}: {self.problem}" if self.where else self.problem
-        text = f"{sentence(text)} {self.hint}" if self.hint else text
+        text = f"{end_sentence(text)} {self.hint}" if self.hint else text
         return f"{text} [{', '.join(self.codes)}]" if self.codes else text
 
 
@@ -138,7 +138,7 @@ __all__ = [
     "TopologyError",
     "UpgradeError",
     "WatchdogError",
-    "problem_lines",
-    "problem_places",
-    "sentence",
+    "end_sentence",
+    "format_problem_lines",
+    "group_problem_places",
 ]

@@ -22,7 +22,7 @@ HEAD_BYTES = 1024  # of the first chunk, enough for the header and the record
 _RECORD = struct.Struct("<iBBqqBBqi")
 
 
-def of_chunk(head: bytes, log_end: int) -> str:
+def read_database_id(head: bytes, log_end: int) -> str:
     """Read the database's id from its first chunk; empty if that is encrypted, damaged or has only the first epoch.
 
     A leader that is replaced at once has written only that epoch, and from 20.6 on an event that repeats it.
@@ -46,7 +46,7 @@ def describe(node: t.Mapping[str, t.Any]) -> str | bool | None:
     return t.cast("str | bool | None", node.get("database") or node.get("has_data"))
 
 
-def history_in(description: str) -> str:
+def extract_history(description: str) -> str:
     """Take the history from what ``describe`` gives."""
     return description.partition("/")[2] or ANY_HISTORY
 
@@ -54,11 +54,11 @@ def history_in(description: str) -> str:
 def are_different(one: str, other: str) -> bool:
     """Tell whether two nodes, as ``describe`` gives them, are known to have another origin or another history."""
     origins = {description.partition("/")[0] for description in (one, other)} - {""}
-    histories = {history_in(one), history_in(other)} - {ANY_HISTORY}
+    histories = {extract_history(one), extract_history(other)} - {ANY_HISTORY}
     return len(origins) > 1 or len(histories) > 1
 
 
-def seen(looks: t.Mapping[str, t.Mapping[str, t.Any]]) -> dict[str, t.Any]:
+def index_seen_nodes(looks: t.Mapping[str, t.Mapping[str, t.Any]]) -> dict[str, t.Any]:
     """Map each node's name to what es_preflight has seen of it. ``looks``: machine -> the result of es_preflight."""
     return {f"{host}/{node['name']}": node for host, look in looks.items() for node in look.get("nodes", ())}
 
@@ -71,7 +71,7 @@ __all__ = [
     "TWO",
     "are_different",
     "describe",
-    "history_in",
-    "of_chunk",
-    "seen",
+    "extract_history",
+    "index_seen_nodes",
+    "read_database_id",
 ]

@@ -13,28 +13,30 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import C
 Spec = t.Mapping[str, t.Mapping[str, t.Any]]
 
 
-def nearest(key: str, known: t.Iterable[str]) -> str:
+def find_nearest_key(key: str, known: t.Iterable[str]) -> str:
     """Find the known key that is most like this one, whatever its case and punctuation; "" if none is near."""
     by_letters = {_normalize(name): name for name in known}
     close = difflib.get_close_matches(_normalize(key), by_letters, n=1, cutoff=0.6)
     return by_letters[close[0]] if close else ""
 
 
-def unknown(given: object, spec: Spec, place: str, meant: t.Mapping[str, str] | None = None) -> t.Iterator[str]:
+def describe_unknown_keys(
+    given: object, spec: Spec, place: str, meant: t.Mapping[str, str] | None = None
+) -> t.Iterator[str]:
     """Yield one sentence for each unknown key of a dictionary or a list of dictionaries, at any depth.
 
     ``meant``: other programs' names for keys, which are too far from the right ones to be guessed.
     """
     if isinstance(given, (list, tuple)):
         for index, item in enumerate(given):
-            yield from unknown(item, spec, f"{place}[{index}]", meant)
+            yield from describe_unknown_keys(item, spec, f"{place}[{index}]", meant)
     if not isinstance(given, t.Mapping):
         return
     for key, value in given.items():
         if key not in spec:
             yield _describe_unknown(str(key), spec, place, meant or {})
         elif "options" in spec[key]:
-            yield from unknown(value, spec[key]["options"], f"{place}.{key}", meant)
+            yield from describe_unknown_keys(value, spec[key]["options"], f"{place}.{key}", meant)
 
 
 def require_known(sentences: t.Iterable[str]) -> None:
@@ -48,7 +50,7 @@ def _describe_unknown(key: str, spec: Spec, place: str, meant: t.Mapping[str, st
     # In {password:abc} and {password: ab,c}, YAML reads the password or a part of it as a key.
     has_secret = any(option.get("no_log") for option in spec.values())
     word = re.split("[:=]", key)[0] if has_secret else key
-    right = meant[key] if meant.get(key) in spec else nearest(word, spec)
+    right = meant[key] if meant.get(key) in spec else find_nearest_key(word, spec)
     if right:
         return f"{place} has the unknown key {word if word == key else word + '...'}: write {right}"
     return f"{place} has {'an unknown key' if has_secret else 'the unknown key ' + key}: there are {', '.join(spec)}"
@@ -58,4 +60,4 @@ def _normalize(key: str) -> str:
     return re.sub("[^a-z0-9]", "", key.lower())
 
 
-__all__ = ["nearest", "require_known", "unknown"]
+__all__ = ["describe_unknown_keys", "find_nearest_key", "require_known"]

@@ -17,7 +17,7 @@ def join(directory: str, name: str) -> str:
     return directory.rstrip("/\\") + separator + name
 
 
-def path_problem(path: str, *, windows: bool) -> str:
+def explain_bad_path(path: str, *, windows: bool) -> str:
     """Say what keeps a path from being a usable absolute path; "" if nothing does."""
     if not path:
         return "is empty"
@@ -55,7 +55,7 @@ def _check_windows_path(path: str) -> str:
     return ""
 
 
-def same_path(path: str, *, windows: bool) -> str:
+def normalize_path(path: str, *, windows: bool) -> str:
     """Normalize a path, so that all its spellings compare equal."""
     parts = [part for part in re.split(r"[\\/]" if windows else "/", path) if part not in ("", ".")]
     return "/".join(parts).lower() if windows else "/".join(parts)
@@ -66,4 +66,4 @@ def is_within(path: str, directory: str) -> bool:
     return f"{path}/".startswith(f"{directory}/")
 
 
-__all__ = ["is_within", "join", "path_problem", "same_path"]
+__all__ = ["explain_bad_path", "is_within", "join", "normalize_path"]

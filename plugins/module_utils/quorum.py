@@ -16,19 +16,19 @@ def quorum(cluster_size: int) -> int:
     return cluster_size // 2 + 1
 
 
-def common_nodes(cluster_sizes: t.Iterable[int]) -> int:
+def count_common_nodes(cluster_sizes: t.Iterable[int]) -> int:
     """Return how many nodes any two groups that can each elect a leader must share; below 1 they may share none."""
     majorities = sorted(map(quorum, cluster_sizes))
     return sum(majorities[:2]) - len(majorities) if len(majorities) > 1 else 1
 
 
-def two_masters_possible(cluster_sizes: t.Iterable[int]) -> bool:
+def allows_split_brain(cluster_sizes: t.Iterable[int]) -> bool:
     """Tell whether a network partition can cause a split brain among nodes with these ClusterSizes.
 
     It cannot while the two smallest majorities add up to more nodes than there are: then two groups that elect a
     leader have a node in common. Every node counts that runs or may return.
     """
-    return common_nodes(cluster_sizes) < 1
+    return count_common_nodes(cluster_sizes) < 1
 
 
-__all__ = ["common_nodes", "quorum", "two_masters_possible"]
+__all__ = ["allows_split_brain", "count_common_nodes", "quorum"]

@@ -11,14 +11,14 @@ Name = t.TypeVar("Name")
 MAX_NAMES = 10
 
 
-def joined(names: t.Iterable[str]) -> str:
+def join_names(names: t.Iterable[str]) -> str:
     """Join the first ``MAX_NAMES`` names with commas, and say how many more there are."""
     listed = list(names)
     more = f" and {len(listed) - MAX_NAMES} more" if len(listed) > MAX_NAMES else ""
     return ", ".join(listed[:MAX_NAMES]) + more
 
 
-def grouped(pairs: t.Iterable[tuple[T, Name]]) -> dict[T, list[Name]]:
+def group_by_statement(pairs: t.Iterable[tuple[T, Name]]) -> dict[T, list[Name]]:
     """Group pairs of a statement and a name into a mapping from each statement to its names."""
     names: dict[T, list[Name]] = {}
     for statement, name in pairs:
@@ -26,4 +26,4 @@ def grouped(pairs: t.Iterable[tuple[T, Name]]) -> dict[T, list[Name]]:
     return names
 
 
-__all__ = ["MAX_NAMES", "grouped", "joined"]
+__all__ = ["MAX_NAMES", "group_by_statement", "join_names"]

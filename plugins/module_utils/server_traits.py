@@ -214,13 +214,13 @@ def has(version: str, since: str, *, after: str = "", until: str = "", earlier: 
     return not until or asked[:2] <= parse(until)[:2]
 
 
-def lost_on_return(start: str, end: str) -> str:
+def describe_rollback_loss(start: str, end: str) -> str:
     """Say what a rollback from ``end`` to ``start`` loses once a node of ``start`` leads again; empty if nothing."""
     finds_checkpoints = has(start, "24.10.0", earlier=("23.10.8",)) or not has(end, "24.10.0")
     return "" if finds_checkpoints else "persistent subscriptions would begin at event 0 again"
 
 
-def newest(family: str) -> str:
+def find_newest_sample(family: str) -> str:
     """Return the newest version of the family whose options are known."""
     return [version for version in SAMPLES if traits(version).family == family][-1]
 
@@ -240,11 +240,11 @@ __all__ = [
     "SAMPLES",
     "SECTIONS",
     "Traits",
+    "describe_rollback_loss",
+    "find_newest_sample",
     "has",
     "is_known",
     "is_supported",
-    "lost_on_return",
-    "newest",
     "parse",
     "traits",
 ]

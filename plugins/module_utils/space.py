@@ -13,7 +13,7 @@ CHUNK_BYTES = 256 * MIB
 FULL, NEARLY_FULL = "disk-full", "disk-nearly-full"
 
 
-def problem(free: int, place: str, nodes: int = 1) -> Problem | None:
+def check_free_space(free: int, place: str, nodes: int = 1) -> Problem | None:
     """Report a disk with too few free bytes for ``nodes`` growing databases; None if two chunks of each fit."""
     chunks = free // (nodes * CHUNK_BYTES)
     if chunks >= 2:
@@ -30,7 +30,7 @@ def problem(free: int, place: str, nodes: int = 1) -> Problem | None:
     )
 
 
-def free_in(stats: t.Any) -> int | None:
+def read_free_bytes(stats: t.Any) -> int | None:
     """Read the free bytes of the data disk from a node's answer to ``GET /stats``; None if it has none."""
     system = stats.get("sys") if isinstance(stats, dict) else None
     return _find_free_bytes(system.get("drive") if isinstance(system, dict) else None)
@@ -46,4 +46,4 @@ def _find_free_bytes(drive: t.Any) -> int | None:
     return next((inner for inner in map(_find_free_bytes, drive.values()) if inner is not None), None)
 
 
-__all__ = ["CHUNK_BYTES", "FULL", "MIB", "NEARLY_FULL", "free_in", "problem"]
+__all__ = ["CHUNK_BYTES", "FULL", "MIB", "NEARLY_FULL", "check_free_space", "read_free_bytes"]

@@ -15,12 +15,12 @@ WIDTH = 100  # of a terminal; operators' windows are rarely narrower
 _NARROWEST = len("<machine>")
 
 
-def columns(lines: t.Sequence[Cells], width: int = 0) -> list[str]:
+def align_columns(lines: t.Sequence[Cells], width: int = 0) -> list[str]:
     """Align the cells in columns; with ``width`` the first column is shortened so that the lines fit."""
     widths = [max(map(len, column)) for column in zip(*lines)]
     rest = sum(widths[1:]) + 2 * (len(widths) - 1)
     names = [line[0] for line in lines]
-    firsts = shortened(without_domain(names), max(_NARROWEST, width - rest)) if width else names
+    firsts = shorten_names(strip_common_domain(names), max(_NARROWEST, width - rest)) if width else names
     widths[0] = max(map(len, firsts))
     return [
         "  ".join(cell.ljust(size) for cell, size in zip((first, *line[1:]), widths)).rstrip()
@@ -28,7 +28,7 @@ def columns(lines: t.Sequence[Cells], width: int = 0) -> list[str]:
     ]
 
 
-def without_domain(cells: t.Sequence[str]) -> list[str]:
+def strip_common_domain(cells: t.Sequence[str]) -> list[str]:
     """Remove the domain that all qualified names share from cells of the form ``machine`` or ``machine/node``."""
     hosts = {cell: cell.partition("/")[0] for cell in cells}
     dotted = {host for host in hosts.values() if "." in host and is_name(host)}
@@ -39,7 +39,7 @@ def without_domain(cells: t.Sequence[str]) -> list[str]:
     return short if len(set(short)) == len(hosts) else list(cells)
 
 
-def shortened(names: t.Sequence[str], width: int) -> list[str]:
+def shorten_names(names: t.Sequence[str], width: int) -> list[str]:
     """Shorten names in the middle to ``width`` so that they stay distinct; leave them whole if that is impossible."""
     keep = width - 3
     different = len(set(names))
@@ -50,4 +50,4 @@ def shortened(names: t.Sequence[str], width: int) -> list[str]:
     return list(names)
 
 
-__all__ = ["WIDTH", "Cells", "columns", "shortened", "without_domain"]
+__all__ = ["WIDTH", "Cells", "align_columns", "shorten_names", "strip_common_domain"]

@@ -48,7 +48,7 @@ def parse_number(text: str, low: int, high: int, *, base: int = 10) -> int:
     return int(text, base)
 
 
-def printable(text: str, limit: int = 200) -> str:
+def make_printable(text: str, limit: int = 200) -> str:
     """Make foreign text safe for a log, a table or a message: no line break, no escape, at most ``limit`` long."""
     shown = "".join(char if char.isprintable() else "?" for char in text[:limit])
     return shown if len(text) <= limit else f"{shown}..."
@@ -76,4 +76,4 @@ def _refuse(name: str) -> t.NoReturn:
     raise FormatError(f"{name} is not JSON")
 
 
-__all__ = ["parse_json", "parse_number", "printable"]
+__all__ = ["make_printable", "parse_json", "parse_number"]

@@ -45,7 +45,7 @@ class Version(t.NamedTuple):
         return f"{release}-hotfix{self.hotfix}" if self.hotfix else release
 
 
-def release(text: str) -> Version | None:
+def parse_release(text: str) -> Version | None:
     """Parse a release number; return None if the string is not one."""
     with contextlib.suppress(UpgradeError):
         return Version.parse(text)
@@ -54,13 +54,13 @@ def release(text: str) -> Version | None:
 
 def is_newer(one: str, other: str) -> bool:
     """Tell whether a release came after another; no, if either text names none."""
-    first, second = release(one), release(other)
+    first, second = parse_release(one), parse_release(other)
     return first is not None and second is not None and first > second
 
 
 def is_release(said: str, version: str) -> bool:
     """Tell whether the version that a server reports is this release; 4.1.1-hotfix1 reports 4.1.1.0, too."""
-    found, wanted = release(said), release(version)
+    found, wanted = parse_release(said), parse_release(version)
     return found is not None and wanted is not None and found[:3] == wanted[:3]
 
 
@@ -85,4 +85,4 @@ def series(name: str) -> Span:
     return Span(Version(major, minor, 0), Version(major, minor + 1, 0))
 
 
-__all__ = ["OTHER_VERSION", "Span", "Version", "is_newer", "is_release", "release", "series", "span"]
+__all__ = ["OTHER_VERSION", "Span", "Version", "is_newer", "is_release", "parse_release", "series", "span"]

@@ -92,7 +92,7 @@ def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     found: dict[str, t.Any] = {"changed": False, "backups": [], "last": {}, "jobs": {}}
     if data:
         found["last"] = results.read_last(data)
-        for job, result in results.results(data).items():
+        for job, result in results.read_results(data).items():
             found["jobs"][job] = {"code": result["code"], "text": str(result.get("text", ""))}
     if not params["brief"]:
         backups = store.Store(params["path"], params["cluster"])

@@ -101,7 +101,7 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     db = params["options"].get("Db")
     has_data = bool(db) and os.path.isdir(db)
     try:
-        unread = verify.prove(backup, software, params["timeout"])
+        unread = verify.verify_backup(backup, software, params["timeout"])
     except ServiceError:
         if has_data and backups.noted(backup.name, store.FAILED):
             store.note(db, results.FAILED_PROOF, f"{backup.name}\n", time.time())

@@ -175,7 +175,7 @@ def run(module: AnsibleModule) -> dict[str, t.Any]:
     there = installed.read(directory)
     if params["state"] == "present":
         return _replace(module, directory, there)
-    present, fault = Certificates.of(there), installed.fault(directory, params["key_password"])
+    present, fault = Certificates.of(there), installed.find_installed_fault(directory, params["key_password"])
     return {
         "changed": False,
         "certificate": _describe(present),
@@ -189,8 +189,8 @@ def run(module: AnsibleModule) -> dict[str, t.Any]:
 def _replace(module: AnsibleModule, directory: str, there: dict[str, str]) -> dict[str, t.Any]:
     params, present = module.params, Certificates.of(there)
     given = Certificates(params["authorities"], params["certificate"] or present.bundle)
-    is_usable = not installed.fault(directory, params["key_password"])
-    wanted = sets.following(present if is_usable else None, given, params["part"])
+    is_usable = not installed.find_installed_fault(directory, params["key_password"])
+    wanted = sets.compute_next_set(present if is_usable else None, given, params["part"])
     is_kept = is_usable and wanted.leaf == present.leaf
     key = (None if is_kept else params["key"]) or there.get(sets.KEY, "")
     if not key:
@@ -215,9 +215,11 @@ def _install(module: AnsibleModule, directory: str, files: dict[str, str], *, is
     if module.check_mode:
         parent = module.tmpdir
     else:
-        installed.refuse(directory)
-    with installed.staged(parent, name, files, (-1, -1) if module.check_mode else _find_owner(module)) as fresh:
-        fault = installed.fault(fresh, module.params["key_password"]).replace(fresh, directory)
+        installed.require_replaceable(directory)
+    with installed.stage_certificates(
+        parent, name, files, (-1, -1) if module.check_mode else _find_owner(module)
+    ) as fresh:
+        fault = installed.find_installed_fault(fresh, module.params["key_password"]).replace(fresh, directory)
         if fault:
             raise ConfigError(
                 f"its node would not start: {fault}",
@@ -234,7 +236,7 @@ def _install(module: AnsibleModule, directory: str, files: dict[str, str], *, is
 
 def _try_on_peers(module: AnsibleModule, directory: str) -> dict[str, str]:
     params = module.params
-    return trial.refusals(directory, module.tmpdir, params["peers"], params["key_password"])
+    return trial.find_peer_refusals(directory, module.tmpdir, params["peers"], params["key_password"])
 
 
 def _refuse_worse(before: dict[str, str], after: dict[str, str]) -> None:
@@ -249,7 +251,7 @@ def _refuse_worse(before: dict[str, str], after: dict[str, str]) -> None:
 
 
 def _find_owner(module: AnsibleModule) -> tuple[int, int]:
-    return accounts.numbers(module.params["owner"], module.params["group"], check_mode=module.check_mode)
+    return accounts.resolve_ids(module.params["owner"], module.params["group"], check_mode=module.check_mode)
 
 
 def _describe(certificates: Certificates) -> CertificateFacts | None:

@@ -120,7 +120,7 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     """Make a copy of the backup with the users of the new cluster, and return the result of the module."""
     access = read_access(params)
     backups = store.Store(params["path"], params["source"])
-    backup = choice.found(backups, params["backup"])
+    backup = choice.require_backup(backups, params["backup"])
     require_readable(backup, params["version"])
     if check:
         return {"changed": True}
@@ -150,7 +150,7 @@ def read_access(params: t.Mapping[str, t.Any]) -> clone.Access | None:
         admin=wanted[0],
         password=params["backup_password"] or params["password"],
         users=wanted[1:],
-        tls=tls.trusting_text(given["tls"]["ca"]) if given["tls"] else None,
+        tls=tls.build_context_from_pem(given["tls"]["ca"]) if given["tls"] else None,
         server_name=node.server_name or node.address.host,
     )
 

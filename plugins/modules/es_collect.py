@@ -103,19 +103,19 @@ def gather(params: t.Mapping[str, t.Any]) -> bytes:
     """Return a compressed tar file. ``wanted``: logs, files, services, data, and the two ends of the time span."""
     wanted, budget = params["wanted"], params["limit"] * 2**20
     span = collect.Span(float(wanted["since"]), float(wanted["until"]))
-    sources = [collect.logs(wanted["logs"], span, budget)]
+    sources = [collect.collect_logs(wanted["logs"], span, budget)]
     if params["all"]:
         sources += [
-            collect.configuration(wanted["files"]),
-            collect.machine([*wanted["data"], *wanted["logs"]], wanted["files"]),
-            collect.journal(wanted["services"], span, budget),
+            collect.collect_configuration(wanted["files"]),
+            collect.collect_machine([*wanted["data"], *wanted["logs"]], wanted["files"]),
+            collect.collect_journal(wanted["services"], span, budget),
         ]
     hidden = collect.secrets(wanted["files"])
     target = io.BytesIO()
     with gzip.open(target, "wb") as packed, tarfile.open(fileobj=packed, mode="w") as archive:
         for source in sources:
             for name, text in source:
-                data = collect.without(text, hidden)
+                data = collect.mask_values(text, hidden)
                 member = tarfile.TarInfo(name.lstrip("/"))
                 member.size = len(data)
                 archive.addfile(member, io.BytesIO(data))

@@ -315,17 +315,17 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import q
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.facts import (
     ARGUMENT_SPEC,
     ConditionNotMet,
+    build_not_met_result,
     gather,
-    not_met,
 )
 
 
 def main() -> None:
     module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True, **query.RULES)
     try:
-        module.exit_json(changed=False, ansible_facts={"es_gossip": gather(query.in_parts(module.params))})
+        module.exit_json(changed=False, ansible_facts={"es_gossip": gather(query.expand_cluster_option(module.params))})
     except ConditionNotMet as error:
-        result = not_met(error, module.params["fail"])
+        result = build_not_met_result(error, module.params["fail"])
         if result.pop("failed", False):
             module.fail_json(**result)
         module.exit_json(**result)

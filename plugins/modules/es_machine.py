@@ -103,7 +103,7 @@ def run(module: DiscreetModule) -> dict[str, t.Any]:
                 return {"changed": False, "needs": results[-1]["needs"]}
             if not module._diff:
                 results[-1].pop("diff", None)
-    shown = {"module_args": secret.shown(part.params)}
+    shown = {"module_args": secret.mask_task_arguments(part.params)}
     return {"changed": any(result["changed"] for result in results), "results": results, "invocation": shown}
 
 

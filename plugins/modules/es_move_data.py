@@ -85,7 +85,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
 
 def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     """Copy the data to the planned directories, and return the result of the module."""
-    movers = [mover for node in params["nodes"] if (mover := moving.of(node)) and mover.rooms]
+    movers = [mover for node in params["nodes"] if (mover := moving.plan_move(node)) and mover.rooms]
     if movers:
         moving.require_same(params["files"], params["version"])
     size = sum(mover.look() for mover in movers)
@@ -110,7 +110,7 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
 def _list_paths_in_use(nodes: t.Sequence[t.Any]) -> list[str]:
     """Return the paths that the nodes need after the move, which the operator must not be advised to remove."""
     paths: list[str] = []
-    for place in map(planned.place, nodes):
+    for place in map(planned.locate_data, nodes):
         paths += [place.db, place.index]
     for node in nodes:
         paths += [node["config"], *node.get("directories", ())]

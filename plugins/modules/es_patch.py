@@ -105,8 +105,8 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
 def run(module: AnsibleModule) -> dict[str, t.Any]:
     """Install the updates, and report why the machine must reboot."""
     ask = module.run_command
-    held, files = vendor.database_packages(ask), patches.unprotected(module.params["services"])
-    found = patches.look(ask) if module.params["update"] else patches.Updates([])
+    held, files = vendor.list_database_packages(ask), patches.find_unprotected(module.params["services"])
+    found = patches.find_updates(ask) if module.params["update"] else patches.Updates([])
     updates = [update for update in found.pending if update.split()[0] not in held]
     if not module.check_mode:
         patches.hold(held, ask)
@@ -114,7 +114,7 @@ def run(module: AnsibleModule) -> dict[str, t.Any]:
             atomic.write(path, text.encode(), mode=0o644)
         if updates:
             patches.install(ask)
-    reasons, not_booted = reboots.reasons(ask), reboots.not_booted()
+    reasons, not_booted = reboots.find_reboot_reasons(ask), reboots.find_skipped_kernel()
     if module.params["verify"]:
         _refuse_unfinished(reasons, not_booted)
     lines = [
@@ -127,8 +127,8 @@ def run(module: AnsibleModule) -> dict[str, t.Any]:
         "updates": updates,
         "held": held,
         "kept_back": found.kept_back,
-        "pinned_release": patches.pinned_release() if module.params["update"] else "",
-        "unattended_reboot": reboots.unattended(ask),
+        "pinned_release": patches.explain_pinned_release() if module.params["update"] else "",
+        "unattended_reboot": reboots.read_unattended_reboot(ask),
         "reboot": reasons,
         "not_booted": not_booted,
         **({"diff": {"before": "", "after": "".join(f"{line}\n" for line in lines)}} if module._diff else {}),

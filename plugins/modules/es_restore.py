@@ -143,7 +143,7 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     if config:
         data.require_own(config, db, index, refused="Nothing was restored")
     backups = store.Store(params["path"], params["cluster"]["name"])
-    backup = choice.found(backups, params["backup"])
+    backup = choice.require_backup(backups, params["backup"])
     require_readable(backup, params["version"])
     restorer = restoring.Restorer(db, index, backup)
     result: dict[str, t.Any] = {"position": backup.position, "size": backup.size}
@@ -160,7 +160,7 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     if check:
         copying.require_whole(backup)
         return {**result, "changed": True}
-    with copying.locked(Path(db), "another restore of this node is in progress"):
+    with copying.lock_directory(Path(db), "another restore of this node is in progress"):
         if is_copied:
             restorer.copy()
             return {**result, "changed": True}
@@ -192,7 +192,7 @@ def put(restorer: restoring.Restorer, params: t.Mapping[str, t.Any]) -> str:
 
 def require_stopped(params: t.Mapping[str, t.Any], backup: store.Backup) -> None:
     """Raise ServiceError if a running server would use or replace the data."""
-    pids = procfs.writers(params["data"], procfs.all_pids())
+    pids = procfs.find_writers(params["data"], procfs.all_pids())
     if pids:
         raise ServiceError(
             f"nothing was restored: process {', '.join(map(str, pids))} has the database in {params['data']} open",
@@ -200,10 +200,10 @@ def require_stopped(params: t.Mapping[str, t.Any], backup: store.Backup) -> None
             hint="Stop it with playbook eventstore.cluster.stop",
         )
     given = params["cluster"]
-    targets, sweeper = query.read_endpoints(given["endpoints"], names=True), query.sweeper(given["tls"])
+    targets, sweeper = query.read_endpoints(given["endpoints"], names=True), query.build_sweeper(given["tls"])
     host = next((target.host for target in targets if target.name == params["name"]), "")
     size = given["cluster_size"]
-    cluster = election.awaited(lambda: view.ClusterView(query.ask(targets, SWEEP_TIMEOUT_S, sweeper), size))
+    cluster = election.await_election_end(lambda: view.ClusterView(query.ask(targets, SWEEP_TIMEOUT_S, sweeper), size))
     choice.require_restorable(cluster, host, backup.position)
 
 

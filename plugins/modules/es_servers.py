@@ -104,8 +104,8 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.checks.preflight import inspect_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish, require_yaml
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.planned import seconds
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import stopped
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.planned import find_second_services
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import report_stopped_services
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.search import find
 
 
@@ -113,10 +113,10 @@ def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     """Find the servers with an address, or inspect the planned nodes."""
     nodes = params["nodes"]
     if nodes is None:
-        return {"changed": False, **find(params["ip"], search=params["search"]), "stopped": stopped()}
+        return {"changed": False, **find(params["ip"], search=params["search"]), "stopped": report_stopped_services()}
     return {
         "changed": False,
-        "problems": [problem.facts() for problem in seconds(nodes)],
+        "problems": [problem.facts() for problem in find_second_services(nodes)],
         "nodes": [*inspect_nodes(t.cast("t.Any", {"nodes": nodes, **nodes[0]}))] if nodes else [],
     }
 

@@ -123,8 +123,8 @@ def run(module: TimersModule) -> dict[str, t.Any]:
     schedules = {job: str(when or "") for job, when in params["schedules"].items()}
     _require_valid(schedules, module)
     command = [find_python(), params["program"], "job", "--config", params["config"]]
-    texts = units.units(params["name"], command, schedules)
-    wanted = {str(UNITS / name): texts.get(name) for name in units.unit_files(params["name"])}
+    texts = units.render_units(params["name"], command, schedules)
+    wanted = {str(UNITS / name): texts.get(name) for name in units.list_unit_files(params["name"])}
     settings = json.dumps(module.settings, indent=1, sort_keys=True) + "\n" if texts else None
     changes = _find_changes({params["config"]: settings, **wanted})
     timers = sorted(name for name in texts if name.endswith(".timer"))

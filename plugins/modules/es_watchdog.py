@@ -96,7 +96,7 @@ def run(module: t.Any, place: t.Any = posix) -> dict[str, t.Any]:
     path, nodes = module.params["path"], module.params["nodes"]
     if module.params["state"] == "absent":
         return dict(place.remove(module, path))
-    commands.wanted(nodes)  # bad arguments are reported before a damaged file
+    commands.render_checked_nodes(nodes)  # bad arguments are reported before a damaged file
     before, damaged = place.current(module, path, functools.partial(refuse_damaged_watchdog, where=path))
     (result,) = place.replace(module, [desire_watchdog(path, nodes, before, damaged=damaged)])
     return dict(result)

@@ -18,9 +18,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import E
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import tls
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import router
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.task import Inventory, routed
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.task import Inventory, route_requests
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.vaulted import decrypted
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.vaulted import decrypt
 
 if t.TYPE_CHECKING:
     import ssl
@@ -53,10 +53,10 @@ class Action(ActionBase):
 
     def run(self, tmp: str | None = None, task_vars: Result | None = None) -> Result:
         self.variables = dict(task_vars or {})
-        self._task.args = decrypted(self._task.args)
+        self._task.args = decrypt(self._task.args)
         result: Result = super().run(tmp, task_vars)
         try:
-            with routed(
+            with route_requests(
                 Inventory(self._target, self.variables.get("hostvars", {}), self._list_endpoints), self.query_from
             ):
                 result.update(self.act())
@@ -180,7 +180,7 @@ class Action(ActionBase):
         path = trust["ca"]
         with contextlib.suppress(AnsibleError):  # the error of the next line says more
             path = self._find_needle("files", path)
-        return tls.trusting(path)
+        return tls.build_context_from_path(path)
 
 
 class HostAction(Action):
@@ -207,7 +207,7 @@ class HostAction(Action):
         cluster: t.Any = self._task.args.get("cluster")
         trust = cluster.get("tls") if isinstance(cluster, dict) else None
         if isinstance(trust, dict) and trust.get("ca"):
-            text = tls.authorities(self._find_needle("files", str(trust["ca"])))
+            text = tls.read_ca_certificates(self._find_needle("files", str(trust["ca"])))
             self._task.args["cluster"] = cluster = {**cluster, "tls": {**trust, "ca": text}}
         return cluster
 
@@ -261,7 +261,7 @@ class ControllerAction(Action):
 
     def act(self) -> Result:
         _valid, params = self.validate_argument_spec(self.spec, **self.rules)
-        return self.work(query.in_parts(params))
+        return self.work(query.expand_cluster_option(params))
 
     def work(self, params: Result) -> Result:
         """Do the module's work and return its result."""

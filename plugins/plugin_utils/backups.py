@@ -8,9 +8,9 @@ import time
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import size
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import format_byte_size
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports import overview
-from ansible_collections.eventstore.cluster.plugins.module_utils.tables import columns
+from ansible_collections.eventstore.cluster.plugins.module_utils.tables import align_columns
 
 # Machine -> the result of es_backup_info there.
 Found = t.Mapping[str, t.Mapping[str, t.Any]]
@@ -78,9 +78,19 @@ def tabulate(found: Found) -> list[str]:
             verified = "FAILED" if backup["failed"] else _format_time(backup["verified"])
             sent = "waits" if backup["due"] and not backup["sent"] else _format_time(backup["sent"])
             database = backup["database"][:8] or "unknown"
-            rows.append((backup["name"], host, database, str(backup["position"]), size(backup["size"]), verified, sent))
+            rows.append(
+                (
+                    backup["name"],
+                    host,
+                    database,
+                    str(backup["position"]),
+                    format_byte_size(backup["size"]),
+                    verified,
+                    sent,
+                )
+            )
     head = ("name", "machine", "database", "position", "size", "verified (UTC)", "sent (UTC)")
-    return columns([head, *rows]) if rows else [f"No backups on {', '.join(found) or 'these machines'}"]
+    return align_columns([head, *rows]) if rows else [f"No backups on {', '.join(found) or 'these machines'}"]
 
 
 def _format_time(moment: float | None) -> str:

@@ -21,8 +21,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.certificates.se
     FOLDER,
     KEY,
     Certificates,
-    intermediates,
-    joined,
+    extract_intermediates,
+    join_certificates,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic
@@ -86,7 +86,7 @@ class Folder:
                 "of your CA, to have them signed. The playbook eventstore.cluster.certificates can create a CA"
             )
             return [Problem("certificate-missing", text, hint, self._root)]
-        return checks.problems(self._describe_cluster())
+        return checks.find_certificate_problems(self._describe_cluster())
 
     def certificates(self, host: str, own: str = "") -> Certificates:
         """Return the certificates that a machine gets. Its own one is that of the folder, or ``own``.
@@ -94,14 +94,16 @@ class Folder:
         The bundle has the intermediate CAs of all nodes: the others send none when they connect (measured).
         """
         roots = {
-            os.path.basename(path): certificates.text_of(certificates.certificates(raw))
+            os.path.basename(path): certificates.format_pem(certificates.certificates(raw))
             for path, raw in self._authorities.items()
         }
         bundles = {
-            name: certificates.text_of(certificates.certificates(given.certificate))
+            name: certificates.format_pem(certificates.certificates(given.certificate))
             for name, given in self._nodes.items()
         }
-        return Certificates(roots, joined(bundles.get(host, own), *map(intermediates, bundles.values())))
+        return Certificates(
+            roots, join_certificates(bundles.get(host, own), *map(extract_intermediates, bundles.values()))
+        )
 
     def key(self, host: str) -> str | None:
         """Return the key of the machine's certificate; None if the folder has none."""
@@ -123,14 +125,14 @@ class Folder:
         if leaf is None:
             return False
         cluster = self._describe_cluster(host, present.bundle)
-        authority = certificates.parsed(self._signer)
+        authority = certificates.parse_certificate(self._signer)
         is_long = leaf.ends - time.time() > days * 86400 or leaf.ends >= authority.ends
-        found = {problem.code for problem in checks.problems(cluster) if problem.where in ("", host)}
+        found = {problem.code for problem in checks.find_certificate_problems(cluster) if problem.where in ("", host)}
         return is_long and authority.thumbprint in cluster.nodes[-1].leaf.signers and found <= {checks.ENDS_SOON}
 
     def sign(self, host: str) -> Pair:
         """Sign a new certificate for a machine; raise ConfigError if the nodes would not accept it."""
-        key = certificates.private_key(self._read(self._authority_key), self._authority_key)
+        key = certificates.load_private_key(self._read(self._authority_key), self._authority_key)
         if key.public_key() != self._signer.public_key():
             raise ConfigError(
                 f"is not the key of {AUTHORITY} next to it",
@@ -143,7 +145,7 @@ class Folder:
         )
         names = [*dict.fromkeys([*node.names, *node.client_names])]
         pair = certificates.sign(self._signer, key, names, node.reserved_name or shared)
-        for problem in checks.problems(self._describe_cluster(host, pair.certificate)):
+        for problem in checks.find_certificate_problems(self._describe_cluster(host, pair.certificate)):
             if problem.code not in checks.ADVICE:
                 raise ConfigError.of(problem)
         return pair
@@ -152,7 +154,7 @@ class Folder:
         """Return all nodes of the folder for the checks, and ``host`` with a ``bundle`` that the CA has signed."""
         signed = [Given(self._describe_node(host, host), bundle.encode(), None)] if host else []
         found = certificates.cluster(self._version, self._authorities, [*self._nodes.values(), *signed])
-        signer = certificates.parsed(self._signer).thumbprint if self._authority_key else ""
+        signer = certificates.parse_certificate(self._signer).thumbprint if self._authority_key else ""
         return replace(found, signer=signer)
 
     @functools.cached_property
@@ -177,7 +179,7 @@ def make_authority(root: str, cluster: str, *, check_mode: bool) -> dict[str, t.
         return {"changed": False, "msg": f"{folder} has a CA"}
     # Of two CAs with one name, OpenSSL can take the wrong one. A common name has 64 characters at most.
     mark = f" CA {secrets.token_hex(4)}"
-    made = certificates.new_authority(f"{cluster[: 64 - len(mark)]}{mark}")
+    made = certificates.create_authority(f"{cluster[: 64 - len(mark)]}{mark}")
     if not check_mode:
         os.makedirs(folder, mode=0o700, exist_ok=True)
         if os.path.exists(certificate):  # that of another CA, which the nodes go on trusting

@@ -74,7 +74,7 @@ def certificates(raw: bytes) -> list[x509.Certificate]:
         return []
 
 
-def text_of(chain: t.Iterable[x509.Certificate]) -> str:
+def format_pem(chain: t.Iterable[x509.Certificate]) -> str:
     """Return certificates in PEM form, without anything else that was in their file."""
     return "".join(cert.public_bytes(serialization.Encoding.PEM).decode() for cert in chain)
 
@@ -102,15 +102,15 @@ def cluster(version: str, authorities: t.Mapping[str, bytes], nodes: t.Sequence[
 def _describe(cert: x509.Certificate, known: t.Collection[x509.Certificate]) -> checks.Seen:
     key = cert.public_key()
     return checks.Seen(
-        certificate=parsed(cert),
+        certificate=parse_certificate(cert),
         common_name=_read_common_name(cert),
         bits=key.key_size if isinstance(key, rsa.RSAPublicKey) else 0,
         digest=_read_digest(cert),
-        signers=frozenset(parsed(signer).thumbprint for signer in known if _has_signed(signer, cert)),
+        signers=frozenset(parse_certificate(signer).thumbprint for signer in known if _has_signed(signer, cert)),
     )
 
 
-def parsed(cert: x509.Certificate) -> certificate.Certificate:
+def parse_certificate(cert: x509.Certificate) -> certificate.Certificate:
     return certificate.parse(cert.public_bytes(serialization.Encoding.DER))
 
 
@@ -148,7 +148,7 @@ def _find_key_fault(given: Given, owner: x509.Certificate, version: str) -> str:
     """Return why a node with this certificate does not start with its key; "" if it does."""
     if given.key is None:
         return ""
-    fault = checks.key_fault(given.key.decode("ascii", "replace"), version)
+    fault = checks.find_key_fault(given.key.decode("ascii", "replace"), version)
     if fault:
         return fault
     try:
@@ -167,7 +167,7 @@ def _find_key_fault(given: Given, owner: x509.Certificate, version: str) -> str:
 # --- signing ---
 
 
-def private_key(raw: bytes, where: str) -> t.Any:
+def load_private_key(raw: bytes, where: str) -> t.Any:
     """Load the key of a CA; raise ConfigError if it cannot be read."""
     try:
         return serialization.load_pem_private_key(raw, None)
@@ -207,7 +207,7 @@ def sign(authority: x509.Certificate, key: t.Any, names: t.Sequence[str], common
     return _sign_pair(builder, key, own)
 
 
-def new_authority(name: str) -> Pair:
+def create_authority(name: str) -> Pair:
     """Create a root certificate and its key, for operators who have no CA."""
     key = rsa.generate_private_key(65537, 3072)
     subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name)])
@@ -226,7 +226,7 @@ def _start_certificate(
     now = datetime.now(timezone.utc).replace(microsecond=0)
     ends = now + timedelta(days=days)
     if until:
-        ends = min(ends, datetime.fromtimestamp(parsed(until).ends, timezone.utc))
+        ends = min(ends, datetime.fromtimestamp(parse_certificate(until).ends, timezone.utc))
     return (
         x509.CertificateBuilder()
         .subject_name(x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, common_name)]))
@@ -243,7 +243,7 @@ def _sign_pair(builder: x509.CertificateBuilder, signer: t.Any, key: rsa.RSAPriv
     text = key.private_bytes(
         serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
     )
-    return Pair(text_of([builder.sign(signer, hashes.SHA256())]), text.decode())
+    return Pair(format_pem([builder.sign(signer, hashes.SHA256())]), text.decode())
 
 
 def _make_key_usage(**given: bool) -> x509.KeyUsage:
@@ -275,10 +275,10 @@ __all__ = [
     "certificates",
     "cluster",
     "common_name",
-    "new_authority",
-    "parsed",
-    "private_key",
+    "create_authority",
+    "format_pem",
+    "load_private_key",
+    "parse_certificate",
     "require_cryptography",
     "sign",
-    "text_of",
 ]

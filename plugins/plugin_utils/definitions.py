@@ -8,7 +8,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin import nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import PLAIN, Admin
-from ansible_collections.eventstore.cluster.plugins.module_utils.admin.definitions import Definition, bring
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.definitions import Definition, apply_definitions
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import USER, ControllerAction, Result, Spec
 
@@ -27,9 +27,9 @@ class DefinitionsAction(ControllerAction):
     def work(self, params: Result) -> Result:
         wanted = self.read_definitions(params)
         context = self.load_trust(params["tls"])
-        living = nodes.living(params["endpoints"], context)
+        living = nodes.find_living_nodes(params["endpoints"], context)
         admin = Admin.of(living, context, params["user"], params["password"] or "")
-        done = bring(living[0], admin, wanted, check=self._task.check_mode)
+        done = apply_definitions(living[0], admin, wanted, check=self._task.check_mode)
         return {**done, "warnings": done["warnings"] + ([PLAIN] if admin.user and not context else [])}
 
 

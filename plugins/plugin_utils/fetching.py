@@ -36,7 +36,7 @@ class Fetcher:
         new = store.read(b"".join(self._read_pieces(f"{directory}/{store.MANIFEST}")))
         backups = store.Store(path, new.cluster)
         backups.create()
-        with copying.locked(backups.path, "another backup is being fetched"):
+        with copying.lock_directory(backups.path, "another backup is being fetched"):
             last = backups.last_of(new.node)
             with backups.begun(new):
                 for name, file in new.files.items():
@@ -62,7 +62,7 @@ class Fetcher:
         if left or checksum != file.crc32:
             if not left:  # or the connection was cut
                 self._note_damage(directory, name)
-            raise copying.damaged(target.name, target.parent)
+            raise copying.report_damage(target.name, target.parent)
 
     def _note_damage(self, directory: str, name: str) -> None:
         """Keep the next backup on the machine from linking a file that has arrived with another checksum."""
@@ -151,7 +151,7 @@ def _link(last: store.Backup, new: store.Backup, name: str) -> bool:
 
 
 @contextlib.contextmanager
-def unlogged(*contexts: t.Any) -> t.Iterator[None]:
+def suppress_logging(*contexts: t.Any) -> t.Iterator[None]:
     """Set no_log in these play contexts: with -vvv a connection prints the output of a command, here the database."""
     before = [context.no_log for context in contexts]
     for context in contexts:
@@ -163,4 +163,4 @@ def unlogged(*contexts: t.Any) -> t.Iterator[None]:
             context.no_log = value
 
 
-__all__ = ["Fetcher", "Sender", "unlogged"]
+__all__ = ["Fetcher", "Sender", "suppress_logging"]

@@ -14,16 +14,16 @@ from pathlib import Path
 import jinja2
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import problem_places
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import group_problem_places
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import ALLOWED_SKEW_S
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import ADVICE
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts, MemberFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ALLOWED_LAG_BYTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.watch import Watched, lines
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.watch import Watched, describe_watched
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports import overview
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports.overview import BAD, DOUBTFUL, GOOD, PLAIN
-from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns import alarms
+from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns import list_write_loss_alarms
 
 View = dict[str, t.Any]
 Names = t.Mapping[str, str]  # a node's name -> its name in the page: the machine's where that is enough
@@ -66,15 +66,15 @@ def view(
     ``backups``: as es_jobs returns them.
     """
     healthy = GOOD if gossip["healthy"] else DOUBTFUL
-    rows = overview.rows(gossip)
+    rows = overview.build_overview_rows(gossip)
     names = {row.node["name"]: row.machine for row in rows if row.node}
     master = server_traits.traits(plan["version"]).master
     heads = _choose_heads(plan)
     return {
         "name": plan["cluster_name"],
-        "verdict": overview.verdict(gossip).capitalize(),
+        "verdict": overview.format_quorum_verdict(gossip).capitalize(),
         "tone": healthy if gossip["has_quorum"] else BAD,
-        "counts": overview.counts(gossip),
+        "counts": overview.format_node_counts(gossip),
         "facts": list(_list_facts(gossip, names, master)),
         "failure": failure.splitlines(),
         "outcome": list(outcome),
@@ -86,7 +86,7 @@ def view(
         "rows": [_describe_row(row, gossip, heads) for row in rows],
         "notes": list(notes),
         "backups": list(backups),
-        "ends": overview.next_lines(gossip, plan),
+        "ends": overview.suggest_further_checks(gossip, plan),
         "asked": asked.astimezone(timezone.utc).strftime("%Y-%m-%d %H:%M:%S UTC"),
     }
 
@@ -119,14 +119,14 @@ def _describe_problems(gossip: ClusterFacts) -> list[View]:
             "hint": hint,
             "tone": DOUBTFUL if code in ADVICE else BAD,
         }
-        for (code, text, hint), where in problem_places(gossip["problems"]).items()
+        for (code, text, hint), where in group_problem_places(gossip["problems"]).items()
     ]
 
 
 def _group_by_leader(gossip: ClusterFacts, names: Names, word: str) -> list[View]:
     """Return each leader with the nodes that follow it; then the nodes that name no leader, or several."""
     nodes = {node["name"]: node for node in gossip["members"]}
-    largest = max([ALLOWED_LAG_BYTES, *(overview.lag(node) or 0 for node in nodes.values())])
+    largest = max([ALLOWED_LAG_BYTES, *(overview.get_lag_bytes(node) or 0 for node in nodes.values())])
     named = {view["name"]: view["masters"][0] for view in gossip["views"] if len(view["masters"]) == 1}
     masters = [name for name in nodes if named.get(name) == name]
     followers: dict[str, list[View]] = {master: [] for master in masters}
@@ -137,8 +137,8 @@ def _group_by_leader(gossip: ClusterFacts, names: Names, word: str) -> list[View
     groups = [
         {
             "name": names[master],
-            "state": overview.state(nodes[master]),
-            "tone": overview.tone(nodes[master]),
+            "state": overview.describe_server_state(nodes[master]),
+            "tone": overview.rate_server(nodes[master]),
             "followers": followers[master],
         }
         for master in masters
@@ -147,12 +147,12 @@ def _group_by_leader(gossip: ClusterFacts, names: Names, word: str) -> list[View
 
 
 def _describe_follower(name: str, node: MemberFacts, largest: int) -> View:
-    lag = overview.lag(node)
+    lag = overview.get_lag_bytes(node)
     return {
         "name": name,
-        "state": overview.state(node),
-        "tone": overview.tone(node),
-        "lag": "" if lag is None else f"{overview.size(lag)} behind" if lag else "no lag",
+        "state": overview.describe_server_state(node),
+        "tone": overview.rate_server(node),
+        "lag": "" if lag is None else f"{overview.format_byte_size(lag)} behind" if lag else "no lag",
         "lag_tone": DOUBTFUL if (lag or 0) > ALLOWED_LAG_BYTES else GOOD,
         "bar": round(BAR * (lag or 0) / largest),
     }
@@ -163,12 +163,14 @@ def _describe_row(row: overview.Row, gossip: ClusterFacts, heads: t.Sequence[str
     offsets = {view["name"]: view["clock_offset_s"] for view in gossip["views"]}
     clock = offsets.get(node["name"]) if node else None
     texts = [
-        (overview.state(node), overview.tone(node)) if node else ("", PLAIN),
+        (overview.describe_server_state(node), overview.rate_server(node)) if node else ("", PLAIN),
         (node["address"] if node else "", PLAIN),
         (node["internal"] if node else "", PLAIN),
         (node["es_version"] if node else "", PLAIN),
         ("" if clock is None else f"{round(clock, 1) or 0:+.1f} s", PLAIN),
-        (f"{overview.state(manager)} {manager['address']}", overview.tone(manager)) if manager else ("", PLAIN),
+        (f"{overview.describe_server_state(manager)} {manager['address']}", overview.rate_server(manager))
+        if manager
+        else ("", PLAIN),
     ]
     cells = [{"name": name, "text": text, "tone": tone} for name, (text, tone) in zip(heads[1:], texts)]
     return {"machine": row.machine, "cells": cells}
@@ -188,8 +190,8 @@ def _lay_out_timeline(turns: t.Sequence[tuple[str, Watched]]) -> list[View]:
 
 
 def _describe_restart(who: str, watched: Watched, began: datetime, offset_s: float, scale: float) -> View:
-    alarming = set(alarms(watched))
-    said = [{"text": line, "tone": BAD if line in alarming else PLAIN} for line in lines(watched)]
+    alarming = set(list_write_loss_alarms(watched))
+    said = [{"text": line, "tone": BAD if line in alarming else PLAIN} for line in describe_watched(watched)]
     label, bars, since = [], [], 0.0
     for name, tone, mark in _PARTS:  # of a span in which no restart was seen only the last
         until = t.cast("float | None", watched.get(mark))

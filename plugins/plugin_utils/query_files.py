@@ -19,7 +19,7 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import Action, Result
 
 
-def wanted_projections(action: Action, entries: t.Iterable[Result], reset: t.Collection[str]) -> list[queries.Query]:
+def read_projections(action: Action, entries: t.Iterable[Result], reset: t.Collection[str]) -> list[queries.Query]:
     """Return the projections of a task, with their files read; ``reset`` names those that may start again."""
     return [queries.Query(_read_query(action, entry), may_reset=entry["name"] in reset) for entry in entries]
 
@@ -53,4 +53,4 @@ def _find(action: Action, file: str, where: str) -> str:
         raise ConfigError(f"there is no file {beside_inventory}", where=where, hint=hint) from None
 
 
-__all__ = ["wanted_projections"]
+__all__ = ["read_projections"]

@@ -32,7 +32,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host import acc
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import handover
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.vaulted import decrypted
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.vaulted import decrypt
 
 # A restart that takes longer than this shows its progress, and again after each such time.
 PROGRESS_INTERVAL_S = 10.0
@@ -40,13 +40,13 @@ WAIT_S = 15.0  # the default of the option wait in cluster
 _COST = "{} is the leader and is stopped without a switchover, so clients may be unable to write for up to 10 s: {}"
 
 
-def play_name() -> str:
+def identify_play() -> str:
     """Return user@controller:pid of this play. The parent of this worker is ansible-playbook."""
-    return f"{accounts.user_name(os.geteuid())}@{socket.gethostname()}:{os.getppid()}"
+    return f"{accounts.get_user_name(os.geteuid())}@{socket.gethostname()}:{os.getppid()}"
 
 
 @contextlib.contextmanager
-def stop_lock(cluster: t.Mapping[str, t.Any], owner: str, *, shared: bool) -> t.Iterator[None]:
+def lock_stops(cluster: t.Mapping[str, t.Any], owner: str, *, shared: bool) -> t.Iterator[None]:
     """Wait until no other stop of this controller's user runs in the cluster, and keep others waiting.
 
     ``shared``: a stop that may lose the quorum runs next to others that may, and only waits for those that keep it.
@@ -98,12 +98,12 @@ def _lock(path: Path, cluster: t.Mapping[str, t.Any], shared: bool) -> t.Iterato
 
 
 @contextlib.contextmanager
-def progress_shown(cluster: t.Mapping[str, t.Any], host: str) -> t.Iterator[None]:
+def show_progress(cluster: t.Mapping[str, t.Any], host: str) -> t.Iterator[None]:
     """During a restart, print the progress of the nodes that are not in sync, if this controller can reach them."""
     try:
         targets = query.read_endpoints(cluster.get("endpoints") or [], names=True)
         cluster_size = int(cluster.get("cluster_size") or 0) or None  # text where a template gives it, up to 2.18
-        sweeper = query.sweeper(cluster.get("tls"))
+        sweeper = query.build_sweeper(cluster.get("tls"))
     except (EventStoreError, ValueError, TypeError):
         yield  # the module says what is wrong
         return
@@ -131,7 +131,7 @@ class Operator:
 
     def __init__(self, task_vars: t.Mapping[str, t.Any], templar: t.Any) -> None:
         def value(name: str) -> t.Any:
-            return decrypted(templar.template(task_vars[name])) if name in task_vars else None
+            return decrypt(templar.template(task_vars[name])) if name in task_vars else None
 
         self.user = str(value("eventstore_admin_user") or "admin")
         self.password = str(value("eventstore_admin_password") or "")
@@ -158,13 +158,13 @@ def hand_over(cluster: t.Mapping[str, t.Any], host: str, operator: Operator, lea
     the quorum. Nothing happens where no cluster is left to lead, or nodes cannot resign.
     """
     try:
-        trust = query.sweeper(cluster.get("tls")).tls
+        trust = query.build_sweeper(cluster.get("tls")).tls
         look = nodes.Look(cluster["endpoints"], int(cluster.get("cluster_size") or 0) or None, trust)
         wait_s = 0.0 if cluster.get("override") else float(cluster.get("wait", WAIT_S))
     except (EventStoreError, ValueError, TypeError, KeyError):
         return HandedOver()  # the module says what is wrong
     whole = boolean(cluster.get("whole") or False, strict=False)
-    turn = handover.awaited(look, host, leaving, wait_s=wait_s, whole=whole)
+    turn = handover.await_switchover(look, host, leaving, wait_s=wait_s, whole=whole)
     if not turn.successors and not turn.refusal:
         return HandedOver()
     master = t.cast("view.ServerView", turn.cluster.master)
@@ -176,7 +176,7 @@ def hand_over(cluster: t.Mapping[str, t.Any], host: str, operator: Operator, lea
     if turn.refusal:
         return HandedOver((), _COST.format(master.name, turn.refusal), has_ended)
     try:
-        post = nodes.operator(turn.cluster, trust, operator.user, operator.password)
+        post = nodes.make_command_sender(turn.cluster, trust, operator.user, operator.password)
         done = handover.hand_over(look, post, turn.successors)
     except EventStoreError as error:
         return HandedOver((), _COST.format(master.name, error), has_ended)
@@ -184,10 +184,10 @@ def hand_over(cluster: t.Mapping[str, t.Any], host: str, operator: Operator, lea
     return HandedOver(done.warnings)
 
 
-def pulse(cluster: t.Mapping[str, t.Any], operator: Operator) -> Pulse:
+def make_pulse(cluster: t.Mapping[str, t.Any], operator: Operator) -> Pulse:
     """Return a canary that writes events while a node is down."""
-    admin = Admin(query.sweeper(cluster.get("tls")).tls, operator.user, operator.password)
-    return Pulse(nodes.listed(cluster["endpoints"]), admin)
+    admin = Admin(query.build_sweeper(cluster.get("tls")).tls, operator.user, operator.password)
+    return Pulse(nodes.list_database_nodes(cluster["endpoints"]), admin)
 
 
 class ExclusiveAction(HostAction):
@@ -200,9 +200,9 @@ class ExclusiveAction(HostAction):
         cluster = self._inline_authorities()
         if not isinstance(cluster, dict) or self._task.check_mode or self._task.args.get("state") == "stopped":
             return super().run_on_posix()
-        owner = f"{self.work} by {play_name()}:{self.host}"
+        owner = f"{self.work} by {identify_play()}:{self.host}"
         self._task.args["cluster"] = {"owner": owner, **cluster}
-        with stop_lock(cluster, owner, shared=False):
+        with lock_stops(cluster, owner, shared=False):
             return super().run_on_posix()
 
 
@@ -211,8 +211,8 @@ __all__ = [
     "HandedOver",
     "Operator",
     "hand_over",
-    "play_name",
-    "progress_shown",
-    "pulse",
-    "stop_lock",
+    "identify_play",
+    "lock_stops",
+    "make_pulse",
+    "show_progress",
 ]

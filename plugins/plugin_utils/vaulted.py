@@ -12,15 +12,15 @@ def is_vaulted(value: object) -> bool:
     return bool(getattr(value, "__ENCRYPTED__", False))
 
 
-def decrypted(value: t.Any) -> t.Any:
+def decrypt(value: t.Any) -> t.Any:
     """Return the value with every vaulted string in it decrypted; Ansible raises an error without the password."""
     if is_vaulted(value):
         return str(value)
     if isinstance(value, dict):
-        return {key: decrypted(item) for key, item in value.items()}
+        return {key: decrypt(item) for key, item in value.items()}
     if isinstance(value, list):
-        return [decrypted(item) for item in value]
+        return [decrypt(item) for item in value]
     return value
 
 
-__all__ = ["decrypted", "is_vaulted"]
+__all__ = ["decrypt", "is_vaulted"]

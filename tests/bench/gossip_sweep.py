@@ -90,7 +90,7 @@ def over_tls(folder: Path) -> tuple[float, float, float]:
     rounds = []
     with tls_server(TLS_PORT, folder) as authority:
         for _round in range(TLS_ROUNDS):
-            with sweep.Sweeper(sweep.Access(tls.trusting(str(authority)))) as sweeper:
+            with sweep.Sweeper(sweep.Access(tls.build_context_from_path(str(authority)))) as sweeper:
                 rounds.append((_cpu(sweeper, requests), _cpu(sweeper, requests), _curls_cpu(config)))
     first, again, curls = zip(*rounds)
     return min(first), min(again), min(curls)

@@ -144,7 +144,9 @@ def parsers() -> dict[str, Parser]:
     return {
         "access": Parser(lambda text: (acl.is_for_local_service(text), acl.may_local_service_change(text)), [SDDL]),
         "archive": Parser(_archive, [_zip(), _tar(), _deb()]),
-        "first chunk": Parser(lambda raw: identity.of_chunk(raw, 5000), [bytes(identity.HEADER_BYTES) + FIRST_EPOCH]),
+        "first chunk": Parser(
+            lambda raw: identity.read_database_id(raw, 5000), [bytes(identity.HEADER_BYTES) + FIRST_EPOCH]
+        ),
         "certificate": Parser(certificate.parse, [certificates.leaf("10.0.0.1", "node1.example.org").der]),
         "document": Parser(lambda text: document.read(text, where="x"), [YAML]),
         "document edit": Parser(_edit, [YAML]),
@@ -160,22 +162,24 @@ def parsers() -> dict[str, Parser]:
         "lease": Parser(leases.parse, [b'{"owner": "someone", "seconds": 30}']),
         "number": Parser(lambda text: untrusted_input.parse_number(text, -(2**63), 2**63), ["4711", "-1"]),
         "options": Parser(_option, ["3", "10.0.0.1", "10.0.0.1:2112,10.0.0.2:2112", "true", "/srv/es"]),
-        "time": Parser(members.seconds, [TIME, "2026-11-22T22:46:08Z"]),
+        "time": Parser(members.parse_time_stamp, [TIME, "2026-11-22T22:46:08Z"]),
         "url": Parser(
-            lambda text: (secret.without_credentials(text), secret.has_credentials(text)), ["https://u:p@h/a?b"]
+            lambda text: (secret.strip_credentials(text), secret.has_credentials(text)), ["https://u:p@h/a?b"]
         ),
         "versions": Parser(Version.parse, ["3.4.0", "5.0.11"]),
         "watchdog": Parser(watchdog.parse, ["# --config /etc/a.yaml\n# --config /etc/b.yaml --mem-db\n"]),
-        "sizes": Parser(policy.size_in, [b'[{"name": "Db", "value": "/x"}, {"name": "ClusterSize", "value": "3"}]']),
+        "sizes": Parser(
+            policy.parse_cluster_size, [b'[{"name": "Db", "value": "/x"}, {"name": "ClusterSize", "value": "3"}]']
+        ),
         "whatif": Parser(whatif.parse, [DUMP]),
         "windows acl": Parser(urlacl.parse_show, [ACL]),
         "windows addresses": Parser(network.read_addresses, [ROUTES]),
         "windows answer": Parser(
-            lambda text: (answers.answer(text), answers.ran(text), answers.outputs(text, 1)),
+            lambda text: (answers.parse_answer(text), answers.parse_run(text), answers.split_outputs(text, 1)),
             ["ES1:QUFB\r\nES1:RC:0\r\n", "ES1:FREE:1234\r\n"],
         ),
-        "windows file": Parser(answers.content, ["QUFB"]),
-        "windows number": Parser(answers.number, ["-2147024891 QUFB"]),
+        "windows file": Parser(answers.decode_content, ["QUFB"]),
+        "windows number": Parser(answers.parse_error, ["-2147024891 QUFB"]),
         "windows listeners": Parser(lambda text: network.read_listeners(text, text), [NETSTAT, QUEUES]),
         "windows processes": Parser(network.read_processes, ["NDcxMSA0IEM6XHguZXhl"]),
         "windows sddl": Parser(
@@ -187,7 +191,7 @@ def parsers() -> dict[str, Parser]:
             _windows(lambda ran: services.read_state(ran, name="x")), ["        STATE              : 4  RUNNING\n"]
         ),
         "windows table": Parser(
-            lambda text: (answers.table(text), answers.texts(text)), ["QUFB", "NDcxMSA0IEM6XHguZXhl"]
+            lambda text: (answers.parse_table(text), answers.split_strings(text)), ["QUFB", "NDcxMSA0IEM6XHguZXhl"]
         ),
         "windows url": Parser(urlacl.parse_url, ["http://192.168.1.11:2113/", "https://+:443/a/"]),
     }

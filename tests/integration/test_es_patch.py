@@ -68,20 +68,20 @@ def make(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Make:
 def test_all_updates_are_found_and_installed_but_that_of_the_database(make: Make, kind: type[Apt | Dnf]) -> None:
     names = ("glibc", "openssl", LONG)
     machine = make(kind, *names, "kurrentdb", "old")
-    assert patches.look(run) == patches.Updates([])
+    assert patches.find_updates(run) == patches.Updates([])
     for name in (*names, "kurrentdb"):
         machine.release(name, 2, **({"replaces": "old"} if kind is Dnf and name == "openssl" else {}))
     patches.hold(["kurrentdb"] if kind is Apt else [], run)
-    found = patches.look(run)
+    found = patches.find_updates(run)
     assert (sorted(update.split()[0] for update in found.pending), found.kept_back) == (sorted(names), [])
     patches.install(run)
     assert {name: machine.installed()[name] for name in (*names, "kurrentdb")} == {
         **dict.fromkeys(names, 2),
         "kurrentdb": 1,
     }
-    assert patches.look(run).pending == []
+    assert patches.find_updates(run).pending == []
     if kind is Dnf:
-        assert reboots.reasons(run) in (["needs-restarting names glibc"], ["updated since the boot: glibc"])
+        assert reboots.find_reboot_reasons(run) in (["needs-restarting names glibc"], ["updated since the boot: glibc"])
 
 
 @pytest.mark.parametrize("kind", KINDS)
@@ -92,19 +92,19 @@ def test_a_source_that_does_not_answer_is_not_one_without_updates(make: Make, ki
         port = closed.getsockname()[1]
         machine.repository.add_source(f"http://127.0.0.1:{port}/")
         with pytest.raises(DistributionError, match="second" if kind is Dnf else f"127.0.0.1:{port}"):
-            patches.look(run)
+            patches.find_updates(run)
 
 
 def test_an_update_that_apt_keeps_back_is_named(make: Make) -> None:
     make(Apt, "glibc").release("glibc", 2, needs="absent")
-    assert patches.look(run) == patches.Updates([], ["glibc"])
+    assert patches.find_updates(run) == patches.Updates([], ["glibc"])
 
 
 @pytest.mark.slow
 def test_an_update_that_dnf_passes_over_is_not_called_installed(make: Make) -> None:
     machine = make(Dnf, "glibc")
     machine.release("glibc", 2, needs="absent")
-    assert patches.look(run).pending == ["glibc 2-1"]
+    assert patches.find_updates(run).pending == ["glibc 2-1"]
     with pytest.raises(DistributionError, match="glibc"):
         patches.install(run)
     assert machine.installed() == {"glibc": 1}
@@ -127,7 +127,7 @@ def test_a_lock_that_stays_is_found_before_anything_is_installed(make: Make, mon
     machine = make(Apt, "glibc")
     monkeypatch.setattr(repositories, "LOCK_S", 0.2)
     with locked(machine.root / "var/lib/dpkg/lock-frontend"), pytest.raises(DistributionError, match="is held by"):
-        patches.look(run)
+        patches.find_updates(run)
 
 
 @pytest.mark.parametrize("step", [patches.install, lambda ask: patches.hold(["glibc"], ask)], ids=["install", "hold"])

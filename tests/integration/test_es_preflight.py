@@ -658,7 +658,7 @@ def test_peers_by_name(today, look, silent, monkeypatch):
     ip, _colon, port = silent.partition(":")
     given["peers"] = {"node2": [f"node2.example.org:{port}"], "node3": [f"node3.example.org:{port}"]}
     found = {"node2.example.org": ip, "node3.example.org": names.Unresolved("Name or service not known")}
-    monkeypatch.setattr(names, "addresses", lambda _hosts, _timeout_s: found)
+    monkeypatch.setattr(names, "resolve_hosts", lambda _hosts, _timeout_s: found)
     monkeypatch.setattr(peers, "CONNECT_TIMEOUT_S", 0.2)
     seen = look(given)
     assert "node3.example.org, by which nodes find node3, has no address" in only(seen, "name-unresolved")

@@ -83,7 +83,7 @@ def test_nodes_form_a_cluster_with_it_and_the_collection_can_ask_them(tmp_path: 
         nodes.lay(number, wildcard())
 
     def ask(made: Plan) -> list[t.Any]:
-        with query.sweeper({"ca": authority().certificate_pem.decode()}) as sweeper:
+        with query.build_sweeper({"ca": authority().certificate_pem.decode()}) as sweeper:
             return query.ask(query.read_endpoints(made["endpoints"]), 20, sweeper)
 
     with DnsServer(NAME_SERVER, {"cluster.es.test": list(IPS.values())}):

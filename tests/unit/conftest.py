@@ -20,6 +20,6 @@ def _only_own_processes(monkeypatch):
 
     def own() -> t.Iterator[int]:
         of_a_test = procfs.PROC != PROC
-        return (pid for pid in everyone() if of_a_test or ours in (pid, *procfs.ancestors(pid)))
+        return (pid for pid in everyone() if of_a_test or ours in (pid, *procfs.list_ancestors(pid)))
 
     monkeypatch.setattr(procfs, "all_pids", own)

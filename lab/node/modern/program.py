@@ -102,7 +102,7 @@ def run(arguments: t.Sequence[str], environment: t.Mapping[str, str], home: Path
 def read(arguments: t.Sequence[str], environment: t.Mapping[str, str], home: Path) -> Effective:
     """The options of the start; ConfigError where the server ends."""
     options = option_set("database", VERSION)
-    chosen = layers.config_file(options, arguments, environment)
+    chosen = layers.find_config_file(options, arguments, environment)
     path = home / (chosen or TRAITS.config)
     text = None
     if chosen or path.is_file():

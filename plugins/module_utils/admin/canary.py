@@ -12,7 +12,7 @@ import uuid
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import EVENTS
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, Problem, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import printable
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
 if t.TYPE_CHECKING:
@@ -29,7 +29,7 @@ READ_S = 15.0
 PULSE_S, PULSE_TIMEOUT_S = 0.1, 1.0
 
 
-def fly(nodes: t.Sequence[Target], admin: Admin) -> str:
+def write_canary(nodes: t.Sequence[Target], admin: Admin) -> str:
     """Write a new event, and return its path and id.
 
     Raise ServiceError unless the first node, the leader, acknowledges the event and all nodes have it.
@@ -45,7 +45,7 @@ def fly(nodes: t.Sequence[Target], admin: Admin) -> str:
             Problem("no-canary", text, "Set it in eventstore_database_options, or leave canary out", nodes[0].name)
         )
     if answer.status != 201:
-        body = printable(answer.body.decode("utf-8", "replace"), 100)
+        body = make_printable(answer.body.decode("utf-8", "replace"), 100)
         raise _explain_unwritten(nodes[0], f"HTTP status {answer.status} {body}".rstrip())
     number = answer.headers.get("location", "").rpartition("/")[2]
 
@@ -109,4 +109,4 @@ def _explain_unwritten(node: Target, reason: str) -> ServiceError:
 
 _HINT = "Stop no other node. Read the log of the leader; playbook eventstore.cluster.fetch_logs downloads it"
 
-__all__ = ["STREAM", "Pulse", "fly"]
+__all__ = ["STREAM", "Pulse", "write_canary"]

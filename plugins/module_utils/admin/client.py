@@ -16,7 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import G
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.default_password import CURRENT
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import client
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.sweep import Access, Request, Result, Sweeper
-from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json, printable
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable, parse_json
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
 if t.TYPE_CHECKING:
@@ -54,7 +54,7 @@ class Admin:
     @classmethod
     def of(cls, nodes: t.Sequence[Target], tls: ssl.SSLContext | None, user: str, password: str) -> Admin:
         """Return the user for requests to these nodes; an anonymous one if they run with Insecure (from 20.6 on)."""
-        version = versions(nodes, tls)[0]
+        version = fetch_versions(nodes, tls)[0]
         needs_user = tls is not None or not server_traits.traits(version).tls
         admin = cls(tls, user, password) if needs_user else cls(None)
         if needs_user and not password:
@@ -142,7 +142,7 @@ class Admin:
         except GossipError as error:
             raise GossipError(error.problem, where=error.where, hint=error.hint or hint) from None
         if answer.status not in (200, 201):
-            body = printable(answer.body.decode("utf-8", "replace"), 300)
+            body = make_printable(answer.body.decode("utf-8", "replace"), 300)
             raise GossipError(
                 f"{change.method} {change.path}: HTTP status {answer.status} {body}".rstrip(),
                 where=target.label,
@@ -154,7 +154,7 @@ class Admin:
         current = self.get([target], CURRENT)[0] if self.user and asked else None
         if current and current.status == 200:
             groups = parse_json(current.body).get("data", {}).get("groups") or ["none"]
-            names = printable(", ".join(map(str, groups)))
+            names = make_printable(", ".join(map(str, groups)))
             text = f"user {self.user} has no permission to {asked}; its groups are {names}"
             hint = "Set eventstore_admin_user to a user of the group $admins"
         elif self.user:
@@ -166,7 +166,7 @@ class Admin:
         return GossipError(text, where=target.label, hint=hint)
 
 
-def versions(nodes: t.Sequence[Target], tls: ssl.SSLContext | None) -> list[str]:
+def fetch_versions(nodes: t.Sequence[Target], tls: ssl.SSLContext | None) -> list[str]:
     """Return the versions of the nodes that answer; GossipError if none does."""
     infos = Admin(tls).get(nodes, "/info")
     found = [str(parse_json(info.body)["esVersion"]) for info in infos if not info.error]
@@ -175,4 +175,4 @@ def versions(nodes: t.Sequence[Target], tls: ssl.SSLContext | None) -> list[str]
     return found
 
 
-__all__ = ["EVENTS", "PLAIN", "TIMEOUT_S", "Admin", "Change", "versions"]
+__all__ = ["EVENTS", "PLAIN", "TIMEOUT_S", "Admin", "Change", "fetch_versions"]

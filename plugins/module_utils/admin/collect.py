@@ -16,7 +16,11 @@ from datetime import datetime, timedelta, timezone
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret import MASK, shown, texts
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret import (
+    MASK,
+    collect_secrets,
+    mask_task_arguments,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
 
@@ -74,7 +78,7 @@ def _parse_moment(name: str, text: str, now: datetime) -> float:
     return (moment if moment.tzinfo else moment.replace(tzinfo=timezone.utc)).timestamp()
 
 
-def logs(directories: t.Iterable[str], span: Span, budget: int) -> Files:
+def collect_logs(directories: t.Iterable[str], span: Span, budget: int) -> Files:
     """Yield the log lines of a time span, the newest files first. The file that exceeds ``budget`` loses its start."""
     found = {path for directory in directories for path in Path(directory).rglob("*") if path.suffix in LOGS}
     times = {path: path.stat().st_mtime for path in found if path.is_file() and not path.is_symlink()}
@@ -89,10 +93,10 @@ def logs(directories: t.Iterable[str], span: Span, budget: int) -> Files:
 
 def _read_lines(path: Path, span: Span) -> t.Iterator[bytes]:
     with path.open("rb") as stream:
-        yield from lines_in(stream, path.parent.name, span)
+        yield from filter_lines(stream, path.parent.name, span)
 
 
-def lines_in(lines: t.Iterable[bytes], day: str, span: Span, zone: str = "") -> t.Iterator[bytes]:
+def filter_lines(lines: t.Iterable[bytes], day: str, span: Span, zone: str = "") -> t.Iterator[bytes]:
     """The lines of a time span. A line without a time belongs to the one before it.
 
     ``day``: the name of the log's directory. ``zone``: that of its machine, as +01:00, if it is not this one.
@@ -122,7 +126,7 @@ def _parse_line_time(found: re.Match[bytes], day: str, machine_zone: str) -> flo
     return begin + (moment - begin) % _UNITS["d"]
 
 
-def journal(services: t.Iterable[str], span: Span, budget: int) -> Files:
+def collect_journal(services: t.Iterable[str], span: Span, budget: int) -> Files:
     """Yield the journal of each systemd service: the reason for some exits is only there."""
     times = [f"--since=@{span.since:.0f}", f"--until=@{span.until:.0f}"]
     for service in services:
@@ -131,14 +135,14 @@ def journal(services: t.Iterable[str], span: Span, budget: int) -> Files:
             yield f"journal/{service}.log", text.encode()[-budget:]
 
 
-def configuration(paths: t.Iterable[str]) -> Files:
+def collect_configuration(paths: t.Iterable[str]) -> Files:
     """Yield the configuration files with their secrets masked."""
     for path in paths:
         with contextlib.suppress(OSError, UnicodeDecodeError):
             yield path, document.mask(Path(path).read_text("utf-8-sig")).encode()
 
 
-def machine(directories: t.Iterable[str], configs: t.Iterable[str]) -> Files:
+def collect_machine(directories: t.Iterable[str], configs: t.Iterable[str]) -> Files:
     """Yield files that describe the kernel, its limits, free space, and the running servers."""
     for path in _KERNEL:
         with contextlib.suppress(OSError):
@@ -149,7 +153,7 @@ def machine(directories: t.Iterable[str], configs: t.Iterable[str]) -> Files:
             files = len(os.listdir(f"/proc/{pid}/fd"))
             yield (
                 f"process-{pid}/command.txt",
-                " ".join(procfs.shown(pid)).encode() + f"\n{files} open files\n".encode(),
+                " ".join(procfs.read_masked_command(pid)).encode() + f"\n{files} open files\n".encode(),
             )
             for name in ("limits", "status"):
                 yield f"process-{pid}/{name}", Path(f"/proc/{pid}/{name}").read_bytes()
@@ -173,22 +177,22 @@ def secrets(paths: t.Collection[str]) -> set[bytes]:
     values = set()
     for path in paths:
         with contextlib.suppress(OSError, UnicodeDecodeError):
-            values |= document.secrets(Path(path).read_text("utf-8-sig"))
+            values |= document.find_file_secrets(Path(path).read_text("utf-8-sig"))
     for pid in _find_servers(set(paths)):
-        values |= texts(environment=procfs.environment(pid), command=procfs.command_line(pid))
+        values |= collect_secrets(environment=procfs.environment(pid), command=procfs.command_line(pid))
     return {text.encode() for text in values}
 
 
-def masked(value: t.Any) -> t.Any:
+def mask_plan(value: t.Any) -> t.Any:
     """A plan without its secrets."""
     if isinstance(value, list):
-        return [masked(item) for item in value]
+        return [mask_plan(item) for item in value]
     if not isinstance(value, dict):
         return value
-    return {name: masked(item) for name, item in shown(value).items()}
+    return {name: mask_plan(item) for name, item in mask_task_arguments(value).items()}
 
 
-def without(text: bytes, hidden: t.Iterable[bytes]) -> bytes:
+def mask_values(text: bytes, hidden: t.Iterable[bytes]) -> bytes:
     for secret in sorted(hidden, key=len, reverse=True):
         text = text.replace(secret, MASK.encode())
     return text
@@ -197,13 +201,13 @@ def without(text: bytes, hidden: t.Iterable[bytes]) -> bytes:
 __all__ = [
     "LOGS",
     "Span",
-    "configuration",
-    "journal",
-    "lines_in",
-    "logs",
-    "machine",
-    "masked",
+    "collect_configuration",
+    "collect_journal",
+    "collect_logs",
+    "collect_machine",
+    "filter_lines",
+    "mask_plan",
+    "mask_values",
     "read_span",
     "secrets",
-    "without",
 ]

@@ -127,7 +127,7 @@ class Definition:
         return any((found.get(name) or 0) != (self.given[name] or 0) for name in names if name in self.given)
 
 
-def camel(name: str) -> str:
+def to_camel_case(name: str) -> str:
     """An option as the servers call it: ``max_retry_count`` is ``maxRetryCount``."""
     first, *others = name.split("_")
     return first + "".join(map(str.capitalize, others))
@@ -141,13 +141,13 @@ class Step(t.NamedTuple):
     changes: list[Change]
 
 
-def bring(master: Target, admin: Admin, wanted: t.Sequence[Definition], *, check: bool) -> dict[str, t.Any]:
+def apply_definitions(master: Target, admin: Admin, wanted: t.Sequence[Definition], *, check: bool) -> dict[str, t.Any]:
     """Check all definitions, then change those that differ, unless ``check``. Return the module's result."""
     leader = Leader(master, admin, admin.version)
     steps = prepare(leader, wanted)
     if not check:
         carry_out(leader, steps)
-    return result(wanted, steps)
+    return build_result(wanted, steps)
 
 
 def prepare(leader: Leader, wanted: t.Sequence[Definition]) -> list[Step]:
@@ -182,13 +182,15 @@ def carry_out(leader: Leader, steps: t.Iterable[Step]) -> None:
             raise GossipError(error.problem, where=error.where, hint=hint) from None
 
 
-def result(wanted: t.Iterable[Definition], steps: t.Sequence[Step]) -> dict[str, t.Any]:
+def build_result(wanted: t.Iterable[Definition], steps: t.Sequence[Step]) -> dict[str, t.Any]:
     """Return the result of a module that has taken these steps, or would."""
     lines, diff = [], []
     for definition, found, changes in steps:
         lines.append(f"{definition.label}: {', '.join(change.text for change in changes)}")
         headers = dict.fromkeys(("before_header", "after_header"), definition.label)
-        diff.append({**headers, "before": as_text(found), "after": as_text(definition.wanted(found))})
+        diff.append(
+            {**headers, "before": format_definition(found), "after": format_definition(definition.wanted(found))}
+        )
     return {"changed": bool(steps), "changes": lines, "diff": diff, "warnings": list(_collect_warnings(wanted))}
 
 
@@ -229,7 +231,7 @@ def _list_requests(made: list[Change]) -> list[tuple[str, str]]:
     return [(change.method, change.path) for change in made]
 
 
-def as_text(state: State | None) -> str:
+def format_definition(state: State | None) -> str:
     """Format a definition for a diff; a query comes last, line by line."""
     settings = {name: value for name, value in (state or {}).items() if name != "query" and value is not None}
     text = "".join(f"{name}: {json.dumps(value, ensure_ascii=False)}\n" for name, value in sorted(settings.items()))
@@ -244,10 +246,10 @@ __all__ = [
     "Leader",
     "State",
     "Step",
-    "as_text",
-    "bring",
-    "camel",
+    "apply_definitions",
+    "build_result",
     "carry_out",
+    "format_definition",
     "prepare",
-    "result",
+    "to_camel_case",
 ]

@@ -9,7 +9,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import values
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import printable
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective, Setting
@@ -32,7 +32,7 @@ DATA = "Write into the plan what runs: with the planned directory, the node woul
 _SKIPPED = frozenset({"Help", "Version", "WhatIf", "Config"})
 
 
-def drift(planned: Effective, running: t.Sequence[t.Mapping[str, t.Any]], where: str) -> list[Problem]:
+def find_drift(planned: Effective, running: t.Sequence[t.Mapping[str, t.Any]], where: str) -> list[Problem]:
     """A problem for each option that differs. ``running``: the answer of ``GET /info/options``."""
     problems = []
     for reported in running:
@@ -40,7 +40,9 @@ def drift(planned: Effective, running: t.Sequence[t.Mapping[str, t.Any]], where:
         setting = planned.get(name)
         if setting is None or name in _SKIPPED or setting.option.secret or _is_same(planned, setting, text):
             continue
-        shown = f"runs with {name} {printable(text) or 'unset'}, planned is {printable(setting.raw) or 'unset'}"
+        shown = (
+            f"runs with {name} {make_printable(text) or 'unset'}, planned is {make_printable(setting.raw) or 'unset'}"
+        )
         remedy = DATA if name in _DATA else SEEDS if name == "GossipSeed" else REMEDIES[setting.option.change]
         problems.append(Problem("drift", shown, remedy, where))
     return problems
@@ -58,4 +60,4 @@ def _is_same(planned: Effective, setting: Setting, text: str) -> bool:
         return text == setting.raw
 
 
-__all__ = ["drift"]
+__all__ = ["find_drift"]

@@ -7,7 +7,7 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin import definitions, users
-from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import PLAIN, Admin, versions
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import PLAIN, Admin, fetch_versions
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError
 
 if t.TYPE_CHECKING:
@@ -16,7 +16,7 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import Target
 
 
-def bring(
+def apply_users_and_definitions(
     nodes: t.Sequence[Target],
     tls: ssl.SSLContext | None,
     login: users.Wanted,
@@ -31,7 +31,7 @@ def bring(
     accounts = users.Users(nodes, tls, login.name, login.password or "")
     version, of_users = admin.version, {}
     if wanted_users:
-        users.require_readable([login, *wanted_users], versions(nodes, tls))
+        users.require_readable([login, *wanted_users], fetch_versions(nodes, tls))
         if not accounts.log_in():
             wanted_users = [login, *wanted_users]
         of_users = accounts.bring(wanted_users, check=True)
@@ -44,7 +44,7 @@ def bring(
             accounts.bring(wanted_users, check=False)
             admin = accounts.admin  # with the new password
         definitions.carry_out(definitions.Leader(nodes[0], admin, version), steps)
-    done = definitions.result(wanted, steps)
+    done = definitions.build_result(wanted, steps)
     changes = [*(f"user {line}" for line in of_users.get("changes", ())), *done["changes"]]
     return {
         "changed": bool(changes),
@@ -63,4 +63,4 @@ def _require_no_default_password(names: t.Sequence[str]) -> None:
         )
 
 
-__all__ = ["bring"]
+__all__ = ["apply_users_and_definitions"]

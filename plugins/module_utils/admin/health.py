@@ -42,10 +42,10 @@ class Health:
     def add_disks(self, nodes: t.Sequence[Target], answers: t.Sequence[Result]) -> None:
         """Record the free space of each node from its answer to ``GET /stats``, and a problem if it is low."""
         for node, answer in zip(nodes, answers):
-            free = space.free_in(_parse_answer(answer))
+            free = space.read_free_bytes(_parse_answer(answer))
             if free is not None:
                 self.free[node.name] = free
-                found = space.problem(free, node.name or str(node.address))
+                found = space.check_free_space(free, node.name or str(node.address))
                 self.problems += [found] if found else []
 
     def added_to(self, gossip: _Facts) -> _Facts:
@@ -61,7 +61,9 @@ class Health:
         return t.cast("_Facts", {**gossip, **found})
 
 
-def look(nodes: t.Sequence[Target], leader: Target | None, admin: Admin, plan: Plan, enable: t.Sequence[str]) -> Health:
+def check_health(
+    nodes: t.Sequence[Target], leader: Target | None, admin: Admin, plan: Plan, enable: t.Sequence[str]
+) -> Health:
     """Query the nodes that answer. ``enable``: projections to enable again if they are faulted; ``*`` is all."""
     health = Health()
     answers = admin.get(nodes, "/stats", as_user=False)
@@ -101,7 +103,7 @@ def _check_projections(health: Health, asked: projections.Projections, enable: t
             health.problems.append(error.as_problem("projections-faulted"))
     running = [projection.name for projection in found or () if projection.status.startswith("Running")]
     health.running, health.enabled = running, [name for name in names if name in running]
-    health.problems += projections.problems(found, health.enabled)
+    health.problems += projections.find_projection_problems(found, health.enabled)
 
 
 def _check_auto_scavenge(nodes: t.Sequence[Target], admin: Admin, plan: Plan) -> t.Iterator[Problem]:
@@ -135,4 +137,4 @@ def _parse_answer(answer: Result) -> t.Any:
         return None
 
 
-__all__ = ["Health", "look"]
+__all__ = ["Health", "check_health"]

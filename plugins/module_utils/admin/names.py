@@ -12,7 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import C
 _ESCAPE = re.compile("%[0-9A-Fa-f]{2}")
 
 
-def in_path(name: str, where: str) -> str:
+def quote_name(name: str, where: str) -> str:
     """The name as one part of a path; ConfigError for a name that a node would take for another one.
 
     Nodes decode a path twice (measured on 24.10.14 and 26.1.0), so ``a%2Fb`` would reach ``a/b``.
@@ -29,4 +29,4 @@ def in_path(name: str, where: str) -> str:
     return quote(name, safe="$")
 
 
-__all__ = ["in_path"]
+__all__ = ["quote_name"]

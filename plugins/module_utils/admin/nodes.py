@@ -23,7 +23,7 @@ COST = "writes pause for one election: {} in measurements. Clients without retri
 RESIGN_COST, RESTART_COST = COST.format("0.3 to 2.2 s"), COST.format("0.4 to 5.5 s")
 
 
-def listed(endpoints: t.Sequence[t.Any]) -> list[view.Target]:
+def list_database_nodes(endpoints: t.Sequence[t.Any]) -> list[view.Target]:
     """The database nodes among the endpoints."""
     return [target for target in query.read_endpoints(endpoints, names=True) if target.kind != view.MANAGER]
 
@@ -32,7 +32,7 @@ class Look:
     """A callable that returns the current view of the cluster; ``tls`` as for a sweep."""
 
     def __init__(self, endpoints: t.Sequence[t.Any], cluster_size: int | None, tls: ssl.SSLContext | None) -> None:
-        self._targets = listed(endpoints)
+        self._targets = list_database_nodes(endpoints)
         self._size = cluster_size
         self._sweeper = sweep.Sweeper(sweep.Access(tls))
 
@@ -40,9 +40,9 @@ class Look:
         return view.ClusterView(query.ask(self._targets, SWEEP_S, self._sweeper), self._size)
 
 
-def living(endpoints: t.Sequence[t.Any], tls: ssl.SSLContext | None) -> list[view.Target]:
+def find_living_nodes(endpoints: t.Sequence[t.Any], tls: ssl.SSLContext | None) -> list[view.Target]:
     """The nodes that answer, the leader first; GossipError if there is no leader that all agree on."""
-    cluster = election.awaited(Look(endpoints, 1 if len(listed(endpoints)) == 1 else None, tls))
+    cluster = election.await_election_end(Look(endpoints, 1 if len(list_database_nodes(endpoints)) == 1 else None, tls))
     master = cluster.master.target if cluster.master else None
     if master is None:
         require_reached(cluster)
@@ -57,12 +57,12 @@ def living(endpoints: t.Sequence[t.Any], tls: ssl.SSLContext | None) -> list[vie
 
 def require_reached(cluster: view.ClusterView) -> None:
     """Raise GossipError, with the reason, if it is unknown whether the cluster has quorum."""
-    for problem in rules_quorum.no_quorum(cluster):
+    for problem in rules_quorum.check_has_quorum(cluster):
         if isinstance(problem, Problem) and problem.code == rules_quorum.QUORUM_UNKNOWN:
             raise GossipError.of(problem)
 
 
-def operator(
+def make_command_sender(
     cluster: view.ClusterView, trust: ssl.SSLContext | None, user: str, password: str
 ) -> t.Callable[[view.ServerView, str], None]:
     """Return a function that sends an empty POST to a node as this user.
@@ -82,7 +82,7 @@ def operator(
     return lambda node, path: admin.change(target(node), Change("POST", path, None, ""))
 
 
-def nodes_on(cluster: view.ClusterView, machine: str) -> list[view.ServerView]:
+def select_nodes_on(cluster: view.ClusterView, machine: str) -> list[view.ServerView]:
     """Return the nodes of a machine or, if ``machine`` is empty, all nodes except the leader."""
     if not machine:
         return [node for node in cluster.nodes if node is not cluster.master]
@@ -93,7 +93,7 @@ def nodes_on(cluster: view.ClusterView, machine: str) -> list[view.ServerView]:
     return found
 
 
-def restart_refusal(cluster: view.ClusterView, wanted: t.Sequence[view.ServerView]) -> Problem | None:
+def check_restart_elects(cluster: view.ClusterView, wanted: t.Sequence[view.ServerView]) -> Problem | None:
     """Return a problem unless a restart of the leader is sure to elect one of these nodes (up to 5.x).
 
     Of nodes that have all of the log, the one with the highest NodePriority wins: 23 of 23 elections (measured).
@@ -122,10 +122,10 @@ __all__ = [
     "RESIGN_COST",
     "RESTART_COST",
     "Look",
-    "listed",
-    "living",
-    "nodes_on",
-    "operator",
+    "check_restart_elects",
+    "find_living_nodes",
+    "list_database_nodes",
+    "make_command_sender",
     "require_reached",
-    "restart_refusal",
+    "select_nodes_on",
 ]

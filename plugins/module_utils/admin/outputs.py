@@ -30,7 +30,7 @@ Metadata = dict[str, t.Any]
 Ask = t.Callable[[str], t.Any]
 
 
-def named_in(query: str) -> list[str]:
+def find_output_streams(query: str) -> list[str]:
     """The streams that a query writes to under a fixed name."""
     return sorted({match[2] for match in _WRITE.finditer(query)})
 
@@ -41,7 +41,7 @@ def read(streams: t.Iterable[str], ask: Ask) -> dict[str, Metadata]:
     return {stream: metadata for stream, metadata in found.items() if _select_own(metadata)}
 
 
-def shown(saved: t.Mapping[str, Metadata]) -> str:
+def format_metadata(saved: t.Mapping[str, Metadata]) -> str:
     """Format the streams with their metadata, as an operator would write them again."""
     return "; ".join(f"{stream} {json.dumps(_select_own(metadata))}" for stream, metadata in saved.items())
 
@@ -76,4 +76,4 @@ def _build_path(stream: str) -> str:
     return f"/streams/{quote(stream, safe='$')}/metadata"
 
 
-__all__ = ["LOSS", "Metadata", "named_in", "read", "restore", "shown"]
+__all__ = ["LOSS", "Metadata", "find_output_streams", "format_metadata", "read", "restore"]

@@ -16,7 +16,7 @@ from urllib.parse import quote
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin, Change
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import MASTERS
-from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json, printable
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable, parse_json
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
 if t.TYPE_CHECKING:
@@ -123,7 +123,7 @@ def read(answer: object) -> Found:
 
 def _read_text(entry: object, key: str) -> str:
     """Return a field on one line: the reason of a fault has several."""
-    return printable(re.sub(r"[\r\n\t]+", " ", str(_get_field(entry, key) or "")), 300)
+    return make_printable(re.sub(r"[\r\n\t]+", " ", str(_get_field(entry, key) or "")), 300)
 
 
 def _get_field(value: object, key: str) -> object:
@@ -134,7 +134,7 @@ def _are_all_settled(found: Found) -> bool:
     return found is not None and all(projection.is_settled for projection in found)
 
 
-def problems(found: Found, enabled: t.Collection[str] = ()) -> t.Iterator[Problem]:
+def find_projection_problems(found: Found, enabled: t.Collection[str] = ()) -> t.Iterator[Problem]:
     """Yield a problem for each stalled projection. ``enabled``: those that were stalled and were enabled again."""
     if found is None:
         yield Problem(
@@ -182,10 +182,12 @@ def _report_not_started(projection: Projection) -> Problem:
         "Check that RunProjections is All. Then set its checkpoint_unhandled_bytes_threshold to at least its "
         "checkpoint_handled_threshold, with playbook eventstore.cluster.definitions, before the next election"
     )
-    return Problem("projections-stuck", text, way_out(projection.name) if projection.status == LOADED else hint)
+    return Problem(
+        "projections-stuck", text, advise_on_loaded(projection.name) if projection.status == LOADED else hint
+    )
 
 
-def way_out(name: str) -> str:
+def advise_on_loaded(name: str) -> str:
     """Return the hint for a projection that stays ``Loaded`` (seen to work on 26.1.0)."""
     return (
         f"Its stored thresholds are wrong. Append the last event of the stream $projections-{name} again, with the "
@@ -200,4 +202,4 @@ def _advise_on_fault(projection: Projection) -> str:
     return f"Correct its script or the events that it fails at. {ENABLE}"
 
 
-__all__ = ["LOADED", "Projection", "Projections", "parse", "problems", "read", "way_out"]
+__all__ = ["LOADED", "Projection", "Projections", "advise_on_loaded", "find_projection_problems", "parse", "read"]

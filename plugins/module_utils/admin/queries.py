@@ -23,9 +23,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.admin.definitio
     Definition,
     Leader,
     State,
-    camel,
+    to_camel_case,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.admin.names import in_path
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.names import quote_name
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
@@ -74,7 +74,7 @@ class Query(Definition):
         super().__init__(entry["name"], entry)
         self.name = self.given.pop("name")
         file = self.given.pop("file", "")
-        self._path = f"/projection/{in_path(self.name, self.label)}"
+        self._path = f"/projection/{quote_name(self.name, self.label)}"
         self._may_reset = may_reset
         self._saved: dict[str, outputs.Metadata] = {}  # of its output streams, before a reset
         if self.state == ABSENT:
@@ -107,7 +107,7 @@ class Query(Definition):
             raise self.refusal(
                 "nodes of 3.x have no settings for single projections", "Leave only name, query, emit and state"
             )
-        return None if config is None else {name: config.get(camel(name)) for name in SETTINGS}
+        return None if config is None else {name: config.get(to_camel_case(name)) for name in SETTINGS}
 
     def _read_status(self, leader: Leader) -> str | None:
         """Return ``present`` if the projection runs, ``disabled``, None if it is gone, or else its status."""
@@ -126,7 +126,7 @@ class Query(Definition):
         if found and found["state"] == projections.LOADED:
             raise self.refusal(
                 "it is Loaded, a status in which nodes do not start, change or remove it",
-                projections.way_out(self.name),
+                projections.advise_on_loaded(self.name),
             )
         if self.state == ABSENT:
             return
@@ -147,8 +147,10 @@ class Query(Definition):
         """Save the metadata that the reset would remove; ConfigError unless the operator has allowed it."""
         query = f"{found['query']}\n{self.given.get('query', '')}"
         writes = found["emit"] or self.given.get("emit") or "output" in query
-        self._saved = outputs.read(outputs.named_in(query), leader.ask) if writes and leader.has("atomPub") else {}
-        loss = f"a reset {outputs.LOSS}" + (f" ({outputs.shown(self._saved)})" if self._saved else "")
+        self._saved = (
+            outputs.read(outputs.find_output_streams(query), leader.ask) if writes and leader.has("atomPub") else {}
+        )
+        loss = f"a reset {outputs.LOSS}" + (f" ({outputs.format_metadata(self._saved)})" if self._saved else "")
         if not self._may_reset:
             other = "another name and with other output streams" if writes else "another name"
             raise self.refusal(
@@ -170,7 +172,7 @@ class Query(Definition):
         if waiting:
             self.warnings.append(
                 "it has not written to these streams yet, and will remove their metadata when it does. Set them again "
-                f"then: {outputs.shown(waiting)}"
+                f"then: {outputs.format_metadata(waiting)}"
             )
 
     def failure(self, found: State | None) -> GossipError:
@@ -226,7 +228,7 @@ class Query(Definition):
             path = f"{self._path}/query?emit={_format_flag(wanted['emit'])}"
             edits.append(Change("PUT", path, wanted["query"], ", ".join(changed)))
         if self.differs(found, *SETTINGS):
-            body = {camel(name): wanted[name] for name in SETTINGS if wanted.get(name) is not None}
+            body = {to_camel_case(name): wanted[name] for name in SETTINGS if wanted.get(name) is not None}
             edits.append(Change("PUT", f"{self._path}/config", {**body, "emitEnabled": wanted["emit"]}, "settings"))
         return edits
 

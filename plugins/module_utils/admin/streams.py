@@ -19,9 +19,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.admin.definitio
     Definition,
     Leader,
     State,
-    camel,
+    to_camel_case,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.admin.names import in_path
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.names import quote_name
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json
 
@@ -179,7 +179,7 @@ class Subscription(Definition):
         stream, group = entry["stream"], entry["group"]
         super().__init__(f"{stream}::{group}", entry)
         self.given = {name: value for name, value in self.given.items() if name in SETTINGS}
-        self._path = f"/subscriptions/{in_path(stream, self.label)}/{in_path(group, self.label)}"
+        self._path = f"/subscriptions/{quote_name(stream, self.label)}/{quote_name(group, self.label)}"
         self._takes_zero = True
         if stream == "$all":
             raise self.refusal(
@@ -196,7 +196,7 @@ class Subscription(Definition):
         found = leader.ask(f"{self._path}/info")
         if not found:
             return None
-        state = {name: found["config"].get(camel(name)) for name in SETTINGS}
+        state = {name: found["config"].get(to_camel_case(name)) for name in SETTINGS}
         state |= {name: 0 for name in TIMES if state[name] in NO_TIME}
         if not server_traits.traits(leader.version).consumer_limit:
             state["max_subscriber_count"] = self.given.get("max_subscriber_count")
@@ -228,7 +228,7 @@ class Subscription(Definition):
                 "nodes before 3.6 do not show max_subscriber_count, and would set it to 10",
                 "Set max_subscriber_count too",
             )
-        body = {camel(name): value for name, value in wanted.items()}
+        body = {to_camel_case(name): value for name, value in wanted.items()}
         return [Change("POST", self._path, body, "settings") if found else Change("PUT", self._path, body, "created")]
 
 

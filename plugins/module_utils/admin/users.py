@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import TIMEOUT_S, Admin, Change
-from ansible_collections.eventstore.cluster.plugins.module_utils.admin.names import in_path
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.names import quote_name
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import default_password
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
@@ -54,7 +54,7 @@ class Wanted:
 
     @property
     def path(self) -> str:
-        return f"/users/{in_path(self.name, 'users')}"
+        return f"/users/{quote_name(self.name, 'users')}"
 
     def after(self, found: State) -> State:
         """Return the wanted state of the user, in the form of ``found``."""
@@ -76,7 +76,7 @@ def read(entries: t.Sequence[t.Mapping[str, t.Any]], admin: str) -> list[Wanted]
         where = f"users, entry {number}, {user.name}"
         if not user.name or ":" in user.name or not user.name.isprintable():  # a colon ends the name (RFC 7617)
             raise ConfigError("expected a name without a colon", where=where)
-        in_path(user.name, where)
+        quote_name(user.name, where)
         if user.password == "":
             raise ConfigError(
                 "the password is empty, and nodes would accept it", where=where, hint="Set one, or leave password out"
@@ -108,7 +108,7 @@ def require_readable(wanted: t.Iterable[Wanted], versions: t.Iterable[str]) -> N
                 )
 
 
-def changes(wanted: Wanted, found: State) -> list[Change]:
+def plan_user_changes(wanted: Wanted, found: State) -> list[Change]:
     """Return the requests that turn the user from ``found`` into ``wanted``."""
     shall, made = wanted.after(found), []
     if shall == found:
@@ -174,7 +174,7 @@ class Users:
             if user.password and user is not last_with_password[user.name]:  # the administrator, who is also listed
                 continue
             found = self._read_user(user, self._targets[0])
-            made = changes(user, found)
+            made = plan_user_changes(user, found)
             if made:
                 lines.append(f"{user.name}: {', '.join(change.text for change in made)}")
                 before[user.name], after[user.name] = found, user.after(found)
@@ -189,7 +189,8 @@ class Users:
             "default_passwords": [
                 name
                 for name in default_password.USERS
-                if name not in safe and default_password.works(self._targets[0], self._tls, name, TIMEOUT_S)
+                if name not in safe
+                and default_password.accepts_default_password(self._targets[0], self._tls, name, TIMEOUT_S)
             ],
             "diff": {"before": before, "after": after},
         }
@@ -235,4 +236,4 @@ class Users:
         return found != wanted.after(found)
 
 
-__all__ = ["GONE", "SPEC", "State", "Users", "Wanted", "changes", "read", "require_readable"]
+__all__ = ["GONE", "SPEC", "State", "Users", "Wanted", "plan_user_changes", "read", "require_readable"]

@@ -38,7 +38,7 @@ def choose(gossip: ClusterFacts, hosts: t.Collection[str]) -> MemberFacts:
     return rank(gossip, hosts)[0]
 
 
-def found(backups: Store, name: str) -> Backup:
+def require_backup(backups: Store, name: str) -> Backup:
     """Return the backup of this name; if there is none, raise ServiceError with the names of the others."""
     backup = backups.find(name)
     if backup is None:
@@ -85,4 +85,4 @@ def require_restorable(cluster: ClusterView, host: str, position: int) -> None:
         )
 
 
-__all__ = ["choose", "found", "rank", "require_restorable"]
+__all__ = ["choose", "rank", "require_backup", "require_restorable"]

@@ -13,7 +13,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import secret
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import programs
-from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import printable
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable
 
 LINE_BYTES = 65536
 SHORTEST_SECRET = 4  # a shorter one is in every text
@@ -66,10 +66,10 @@ def run(command: str, variables: t.Mapping[str, str], show: t.Callable[[str], ob
             stderr=subprocess.STDOUT,
         ) as program:
             while program.stdout and (raw := program.stdout.readline(LINE_BYTES)):
-                line = secret.redacted(raw.decode("utf-8", "replace").rstrip(), hidden)
+                line = secret.redact_secrets(raw.decode("utf-8", "replace").rstrip(), hidden)
                 line = line.removeprefix(f"/proc/self/fd/{script.fileno()}: ")
                 show(line)
-                last_line = printable(line, 300) or last_line
+                last_line = make_printable(line, 300) or last_line
     return Outcome(program.returncode, last_line)
 
 

@@ -46,18 +46,18 @@ class Chunk(t.NamedTuple):
     is_full: bool
 
 
-def opened(path: Path) -> io.FileIO:
+def open_without_links(path: Path) -> io.FileIO:
     """Open a file of the node without following a link, which the node's account could have put in its place."""
     return open(os.open(path, os.O_RDONLY | os.O_NOFOLLOW | os.O_CLOEXEC), "rb", buffering=0)
 
 
-def checkpoints(names: t.Iterable[str]) -> list[str]:
+def order_checkpoints(names: t.Iterable[str]) -> list[str]:
     """The files with positions, in the order in which they are read: chaser.chk must not be ahead of writer.chk."""
     order = {database.CHASER: 0, database.WRITER: 2}
     return sorted((name for name in names if name.endswith(".chk")), key=lambda name: (order.get(name, 1), name))
 
 
-def positions(db: Path) -> dict[str, int]:
+def read_positions(db: Path) -> dict[str, int]:
     """Read the positions in the log from the ``.chk`` files, by file name."""
     by_file = {}
     for name in (database.CHASER, database.EPOCH, database.TRUNCATE, database.WRITER):
@@ -81,21 +81,21 @@ def require_positions(found: t.Mapping[str, int]) -> None:
         raise FormatError(f"the node is about to truncate its log at {found[database.TRUNCATE]}")
 
 
-def was_cut(before: t.Mapping[str, int], after: t.Mapping[str, int]) -> bool:
+def was_truncated(before: t.Mapping[str, int], after: t.Mapping[str, int]) -> bool:
     """Tell whether a node has truncated its log between two reads, and perhaps written other events there."""
     writer = before[database.WRITER]
     return after[database.WRITER] < writer or before.get(database.EPOCH) != after.get(database.EPOCH, -1) < writer
 
 
-def tables(text: str) -> list[str]:
+def find_table_names(text: str) -> list[str]:
     """Return the names of index tables that occur in a text, such as that of the index map."""
     return list(dict.fromkeys(_TABLE.findall(text)))
 
 
-def listed(index: Path) -> list[str]:
+def read_index_tables(index: Path) -> list[str]:
     """The tables of an index; none where a small node keeps it in memory."""
     index_map = index / database.INDEX_MAP
-    return tables(index_map.read_text("utf-8", "replace")) if index_map.exists() else []
+    return find_table_names(index_map.read_text("utf-8", "replace")) if index_map.exists() else []
 
 
 def log(db: Path, writer: int) -> list[Chunk]:
@@ -115,7 +115,7 @@ def log(db: Path, writer: int) -> list[Chunk]:
 
 
 def _read_chunk(path: Path, writer: int) -> Chunk:
-    with opened(path) as stream:
+    with open_without_links(path) as stream:
         head, length = stream.read(HEADER_BYTES), os.fstat(stream.fileno()).st_size
     try:
         kind, _version, size, first, last, _scavenged, _id, _again, encryption = _HEADER.unpack_from(head)
@@ -129,20 +129,20 @@ def _read_chunk(path: Path, writer: int) -> Chunk:
     return Chunk(path.name, size, last, used, is_full)
 
 
-def first_chunk(names: t.Iterable[str]) -> int:
+def find_first_chunk(names: t.Iterable[str]) -> int:
     """The number with which the log on this machine begins: not 0 where older chunks are in an archive only."""
     return min((int(name[6:12]) for name in names if database.CHUNK.fullmatch(name)), default=0)
 
 
 __all__ = [
     "Chunk",
-    "checkpoints",
-    "first_chunk",
-    "listed",
+    "find_first_chunk",
+    "find_table_names",
     "log",
-    "opened",
-    "positions",
+    "open_without_links",
+    "order_checkpoints",
+    "read_index_tables",
+    "read_positions",
     "require_positions",
-    "tables",
-    "was_cut",
+    "was_truncated",
 ]

@@ -44,7 +44,7 @@ class Moved(Exception):
 def copy_file(source: Path, target: Path, used: int, keep: t.Callable[[], None] = lambda: None) -> File:
     """Copy the first ``used`` bytes of a file, with its owner and mode; the rest of the new file is a hole."""
     checksum, block = 0, memoryview(bytearray(BLOCK_BYTES))
-    with contents.opened(source) as reader, open(target, "xb") as writer:
+    with contents.open_without_links(source) as reader, open(target, "xb") as writer:
         status = os.fstat(reader.fileno())
         todo = used = min(used, status.st_size)
         while todo and (length := reader.readinto(block[:todo])):
@@ -94,37 +94,37 @@ class _Copier:
         db = self._data_dirs[DB]
         try:
             self._copy_index()
-            for name in contents.checkpoints(os.listdir(db)):
+            for name in contents.order_checkpoints(os.listdir(db)):
                 self._take(DB, name)
-            positions = contents.positions(self._new.path / DB)
+            positions = contents.read_positions(self._new.path / DB)
             contents.require_positions(positions)
             self._new.position, self._new.epoch = positions[WRITER], positions.get(EPOCH, -1)
             for chunk in contents.log(db, positions[WRITER]):
                 self._take(DB, chunk.name, chunk.used, is_final=chunk.is_full)
-            after = contents.positions(db)
+            after = contents.read_positions(db)
         except FileNotFoundError as error:
             raise Moved(f"{error.filename} has vanished") from None
         except FormatError as error:
             raise Moved(str(error)) from None
-        if contents.was_cut(positions, after):
+        if contents.was_truncated(positions, after):
             raise Moved("the node has truncated its log")
 
     def _copy_index(self) -> None:
         """Copy the tables that the map names. A merge replaces tables, and then the map, so it is read again."""
         index = self._data_dirs[INDEX]
         if not (index / INDEX_MAP).exists():  # a small node keeps its index in memory
-            if any(contents.tables(path.name) for path in index.glob("*")):
+            if any(contents.find_table_names(path.name) for path in index.glob("*")):
                 raise Moved("the node replaces the map of its index")
             return
         for _attempt in range(ATTEMPTS):
             with contextlib.suppress(FileNotFoundError):
-                names = contents.listed(index)
+                names = contents.read_index_tables(index)
                 for name in names:
                     self._take(INDEX, name, is_final=True)
                     with contextlib.suppress(FileNotFoundError):  # only tables from 21.10 on have one
                         self._take(INDEX, f"{name}.bloomfilter")
                 self._take(INDEX, INDEX_MAP)
-                if contents.listed(self._new.path / INDEX) == names:
+                if contents.read_index_tables(self._new.path / INDEX) == names:
                     return
         raise Moved("the node merges its index")
 
@@ -146,7 +146,7 @@ class _Copier:
         if self._last and key in self._last.files:
             file, old = self._last.files[key], self._last.path / key
             with contextlib.suppress(OSError):  # also where the file system has no links, or no more of them
-                if file.used == file.size == source.stat().st_size and ends(source) == ends(old):
+                if file.used == file.size == source.stat().st_size and read_ends(source) == read_ends(old):
                     if self._is_doubtful and not is_sound(old, file, self._keep):
                         return None
                     os.link(old, self._new.path / key)
@@ -162,13 +162,13 @@ def require_whole(backup: Backup) -> None:
             if size != file.size:
                 raise FormatError(f"{name} has {size} bytes, expected {file.size}")
         db, index = backup.path / DB, backup.path / INDEX
-        positions = contents.positions(db)
+        positions = contents.read_positions(db)
         contents.require_positions(positions)
         names = {chunk.name for chunk in contents.log(db, positions[WRITER])}
         excess = sorted({*filter(CHUNK.fullmatch, os.listdir(db))} - names)
         if excess:
             raise FormatError(f"{', '.join(excess)} would stop the start of a node")
-        missing = [name for name in contents.listed(index) if not (index / name).exists()]
+        missing = [name for name in contents.read_index_tables(index) if not (index / name).exists()]
         if missing:
             raise FormatError(f"the index has no {', '.join(missing)}")
     except (FormatError, OSError) as error:
@@ -183,7 +183,7 @@ def require_sound(backup: Backup) -> None:
     names = [name for name, file in backup.files.items() if not is_sound(backup.path / name, file)]
     if names:
         note_failure(backup.path, names)
-        raise damaged(names[0], backup.path)
+        raise report_damage(names[0], backup.path)
 
 
 def is_sound(path: Path, file: File, keep: t.Callable[[], None] = lambda: None) -> bool:
@@ -213,7 +213,7 @@ def note_failure(directory: Path, names: t.Collection[str] = ()) -> None:
         Store.around(directory).note_failure(directory.name, names)
 
 
-def damaged(name: str, directory: Path) -> ServiceError:
+def report_damage(name: str, directory: Path) -> ServiceError:
     """Note that a file of a backup has another checksum, and return the error for it."""
     note_failure(directory, [name])
     return ServiceError(
@@ -224,7 +224,7 @@ def damaged(name: str, directory: Path) -> ServiceError:
 
 
 @contextlib.contextmanager
-def locked(directory: Path, refused: str) -> t.Iterator[None]:
+def lock_directory(directory: Path, refused: str) -> t.Iterator[None]:
     """Lock a directory; raise ServiceError with the text ``refused`` if another run holds the lock."""
     descriptor = os.open(directory, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
     try:
@@ -236,7 +236,7 @@ def locked(directory: Path, refused: str) -> t.Iterator[None]:
         os.close(descriptor)
 
 
-def needed_bytes(db: str, index: str, last: Backup | None) -> int:
+def estimate_bytes(db: str, index: str, last: Backup | None) -> int:
     """Return the most space that a backup takes: that of all files that are not in the last one with their size."""
     had = last.files if last else {}
     total = 0
@@ -267,9 +267,9 @@ def require_space(directory: Path, needed: int) -> None:
         )
 
 
-def ends(path: Path) -> bytes:
+def read_ends(path: Path) -> bytes:
     """The first and the last bytes of a file: a chunk begins with its GUID."""
-    with contents.opened(path) as stream:
+    with contents.open_without_links(path) as stream:
         first = stream.read(ENDS_BYTES)
         stream.seek(-min(ENDS_BYTES, os.fstat(stream.fileno()).st_size), os.SEEK_END)
         return first + stream.read()
@@ -280,14 +280,14 @@ __all__ = [
     "INDEX",
     "Moved",
     "copy_file",
-    "damaged",
-    "ends",
+    "estimate_bytes",
     "fill",
     "has_failed",
     "is_sound",
-    "locked",
-    "needed_bytes",
+    "lock_directory",
     "note_failure",
+    "read_ends",
+    "report_damage",
     "require_sound",
     "require_space",
     "require_whole",

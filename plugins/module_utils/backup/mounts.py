@@ -61,7 +61,7 @@ def _is_below(path: str, point: str) -> bool:
 
 def _read_remembered(path: str, data: str) -> list[str]:
     if data:
-        with contextlib.suppress(OSError, ValueError), contents.opened(Path(data, LAST_DISK)) as stream:
+        with contextlib.suppress(OSError, ValueError), contents.open_without_links(Path(data, LAST_DISK)) as stream:
             directory, point = stream.read(_NOTE_BYTES).decode().splitlines()
             return [point] if directory == path else []
     return []

@@ -22,9 +22,9 @@ DataDirectories = dict[str, Path]
 
 def put_aside(db: str, index: str) -> str:
     """Move the data of a stopped node aside, and return the directory that has them now."""
-    data_dirs = {part: path for part, path in rooms_of(db, index).items() if path.is_dir()}
+    data_dirs = {part: path for part, path in locate_data_directories(db, index).items() if path.is_dir()}
     name = f"{ASIDE}{now()}"
-    with opened(data_dirs, name) as aside:
+    with open_subdirectories(data_dirs, name) as aside:
         clear(data_dirs, aside, lambda _part, _name: False)
     for path in data_dirs.values():  # a later restore would take the rest of a copy for a whole one
         for copy in path.glob(f"{COPY}*"):
@@ -32,7 +32,7 @@ def put_aside(db: str, index: str) -> str:
     return str(data_dirs[DB] / name)
 
 
-def rooms_of(db: str, index: str) -> DataDirectories:
+def locate_data_directories(db: str, index: str) -> DataDirectories:
     return {DB: Path(db), INDEX: Path(db, index)}
 
 
@@ -59,7 +59,7 @@ def _belongs_to_node(part: str, name: str) -> bool:
 
 
 @contextlib.contextmanager
-def opened(data_dirs: DataDirectories, name: str) -> t.Iterator[DataDirectories]:
+def open_subdirectories(data_dirs: DataDirectories, name: str) -> t.Iterator[DataDirectories]:
     """Create and open a subdirectory in each of the node's directories, safe from links of the node's account."""
     with contextlib.ExitStack() as held:
         found = {}
@@ -83,4 +83,14 @@ def _find_free_name(path: Path) -> Path:
     return path
 
 
-__all__ = ["DB", "INDEX", "DataDirectories", "clear", "now", "opened", "put_aside", "rooms_of", "writer_last"]
+__all__ = [
+    "DB",
+    "INDEX",
+    "DataDirectories",
+    "clear",
+    "locate_data_directories",
+    "now",
+    "open_subdirectories",
+    "put_aside",
+    "writer_last",
+]

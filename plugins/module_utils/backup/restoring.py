@@ -26,7 +26,7 @@ class Restorer:
     """Restores a backup to the directories of one node."""
 
     def __init__(self, db: str, index: str, backup: store.Backup) -> None:
-        self._data_dirs = move_aside.rooms_of(db, index)
+        self._data_dirs = move_aside.locate_data_directories(db, index)
         self._backup = backup
 
     @property
@@ -40,7 +40,7 @@ class Restorer:
             there = self._data_dirs[os.path.dirname(name)] / os.path.basename(name)
             if not there.is_file() or there.stat().st_size != file.size:
                 return False
-            if copying.ends(there) != copying.ends(self._backup.path / name):
+            if copying.read_ends(there) != copying.read_ends(self._backup.path / name):
                 return False
         return True
 
@@ -61,7 +61,7 @@ class Restorer:
             return
         copying.require_whole(self._backup)
         tag = move_aside.now()
-        owner = store.account(self._data_dirs[DB])
+        owner = store.read_owner(self._data_dirs[DB])
         if not self._data_dirs[INDEX].exists():
             directories.give(str(self._data_dirs[INDEX]), owner, ())
         sizes: t.Counter[int] = collections.Counter()
@@ -75,7 +75,7 @@ class Restorer:
                 target = copies[os.path.dirname(name)] / os.path.basename(name)
                 if name != LAST:
                     if copying.copy_file(self._backup.path / name, target, file.used) != file:
-                        raise copying.damaged(name, self._backup.path)
+                        raise copying.report_damage(name, self._backup.path)
                     os.chown(target, *owner)
             atomic.write(copies[DB] / store.MANIFEST, (self._backup.path / store.MANIFEST).read_bytes(), mode=0o600)
             atomic.sync(copies[INDEX])
@@ -124,7 +124,7 @@ class Restorer:
             gate.remove_scratch(self._data_dirs[part] / f"{COPY}{tag}")
 
     def _open_subdirectories(self, prefix: str, tag: str) -> t.ContextManager[move_aside.DataDirectories]:
-        return move_aside.opened(self._data_dirs, f"{prefix}{tag}")
+        return move_aside.open_subdirectories(self._data_dirs, f"{prefix}{tag}")
 
 
 __all__ = ["Restorer"]

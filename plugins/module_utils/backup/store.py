@@ -158,12 +158,12 @@ def identify(directory: Path, position: int) -> str:
     first = directory / DB / "chunk-000000.000000"
     for path in [first] if first.exists() else first.parent.glob("chunk-000000.*"):
         with contextlib.suppress(OSError), open(path, "rb") as stream:
-            return identity.of_chunk(stream.read(identity.HEAD_BYTES), position)
+            return identity.read_database_id(stream.read(identity.HEAD_BYTES), position)
     return ""
 
 
 @contextlib.contextmanager
-def used(directory: Path) -> t.Iterator[None]:
+def keep_in_use(directory: Path) -> t.Iterator[None]:
     """Keep other runs from removing a backup, finished or not; FileNotFoundError if one has just done so."""
     with _lock(directory, fcntl.LOCK_SH):
         directory.stat()
@@ -180,7 +180,7 @@ def _lock(directory: Path, how: int) -> t.Iterator[None]:
         os.close(descriptor)
 
 
-def account(db: Path) -> tuple[int, int]:
+def read_owner(db: Path) -> tuple[int, int]:
     """Return the user and the group that own a node's database; -1 if this process may not change owners."""
     status = db.stat()
     return (status.st_uid, status.st_gid) if os.geteuid() == 0 else (-1, -1)
@@ -188,7 +188,7 @@ def account(db: Path) -> tuple[int, int]:
 
 def note(db: str, name: str, text: str, when: float) -> None:
     """Write a small file next to a node's data, with ``when`` as its time, such as that of the last backup."""
-    with atomic.staged(Path(db, name), text.encode(), mode=0o644, owner=account(Path(db))) as path:
+    with atomic.staged(Path(db, name), text.encode(), mode=0o644, owner=read_owner(Path(db))) as path:
         os.utime(path, (when, when))
         os.replace(path, Path(db, name))
 
@@ -288,7 +288,7 @@ class Store:
             raise ServiceError("another run is writing this backup", where=str(path), hint="Wait until it has finished")
         path.mkdir(0o700)
         try:
-            with used(path):
+            with keep_in_use(path):
                 yield path
         finally:
             self.clear()
@@ -350,4 +350,16 @@ def _is_same(one: Path, other: Path) -> bool:
         return False
 
 
-__all__ = ["DIRECTORY", "MANIFEST", "Backup", "Entry", "File", "Store", "account", "load", "note", "read", "used"]
+__all__ = [
+    "DIRECTORY",
+    "MANIFEST",
+    "Backup",
+    "Entry",
+    "File",
+    "Store",
+    "keep_in_use",
+    "load",
+    "note",
+    "read",
+    "read_owner",
+]

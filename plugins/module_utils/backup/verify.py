@@ -24,7 +24,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup.store im
     VERIFIED,
     Backup,
     Store,
-    used,
+    keep_in_use,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, document, isolated
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
@@ -35,7 +35,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.files import ga
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import Target
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.sweep import Access, Request, Result, Sweeper
-from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json, printable
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable, parse_json
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
 if t.TYPE_CHECKING:
@@ -81,13 +81,13 @@ class Failed(Faulty):
     """The node did not start with the backup, or has a shorter log than the backup."""
 
 
-def prove(backup: Backup, software: Software, timeout_s: float) -> str:
+def verify_backup(backup: Backup, software: Software, timeout_s: float) -> str:
     """Verify a backup; raise ServiceError unless a node that is started with it has all of its log.
 
     Return the reason if the backup's event could not be read, which is no fault of the backup.
     """
     backups = Store.around(backup.path)
-    with used(backup.path):
+    with keep_in_use(backup.path):
         copying.require_sound(backup)
         try:
             copying.require_whole(backup)
@@ -106,7 +106,7 @@ def prove(backup: Backup, software: Software, timeout_s: float) -> str:
 
 def _start_node(backup: Backup, software: Software, timeout_s: float) -> str:
     scratch, before = backup.path.parent / SCRATCH, _read_stamps(backup)
-    with alone(scratch):
+    with reserve_scratch(scratch):
         for attempt in range(1, ATTEMPTS + 1):
             clear(scratch)
             written = (backup.path / copying.DB / WRITER).stat()
@@ -129,9 +129,9 @@ def _read_stamps(backup: Backup) -> list[tuple[int, int]]:
 
 
 @contextlib.contextmanager
-def alone(scratch: Path) -> t.Iterator[None]:
+def reserve_scratch(scratch: Path) -> t.Iterator[None]:
     """Keep other runs out of the scratch directory, and remove it at the end."""
-    with copying.locked(scratch.parent, "another backup is being verified"):
+    with copying.lock_directory(scratch.parent, "another backup is being verified"):
         try:
             yield
         finally:
@@ -155,7 +155,7 @@ def fill(scratch: Path, backup: Backup, owner: tuple[int, int]) -> None:
             with contextlib.suppress(PermissionError):  # as in copying.copy_file
                 os.chown(folder, *owner)
     for name, file in backup.files.items():
-        is_read = name.startswith(f"{copying.DB}/chunk-") or contents.tables(name)
+        is_read = name.startswith(f"{copying.DB}/chunk-") or contents.find_table_names(name)
         source = backup.path / name
         with contextlib.suppress(OSError):  # also where the file system has no links
             if is_read and name != written and source.stat().st_uid == owner[0]:
@@ -167,9 +167,9 @@ def fill(scratch: Path, backup: Backup, owner: tuple[int, int]) -> None:
 
 
 def _run(scratch: Path, backup: Backup, software: Software, timeout_s: float) -> str:
-    with leading(scratch, backup, software, timeout_s) as node:
+    with run_as_leader(scratch, backup, software, timeout_s) as node:
         unread = _require_event(node.address, backup)
-    reached = contents.positions(scratch / copying.DB)[WRITER]
+    reached = contents.read_positions(scratch / copying.DB)[WRITER]
     if reached < backup.position:
         raise Failed(
             f"the log of a node that was started with the backup goes up to {reached}, that of the backup to "
@@ -181,7 +181,7 @@ def _run(scratch: Path, backup: Backup, software: Software, timeout_s: float) ->
 
 
 @contextlib.contextmanager
-def leading(
+def run_as_leader(
     scratch: Path,
     backup: Backup,
     software: Software,
@@ -196,7 +196,7 @@ def leading(
     given = software.options.items()
     access = {name: value for name, value in given if tls and name.startswith(_CERTIFICATES)} or {"Insecure": True}
     options = {
-        **isolated.alone(software.version, iter(_find_free_ports()), access),
+        **isolated.build_standalone_options(software.version, iter(_find_free_ports()), access),
         **{name: value for name, value in given if name.lower() in _READS_WITH},
         **{"Db": str(scratch / copying.DB), "Index": str(scratch / copying.INDEX), "Log": str(scratch / "log")},
     }
@@ -205,7 +205,7 @@ def leading(
     config = scratch / "node.yaml"
     config.write_text(document.to_text(options))
     config.chmod(0o644)
-    node = Target(Endpoint(isolated.LOOPBACK, options[addresses.http_ports(options)[-1]]), server_name=server_name)
+    node = Target(Endpoint(isolated.LOOPBACK, options[addresses.list_http_ports(options)[-1]]), server_name=server_name)
     owner, is_root = scratch.stat(), os.geteuid() == 0
     with open(scratch / "output", "w+b") as output:
         # timeout stops the node even if this process is killed.
@@ -236,7 +236,7 @@ def leading(
             )
             if process.poll() is not None or not waited.ok:
                 output.seek(-min(OUTPUT_BYTES, output.seek(0, os.SEEK_END)), os.SEEK_END)
-                said = printable(output.read().decode("utf-8", "replace"), OUTPUT_BYTES)
+                said = make_printable(output.read().decode("utf-8", "replace"), OUTPUT_BYTES)
                 ended = (
                     "it did not become leader"
                     if process.returncode is None
@@ -293,7 +293,9 @@ def _stop(process: programs.Program) -> None:
     for number in (signal.SIGTERM, signal.SIGKILL):
         with contextlib.suppress(ProcessLookupError):
             os.killpg(process.pid, number)
-        if wait_until(lambda: process.poll() is not None and not procfs.group(process.pid), bool, timeout_s=STOP_S).ok:
+        if wait_until(
+            lambda: process.poll() is not None and not procfs.list_process_group(process.pid), bool, timeout_s=STOP_S
+        ).ok:
             return
 
 
@@ -304,4 +306,4 @@ def _find_free_ports() -> list[int]:
         return [listener.getsockname()[1] for listener in taken]
 
 
-__all__ = ["SCRATCH", "Software", "alone", "clear", "fill", "leading", "prove"]
+__all__ = ["SCRATCH", "Software", "clear", "fill", "reserve_scratch", "run_as_leader", "verify_backup"]

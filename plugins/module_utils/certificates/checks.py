@@ -117,7 +117,7 @@ class Cluster:
         return tuple(found[0] for found in self.authorities.values() if found)
 
 
-def problems(cluster: Cluster) -> list[Problem]:
+def find_certificate_problems(cluster: Cluster) -> list[Problem]:
     """Return the problems that stop nodes or isolate them, now or later; for each node only the worst kind."""
     found = list(_check_cas(cluster))
     if not found:
@@ -138,7 +138,7 @@ def _check_node(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
         yield from rule(cluster, node)
 
 
-def key_fault(text: str, version: str) -> str:
+def find_key_fault(text: str, version: str) -> str:
     """Return why a server cannot read a key file, or "". It takes the first line as header, the last as footer."""
     lines = text.splitlines()
     headers = (*_HEADERS, *((_ENCRYPTED,) if server_traits.traits(version).encrypted_keys else ()))
@@ -342,12 +342,12 @@ def _advise_on_common_names(version: str) -> str:
 
 
 def _check_usages(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
-    missing = " and ".join(missing_usages(node.leaf.certificate.usages, server_only=node.server_only))
+    missing = " and ".join(find_missing_usages(node.leaf.certificate.usages, server_only=node.server_only))
     if missing and server_traits.traits(cluster.version).key_usages:
         yield Problem(
             DENIED,
             f"the other nodes do not accept it as a node: its {node.leaf.certificate} is not for {missing}",
-            remedy_of_usages(cluster.version, missing.split(" and ")),
+            advise_on_usages(cluster.version, missing.split(" and ")),
         )
     elif missing:
         yield Problem(
@@ -357,7 +357,7 @@ def _check_usages(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
         )
 
 
-def remedy_of_usages(version: str, missing: t.Collection[str]) -> str:
+def advise_on_usages(version: str, missing: t.Collection[str]) -> str:
     """Return the hint for certificates that lack these usages."""
     if set(missing) != {CLIENT}:
         return HINT_OF_USAGES
@@ -366,7 +366,7 @@ def remedy_of_usages(version: str, missing: t.Collection[str]) -> str:
     return f"{HINT_OF_USAGES}; or plan a version with {SERVER_ONLY}, such as 24.10.12 or 26.0.2"
 
 
-def missing_usages(usages: t.Collection[str], *, server_only: bool = False) -> list[str]:
+def find_missing_usages(usages: t.Collection[str], *, server_only: bool = False) -> list[str]:
     """Return the usages that a node's certificate needs from 24.2 on, and that are not among ``usages``."""
     needed = (SERVER,) if server_only else (CLIENT, SERVER)
     missing = [] if SIGNATURE in usages else [SIGNATURE]
@@ -407,8 +407,8 @@ __all__ = [
     "Cluster",
     "Node",
     "Seen",
-    "key_fault",
-    "missing_usages",
-    "problems",
-    "remedy_of_usages",
+    "advise_on_usages",
+    "find_certificate_problems",
+    "find_key_fault",
+    "find_missing_usages",
 ]

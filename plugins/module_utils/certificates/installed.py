@@ -30,10 +30,10 @@ def read(directory: str) -> dict[str, str]:
     return {str(path.relative_to(root)): path.read_text("ascii", "replace") for path in found if path.is_file()}
 
 
-def fault(directory: str, password: str | None) -> str:
+def find_installed_fault(directory: str, password: str | None) -> str:
     """Return why a node would not start with the certificates in this directory; "" if it would."""
     certificate, key, authorities = (os.path.join(directory, name) for name in (BUNDLE, KEY, FOLDER))
-    return loading.fault(certificate, key, authorities, password)
+    return loading.find_load_fault(certificate, key, authorities, password)
 
 
 def is_private(directory: str, owner: tuple[int, int]) -> bool:
@@ -45,7 +45,7 @@ def is_private(directory: str, owner: tuple[int, int]) -> bool:
 
 
 @contextlib.contextmanager
-def staged(parent: str, name: str, files: t.Mapping[str, str], owner: tuple[int, int]) -> t.Iterator[str]:
+def stage_certificates(parent: str, name: str, files: t.Mapping[str, str], owner: tuple[int, int]) -> t.Iterator[str]:
     """Yield a new directory with these files below ``parent``; remove it at the end unless it is in use then."""
     fresh = tempfile.mkdtemp(prefix=f".{name}-", dir=parent)
     try:
@@ -82,7 +82,7 @@ def clear(directory: str) -> None:
             os.unlink(path) if os.path.islink(path) else shutil.rmtree(path, ignore_errors=True)
 
 
-def refuse(directory: str) -> None:
+def require_replaceable(directory: str) -> None:
     """Raise ConfigError if the directory cannot be replaced: its parent is missing, or it holds other files."""
     refuse_planted_links(os.path.dirname(directory))
     if not os.path.isdir(os.path.dirname(directory)):
@@ -97,4 +97,4 @@ def refuse(directory: str) -> None:
         )
 
 
-__all__ = ["clear", "fault", "is_private", "read", "refuse", "staged", "use"]
+__all__ = ["clear", "find_installed_fault", "is_private", "read", "require_replaceable", "stage_certificates", "use"]

@@ -18,7 +18,7 @@ MAX_BYTES = 64 * 1024
 _WRONG_PURPOSE = 26  # X509_V_ERR_INVALID_PURPOSE, at which no server looks when it starts
 
 
-def fault(certificate: str, key: str, authorities: str, password: str | None = None) -> str:
+def find_load_fault(certificate: str, key: str, authorities: str, password: str | None = None) -> str:
     """Return why a node would not start with these files; "" if it would."""
     served = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     try:
@@ -26,7 +26,7 @@ def fault(certificate: str, key: str, authorities: str, password: str | None = N
         if _is_der(certificate):
             return ""  # the servers read it, and Python has no way to load it with a key
         served.load_cert_chain(certificate, key, password or "")  # without any it would ask on the terminal
-        asking = tls.trusting(authorities)
+        asking = tls.build_context_from_path(authorities)
     except ssl.SSLError as error:  # an OSError, too
         reason = (error.reason or str(error)).lower().replace("_", " ")
         return f"{key} is not the key of {certificate}, or one of them cannot be read: {reason}"
@@ -40,7 +40,7 @@ def fault(certificate: str, key: str, authorities: str, password: str | None = N
 
 def _is_der(path: str) -> bool:
     with open(path, "rb") as stream, contextlib.suppress(ssl.SSLError):
-        tls.trusting_text(ssl.DER_cert_to_PEM_cert(stream.read(MAX_BYTES)))
+        tls.build_context_from_pem(ssl.DER_cert_to_PEM_cert(stream.read(MAX_BYTES)))
         return True
     return False
 
@@ -60,4 +60,4 @@ def _explain_mistrust(served: ssl.SSLContext, asking: ssl.SSLContext) -> str:
     return ""
 
 
-__all__ = ["fault"]
+__all__ = ["find_load_fault"]

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificate import Certificate, in_pem
+from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificate import Certificate, parse_pem_blocks
 
 ALL, AUTHORITIES, CERTIFICATE = PARTS = ("all", "authorities", "certificate")
 FOLDER, BUNDLE, KEY = "ca", "node.crt", "node.key"  # below the directory of a machine
@@ -38,43 +38,51 @@ class Certificates(t.NamedTuple):
     @property
     def leaf(self) -> Certificate | None:
         """The node's own certificate."""
-        return next(iter(in_pem(self.bundle).values()), None)
+        return next(iter(parse_pem_blocks(self.bundle).values()), None)
 
     def lines(self) -> str:
         """Describe each certificate in one line, for a diff."""
         found = (
-            (path, certificate) for path, text in sorted(self.files().items()) for certificate in in_pem(text).values()
+            (path, certificate)
+            for path, text in sorted(self.files().items())
+            for certificate in parse_pem_blocks(text).values()
         )
         return "".join(f"{path}: {certificate}\n" for path, certificate in found)
 
 
-def joined(*texts: str) -> str:
+def join_certificates(*texts: str) -> str:
     """Concatenate the certificates in the texts, in their order and without duplicates."""
     found: dict[str, str] = {}
     for whole in texts:
-        for text, certificate in in_pem(whole).items():
+        for text, certificate in parse_pem_blocks(whole).items():
             found.setdefault(certificate.thumbprint, f"{text.strip()}\n")
     return "".join(found.values())
 
 
-def intermediates(bundle: str) -> str:
+def extract_intermediates(bundle: str) -> str:
     """A bundle without the node's own certificate."""
-    return "".join(list(in_pem(bundle))[1:])
+    return "".join(list(parse_pem_blocks(bundle))[1:])
 
 
-def following(present: Certificates | None, wanted: Certificates, part: str) -> Certificates:
+def compute_next_set(present: Certificates | None, wanted: Certificates, part: str) -> Certificates:
     """Return the certificates for this step. A machine without usable certificates gets all at once."""
     if part == ALL or present is None:
         return wanted
-    known = {certificate.thumbprint for text in wanted.authorities.values() for certificate in in_pem(text).values()}
+    known = {
+        certificate.thumbprint
+        for text in wanted.authorities.values()
+        for certificate in parse_pem_blocks(text).values()
+    }
     kept = {
         f"{certificate.thumbprint}.crt": f"{text.strip()}\n"
         for file in present.authorities.values()
-        for text, certificate in in_pem(file).items()
+        for text, certificate in parse_pem_blocks(file).items()
         if certificate.thumbprint not in known
     }
     first, second = (present, wanted) if part == AUTHORITIES else (wanted, present)
-    return Certificates({**wanted.authorities, **kept}, joined(first.bundle, intermediates(second.bundle)))
+    return Certificates(
+        {**wanted.authorities, **kept}, join_certificates(first.bundle, extract_intermediates(second.bundle))
+    )
 
 
 __all__ = [
@@ -86,7 +94,7 @@ __all__ = [
     "KEY",
     "PARTS",
     "Certificates",
-    "following",
-    "intermediates",
-    "joined",
+    "compute_next_set",
+    "extract_intermediates",
+    "join_certificates",
 ]

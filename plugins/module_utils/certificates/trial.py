@@ -16,7 +16,7 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils.certificates import sets
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep, tls
-from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificate import in_pem
+from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificate import parse_pem_blocks
 
 # Open to a node, and closed to a client without a user, regardless of the options of the server.
 PATH = "/info/options"
@@ -33,17 +33,19 @@ class Peer(t.TypedDict):
     server_name: str
 
 
-def refusals(directory: str, scratch: str, peers: t.Sequence[Peer], password: str | None = None) -> dict[str, str]:
+def find_peer_refusals(
+    directory: str, scratch: str, peers: t.Sequence[Peer], password: str | None = None
+) -> dict[str, str]:
     """Map each peer to the reason why it and a node with these certificates would reject each other, or to "".
 
     Nodes that do not run are left out. ``scratch``: a directory for temporary files.
     """
     if not peers:
         return {}
-    context = tls.trusting(os.path.join(directory, sets.FOLDER))
+    context = tls.build_context_from_path(os.path.join(directory, sets.FOLDER))
     with tempfile.NamedTemporaryFile("w", dir=scratch) as alone:
         # A node sends its intermediates to clients, and none to other nodes (measured): they have to have them.
-        alone.write(next(iter(in_pem(Path(directory, sets.BUNDLE).read_text("ascii"))), ""))
+        alone.write(next(iter(parse_pem_blocks(Path(directory, sets.BUNDLE).read_text("ascii"))), ""))
         alone.flush()
         context.load_cert_chain(alone.name, os.path.join(directory, sets.KEY), password)
     asked = [sweep.Request(Endpoint.parse(peer["address"], names=True), PATH, peer["server_name"]) for peer in peers]
@@ -64,4 +66,4 @@ def _explain_refusal(answer: sweep.Result) -> str:
     return f"shows a certificate that is not trusted with these CAs: {answer.text}"
 
 
-__all__ = ["Peer", "refusals"]
+__all__ = ["Peer", "find_peer_refusals"]

@@ -9,7 +9,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import versions
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ProblemFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.identity import seen
+from ansible_collections.eventstore.cluster.plugins.module_utils.identity import index_seen_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import sizes
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import encryption
@@ -22,12 +22,14 @@ Problems = list[ProblemFacts]
 BEFORE_A_START = (versions.OTHER_VERSION, "packaged-data")
 
 
-def looks_of(hosts: t.Iterable[str], hostvars: t.Mapping[str, t.Mapping[str, t.Any]]) -> dict[str, t.Any]:
+def collect_preflight_results(
+    hosts: t.Iterable[str], hostvars: t.Mapping[str, t.Mapping[str, t.Any]]
+) -> dict[str, t.Any]:
     """Return the result of es_preflight for each machine that it has reached."""
     return {str(host): hostvars[host]["preflight_look"] for host in hosts if "preflight_look" in hostvars[host]}
 
 
-def problems(
+def check_all_machines(
     gossip: Facts,
     plan: Plan,
     looks: t.Mapping[str, Facts],
@@ -50,8 +52,8 @@ def problems(
     if only_version:
         found = [problem for problem in found if problem["code"] in BEFORE_A_START]
     if not other_version:
-        found += version_problems(gossip, plan)
-        found += (problem.facts() for problem in encryption.problems(plan, looks))
+        found += check_running_versions(gossip, plan)
+        found += (problem.facts() for problem in encryption.check_tls_change(plan, looks))
     if not sizes_change:
         found += (problem.facts() for problem in _check_sizes(gossip, plan, looks, writes_files=not only_version))
     return found
@@ -73,12 +75,12 @@ def _collect_problems(looks: t.Mapping[str, Facts], *, is_upgrade: bool) -> Prob
 
 def _check_sizes(gossip: Facts, plan: Plan, looks: t.Mapping[str, Facts], *, writes_files: bool) -> list[Problem]:
     """Refuse a start that makes two leaders possible, or else files with another ClusterSize than the nodes run."""
-    nodes = seen(looks)
+    nodes = index_seen_nodes(looks)
     answering = {member["name"] for member in gossip["members"] if member["answers"]}
-    refused = list(sizes.start_problems(plan, nodes, answering))
+    refused = list(sizes.check_start_sizes(plan, nodes, answering))
     if refused or not writes_files:
         return refused
-    return list(sizes.change_problems(plan, nodes))
+    return list(sizes.check_size_is_kept(plan, nodes))
 
 
 def _select_own_problems(look: Facts) -> Problems:
@@ -88,7 +90,7 @@ def _select_own_problems(look: Facts) -> Problems:
     return [problem for problem in look["problems"] if not is_others or problem["code"] != "no-software"]
 
 
-def version_problems(gossip: Facts, plan: Plan, *, started: bool = False) -> Problems:
+def check_running_versions(gossip: Facts, plan: Plan, *, started: bool = False) -> Problems:
     """Refuse nodes that run another version than planned: a crash would start them in it, outside any upgrade.
 
     ``started``: this play has started them from the plan's directories.
@@ -113,7 +115,7 @@ def version_problems(gossip: Facts, plan: Plan, *, started: bool = False) -> Pro
     return [Problem(versions.OTHER_VERSION, text, hint).facts()]
 
 
-def reboots(times: t.Mapping[str, str]) -> dict[str, list[str]]:
+def warn_of_close_reboots(times: t.Mapping[str, str]) -> dict[str, list[str]]:
     """Warn of machines that reboot by themselves less than an hour apart. ``times``: machine -> ``02:00`` or ``now``.
 
     ``now`` is after the updates, which Debian and Ubuntu begin between 6 and 7 o'clock (apt-daily-upgrade.timer).
@@ -138,4 +140,4 @@ def _parse_minutes(time: str) -> int:
     return int(found[1]) * 60 + int(found[2]) if found else 6 * 60 + 30
 
 
-__all__ = ["looks_of", "problems", "reboots", "version_problems"]
+__all__ = ["check_all_machines", "check_running_versions", "collect_preflight_results", "warn_of_close_reboots"]

@@ -30,29 +30,31 @@ Problems = t.Iterator[Problem]
 LEAST_FILES = 512
 
 
-def problems(machine: InspectedMachine, last_versions: t.Mapping[str, str]) -> Problems:
+def check_dotnet_needs(machine: InspectedMachine, last_versions: t.Mapping[str, str]) -> Problems:
     """Yield the problems of a machine; none for nodes up to 5.x. ``last_versions``: service -> its last version."""
-    if server_traits.traits(version(machine)).managers:
+    if server_traits.traits(get_planned_version(machine)).managers:
         return
     yield from _check_directories(machine)
     yield from _check_inherited_variables(machine)
-    yield from keyed.other_options(option_set("database", version(machine)), machine["software"]["home"])
-    if version(machine) not in last_versions.values():  # that one has started here before
+    yield from keyed.check_json_options(
+        option_set("database", get_planned_version(machine)), machine["software"]["home"]
+    )
+    if get_planned_version(machine) not in last_versions.values():  # that one has started here before
         yield from _check_file_limit(machine)
         yield from _check_home(machine)
 
 
-def version(machine: InspectedMachine) -> str:
+def get_planned_version(machine: InspectedMachine) -> str:
     """Return the planned version of a machine."""
     return os.path.basename(machine["software"]["home"])
 
 
-def home_for(machine: InspectedMachine) -> str:
+def choose_account_home(machine: InspectedMachine) -> str:
     """Return the home for a new account: its services can write there, as those of a later version may need to."""
     return str(machine["nodes"][0]["log"])
 
 
-def account(machine: InspectedMachine) -> pwd.struct_passwd | None:
+def find_service_account(machine: InspectedMachine) -> pwd.struct_passwd | None:
     """Return the account of the services, if it exists already."""
     with contextlib.suppress(KeyError):
         return pwd.getpwnam(machine["user"]) if machine["user"] else None
@@ -63,7 +65,7 @@ def _check_directories(machine: InspectedMachine) -> Problems:
     """Refuse directories that the services' account cannot enter: a node that cannot write its log says nothing."""
     if os.geteuid() != 0 or not machine["user"]:
         return
-    user = account(machine)
+    user = find_service_account(machine)
     groups = os.getgrouplist(user.pw_name, user.pw_gid) if user else []
     for path in machine["directories"]:
         above = filter(os.path.isdir, map(str, reversed(Path(path).parents)))
@@ -96,15 +98,15 @@ def _check_file_limit(machine: InspectedMachine) -> Problems:
 
 
 def _check_home(machine: InspectedMachine) -> Problems:
-    user = account(machine)
-    if user and server_traits.traits(version(machine)).lock_in_home and not _is_writable(machine, user):
+    user = find_service_account(machine)
+    if user and server_traits.traits(get_planned_version(machine)).lock_in_home and not _is_writable(machine, user):
         name, home = user.pw_name, user.pw_dir
         yield Problem(
             "no-home",
             f"the home of {name}, {home}, is no directory to which its services can write, and .NET keeps the lock of "
             "the database there",
-            f"sudo usermod --home {home_for(machine)} {name}; while processes of {name} run, change its line with sudo "
-            "vipw",
+            f"sudo usermod --home {choose_account_home(machine)} {name}; while processes of {name} run, "
+            "change its line with sudo vipw",
         )
 
 
@@ -118,7 +120,7 @@ def _is_writable(machine: InspectedMachine, account: pwd.struct_passwd) -> bool:
 
 def _check_inherited_variables(machine: InspectedMachine) -> Problems:
     """Refuse variables that systemd gives to every service: from 21.6 on a node exits if it does not know one."""
-    traits = server_traits.traits(version(machine))
+    traits = server_traits.traits(get_planned_version(machine))
     if traits.reader == server_traits.RAGS or not systemd.runs(machine["provider"]) or not systemd.BOOTED.is_dir():
         return
     for name in re.findall(r"(?m)^([A-Za-z0-9_]+)=", programs.said("systemctl", "show-environment")):
@@ -131,4 +133,4 @@ def _check_inherited_variables(machine: InspectedMachine) -> Problems:
             )
 
 
-__all__ = ["account", "home_for", "problems", "version"]
+__all__ = ["check_dotnet_needs", "choose_account_home", "find_service_account", "get_planned_version"]

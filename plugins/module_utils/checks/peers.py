@@ -16,8 +16,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import E
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.discovery import compare_records, resolve
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs, programs
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import names
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import InspectedMachine, servers
-from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import grouped
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
+    InspectedMachine,
+    list_machine_servers,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import group_by_statement
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import planned
 
 Addresses = t.Mapping[str, t.Union[str, names.Unresolved]]
@@ -29,9 +32,9 @@ CONNECTED, REFUSED = "", "refused"
 UNPRIVILEGED = Path("/proc/sys/net/ipv4/ip_unprivileged_port_start")
 
 
-def listening_problems(machine: InspectedMachine) -> t.Iterator[Problem]:
+def check_listening(machine: InspectedMachine) -> t.Iterator[Problem]:
     """Yield the reasons why the planned servers could not listen on their addresses and ports."""
-    endpoints = [Endpoint.parse(text) for service in servers(machine) for text in service["listen"]]
+    endpoints = [Endpoint.parse(text) for service in list_machine_servers(machine) for text in service["listen"]]
     refusals = {endpoint: procfs.refusal(endpoint) for endpoint in endpoints}
     yield from _check_addresses(refusals)
     yield from _check_permissions(machine, refusals)
@@ -55,15 +58,16 @@ def _check_permissions(machine: InspectedMachine, refusals: t.Mapping[Endpoint, 
         if error not in (0, errno.EADDRINUSE, errno.EADDRNOTAVAIL) or (is_privileged and not error):
             yield Problem(
                 "port-refused",
-                f"the account {machine['user'] or accounts.own().pw_name} is not permitted to listen on {endpoint}",
+                f"the account {machine['user'] or accounts.get_own_account().pw_name} is not permitted to listen "
+                f"on {endpoint}",
                 f"Use a port above {lowest - 1}",
             )
 
 
 def _check_taken_ports(machine: InspectedMachine, refusals: t.Mapping[Endpoint, int]) -> t.Iterator[Problem]:
     taken = [endpoint for endpoint, error in refusals.items() if error == errno.EADDRINUSE]
-    held = grouped(
-        (_describe_holder(machine, pid), str(endpoint)) for endpoint, pid in zip(taken, procfs.holders(taken))
+    held = group_by_statement(
+        (_describe_holder(machine, pid), str(endpoint)) for endpoint, pid in zip(taken, procfs.find_holders(taken))
     )
     for (holder, hint), ports in held.items():
         if holder:
@@ -72,10 +76,10 @@ def _check_taken_ports(machine: InspectedMachine, refusals: t.Mapping[Endpoint, 
 
 def has_other_node(machine: InspectedMachine) -> bool:
     """Tell whether a node that the planned services do not run, or an unseen process, has one of their ports."""
-    endpoints = [Endpoint.parse(text) for service in servers(machine) for text in service["listen"]]
+    endpoints = [Endpoint.parse(text) for service in list_machine_servers(machine) for text in service["listen"]]
     taken = [endpoint for endpoint in endpoints if procfs.refusal(endpoint) == errno.EADDRINUSE]
-    for pid in procfs.holders(taken):
-        if pid is None or (not _is_ours(machine, procfs.command_line(pid)) and planned.holder(pid)):
+    for pid in procfs.find_holders(taken):
+        if pid is None or (not _is_ours(machine, procfs.command_line(pid)) and planned.explain_port_holder(pid)):
             return True
     return False
 
@@ -86,17 +90,17 @@ def _describe_holder(machine: InspectedMachine, pid: int | None) -> tuple[str, s
         return procfs.describe(pid), "Run the playbook with --become, which sees whether it is one of the services"
     if _is_ours(machine, procfs.command_line(pid)):
         return "", ""
-    return planned.holder(pid) or (procfs.describe(pid), f"Stop process {pid}, or plan another port")
+    return planned.explain_port_holder(pid) or (procfs.describe(pid), f"Stop process {pid}, or plan another port")
 
 
 def _is_ours(machine: InspectedMachine, command: t.Sequence[str]) -> bool:
     """Tell whether a process uses a planned configuration file, or a program of any version in ``software.root``."""
-    configs = {service["config"] for service in servers(machine)}
+    configs = {service["config"] for service in list_machine_servers(machine)}
     root = machine["software"]["root"].rstrip("/") + "/"
     return any(word.partition("=")[2] in configs or word in configs or word.startswith(root) for word in command)
 
 
-def dns_problems(machine: InspectedMachine, resolve: t.Callable[..., t.Sequence[str]]) -> t.Iterator[Problem]:
+def check_cluster_dns(machine: InspectedMachine, resolve: t.Callable[..., t.Sequence[str]]) -> t.Iterator[Problem]:
     """Compare the records of the cluster's DNS name with the plan. ``resolve`` returns the addresses of a name."""
     dns = machine["dns"]
     if not dns:
@@ -108,7 +112,7 @@ def dns_problems(machine: InspectedMachine, resolve: t.Callable[..., t.Sequence[
         hint = f"{error.hint}. To do without a DNS name, set eventstore_discovery: seeds"
         yield Problem("dns-unresolved", error.problem, hint, error.where)
         return
-    own = {Endpoint.parse(text).host for service in servers(machine) for text in service["listen"]}
+    own = {Endpoint.parse(text).host for service in list_machine_servers(machine) for text in service["listen"]}
     missing, extra = compare_records(found, expected)
     for ip in missing:
         whose = "this machine" if ip in own else "a machine of the plan"
@@ -126,12 +130,12 @@ def _map_peers(machine: InspectedMachine) -> dict[Endpoint, str]:
     return {Endpoint.parse(text, names=True): host for host, reached in machine["peers"].items() for text in reached}
 
 
-def resolved(machine: InspectedMachine) -> Addresses:
+def resolve_peer_names(machine: InspectedMachine) -> Addresses:
     """Resolve the names by which the other machines are reached."""
-    return names.addresses({endpoint.host for endpoint in _map_peers(machine)}, CONNECT_TIMEOUT_S)
+    return names.resolve_hosts({endpoint.host for endpoint in _map_peers(machine)}, CONNECT_TIMEOUT_S)
 
 
-def unresolved(machine: InspectedMachine, resolved: Addresses) -> t.Iterator[Problem]:
+def check_peer_names(machine: InspectedMachine, resolved: Addresses) -> t.Iterator[Problem]:
     whose = {endpoint.host: host for endpoint, host in _map_peers(machine).items()}
     for name, host in whose.items():
         found = resolved[name]
@@ -144,7 +148,9 @@ def unresolved(machine: InspectedMachine, resolved: Addresses) -> t.Iterator[Pro
             )
 
 
-def unreachable(machine: InspectedMachine, resolved: Addresses, *, runs: bool) -> t.Iterator[dict[str, t.Any]]:
+def find_unreachable_peers(
+    machine: InspectedMachine, resolved: Addresses, *, runs: bool
+) -> t.Iterator[dict[str, t.Any]]:
     """Yield a problem for each ``host`` that cannot be reached. A refused connection is none: no one need listen yet.
 
     A node warns of a broken network, with a stack trace, where someone connects to its port for replication and says
@@ -158,7 +164,7 @@ def unreachable(machine: InspectedMachine, resolved: Addresses, *, runs: bool) -
     running = {whose[endpoint] for endpoint, address in there.items() if reasons_at.get(address) == CONNECTED}
     others = [address for peer, address in there.items() if address not in reasons_at and whose[peer] not in running]
     reasons_at.update(_connect(others))
-    failed = grouped(
+    failed = group_by_statement(
         (whose[endpoint], (str(endpoint), reasons_at[address]))
         for endpoint, address in there.items()
         if reasons_at.get(address, CONNECTED) not in (CONNECTED, REFUSED)
@@ -179,7 +185,9 @@ def _list_replication_ports(machine: InspectedMachine) -> set[int]:
     """Return the replication ports of the nodes here, which the other machines use too unless configured otherwise."""
     nodes = [node["options"] for node in machine["nodes"]]
     names = {
-        name for options in nodes for name in {*addresses.between_nodes(options)} - {*addresses.http_ports(options)}
+        name
+        for options in nodes
+        for name in {*addresses.list_internal_ports(options)} - {*addresses.list_http_ports(options)}
     }
     return {int(options[name]) for options in nodes for name in names if options.get(name)}
 
@@ -203,4 +211,12 @@ def _try_to_connect(endpoint: Endpoint) -> str:
     return CONNECTED
 
 
-__all__ = ["dns_problems", "has_other_node", "listening_problems", "resolve", "resolved", "unreachable", "unresolved"]
+__all__ = [
+    "check_cluster_dns",
+    "check_listening",
+    "check_peer_names",
+    "find_unreachable_peers",
+    "has_other_node",
+    "resolve",
+    "resolve_peer_names",
+]

@@ -21,8 +21,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.options 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, Problem, TopologyError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_use
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import InspectedMachine, NodePlan, servers
-from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import grouped
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
+    InspectedMachine,
+    NodePlan,
+    list_machine_servers,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import group_by_statement
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import (
     data,
     history,
@@ -60,11 +64,14 @@ def inspect(machine: InspectedMachine, *, controller_time: float | None = None) 
             hint="Remove these variables from the inventory, so that the machine's files and paths are planned for "
             "Linux",
         )
-    resolved = peers.resolved(machine)
-    running = {service["config"]: process_tree.with_config([service["config"]]) for service in servers(machine)}
+    resolved = peers.resolve_peer_names(machine)
+    running = {
+        service["config"]: process_tree.find_with_config([service["config"]])
+        for service in list_machine_servers(machine)
+    }
     installed = os.access(_locate_executable(machine), os.X_OK) and os.path.isfile(_locate_executable(machine))
     absent_user, absent_group = _find_absent_accounts(machine)
-    last_versions = last_version.last_versions(machine)
+    last_versions = last_version.read_last_versions(machine)
     account = list(_check_account(machine, absent_user, absent_group))
     tight, nodes = list(_find_tight_disks(machine)), list(inspect_nodes(machine))
     problems = [
@@ -74,37 +81,39 @@ def inspect(machine: InspectedMachine, *, controller_time: float | None = None) 
         *account,
         *_check_ownership(machine),
         *_check_software(machine, installed=installed),
-        *peers.listening_problems(machine),
+        *peers.check_listening(machine),
         *([] if account else _check_directories(machine)),  # root can write to all of them
-        *dotnet.problems(machine, last_versions),
+        *dotnet.check_dotnet_needs(machine, last_versions),
         *_check_space(machine, installed=installed),
         *_check_files(machine),
-        *peers.dns_problems(machine, peers.resolve),
-        *peers.unresolved(machine, resolved),
+        *peers.check_cluster_dns(machine, peers.resolve),
+        *peers.check_peer_names(machine, resolved),
         *_check_last_version(machine, last_versions),
-        *([] if machine.get("start_empty") else [*_check_data(machine), *planned.problems(machine)]),
+        *([] if machine.get("start_empty") else [*_check_data(machine), *planned.find_service_conflicts(machine)]),
     ]
     return {
         "problems": [problem.facts() for problem in problems],
-        "notes": [*map(space_note, tight), *_collect_notes(machine)],
+        "notes": [*map(format_space_note, tight), *_collect_notes(machine)],
         "full_disks": [problem.facts() for problem in tight if problem.code == space.FULL],
-        "unreached_peers": list(peers.unreachable(machine, resolved, runs=any(node["running"] for node in nodes))),
+        "unreached_peers": list(
+            peers.find_unreachable_peers(machine, resolved, runs=any(node["running"] for node in nodes))
+        ),
         "absent_user": absent_user,
         "absent_group": absent_group,
-        "absent_home": dotnet.home_for(machine) if absent_user else None,
+        "absent_home": dotnet.choose_account_home(machine) if absent_user else None,
         "software_installed": installed,
         "running": [
             {"service": service["service"], "config": service["config"], "pid": pid}
-            for service in servers(machine)
+            for service in list_machine_servers(machine)
             for pid in running[service["config"]]
         ],
         "nodes": nodes,
-        "others": planned.of_nodes(machine),
+        "others": planned.find_foreign_services(machine),
         "has_other_node": any(problem.code == "port-taken" for problem in problems) and peers.has_other_node(machine),
         "stop_all_needed": _find_cluster_wide_changes(machine, running),
         "last_versions": last_versions,
-        "full_stop_mark": str(last_version.full_stop_mark(machine)),
-        "full_stop_begun": last_version.full_stop_mark(machine).is_file(),
+        "full_stop_mark": str(last_version.locate_full_stop_mark(machine)),
+        "full_stop_begun": last_version.locate_full_stop_mark(machine).is_file(),
     }
 
 
@@ -114,7 +123,7 @@ def _locate_executable(machine: InspectedMachine) -> str:
 
 def _check_clock(machine: InspectedMachine, now: float, controller_time: float | None) -> Problems:
     skew = now - controller_time if controller_time is not None else 0.0
-    option = option_set("database", dotnet.version(machine)).find("GossipAllowedDifferenceMs")
+    option = option_set("database", dotnet.get_planned_version(machine)).find("GossipAllowedDifferenceMs")
     allowed_s = t.cast("t.Any", option).default // 1000
     if abs(skew) > allowed_s:
         yield Problem(
@@ -154,9 +163,9 @@ def _find_misread_paths(machine: InspectedMachine) -> Problems:
 
 def _find_absent_accounts(machine: InspectedMachine) -> tuple[str | None, str | None]:
     """Return the user and the group that have to be created for the services; None for one that is not needed."""
-    if not servers(machine):  # it leaves the cluster
+    if not list_machine_servers(machine):  # it leaves the cluster
         return None, None
-    absent_user = None if dotnet.account(machine) else machine["user"]
+    absent_user = None if dotnet.find_service_account(machine) else machine["user"]
     group = machine["group"] or absent_user
     with contextlib.suppress(KeyError):
         return absent_user, None if not group or grp.getgrnam(group) else group
@@ -171,19 +180,19 @@ def _check_account(machine: InspectedMachine, absent_user: str | None, absent_gr
         yield Problem(
             "no-account",
             f"this machine has no {'user ' + absent_user if absent_user else f'group {absent_group}'}, and the account "
-            f"{accounts.own().pw_name} cannot create it",
+            f"{accounts.get_own_account().pw_name} cannot create it",
             "Run the playbook with --become, or set eventstore_user and eventstore_group to existing ones",
         )
     elif user and _find_uid(machine) != os.geteuid():
         yield Problem(
             "not-root",
-            f"services of {user} cannot be started by the account {accounts.own().pw_name}",
-            f"Run the playbook with --become, or set eventstore_user: {accounts.own().pw_name}",
+            f"services of {user} cannot be started by the account {accounts.get_own_account().pw_name}",
+            f"Run the playbook with --become, or set eventstore_user: {accounts.get_own_account().pw_name}",
         )
 
 
 def _find_uid(machine: InspectedMachine) -> int | None:
-    account = dotnet.account(machine)
+    account = dotnet.find_service_account(machine)
     return account.pw_uid if account else None
 
 
@@ -194,7 +203,9 @@ def _check_ownership(machine: InspectedMachine) -> Problems:
         return
     uid = _find_uid(machine)
     data = {path for node in machine["nodes"] for path in node["data"]}
-    for directory in dict.fromkeys(path for service in servers(machine) for path in service["directories"]):
+    for directory in dict.fromkeys(
+        path for service in list_machine_servers(machine) for path in service["directories"]
+    ):
         names = [name for name in _list_directory(directory) if not name.startswith(_NOT_THE_NODES)]
         if names and directory in data and os.stat(directory).st_uid == uid:  # what else lies there disturbs no node
             names = [name for name in names if _is_the_nodes(name)]
@@ -228,7 +239,7 @@ def _report_foreign_files(
     if not foreign:
         return
     (path, owner), user = foreign[0], machine["user"]
-    name = accounts.user_name(owner)
+    name = accounts.get_user_name(owner)
     belong = f"and {len(foreign) - 1} more belong" if len(foreign) > 1 else "belongs"
     hint = f"chown {user}: {path}" if len(foreign) == 1 else f"When no service uses it, chown -R {user}: {directory}"
     if owner != 0 and os.stat(directory).st_uid == owner:  # the services ran under that account
@@ -280,17 +291,17 @@ def _check_directories(machine: InspectedMachine) -> Problems:
             what = "write to" if existing == path else f"make {path} in"
             yield Problem(
                 "not-writable",
-                f"the account {accounts.own().pw_name} is not permitted to {what} {existing}",
+                f"the account {accounts.get_own_account().pw_name} is not permitted to {what} {existing}",
                 "Run the playbook with --become, or plan another directory",
             )
 
 
 def _check_last_version(machine: InspectedMachine, last_versions: t.Mapping[str, str]) -> Problems:
     """Refuse another version than a node last ran: a version that may not follow that one can damage its data."""
-    version = dotnet.version(machine)
-    yield from last_version.problems(last_versions, version)
+    version = dotnet.get_planned_version(machine)
+    yield from last_version.compare_last_versions(last_versions, version)
     if not last_versions:
-        for path in last_version.waiting(machine):
+        for path in last_version.list_staged_files(machine):
             yield Problem(
                 versions.OTHER_VERSION,
                 f"{path} belongs to an interrupted upgrade, and the last version is not known",
@@ -303,12 +314,12 @@ def _check_data(machine: InspectedMachine) -> Problems:
     """Refuse nodes that would start without their data: the directory was changed, emptied or is not mounted."""
     for node in machine["nodes"]:
         try:
-            place = planned.place(node)
-            used = data.used_for(node["config"], procfs.all_pids())
-            before = data.place(["--config", node["config"]], {})
+            place = planned.locate_data(node)
+            used = data.find_open_databases(node["config"], procfs.all_pids())
+            before = data.read_place(["--config", node["config"]], {})
             found = data.losses(place, [*used, before.db if before else None])
             if before and not found:
-                found = planned.index_left_behind(place, before)
+                found = planned.check_index_left_behind(place, before)
         except EventStoreError as error:
             yield error.as_problem("data-unreadable")
             continue
@@ -317,7 +328,7 @@ def _check_data(machine: InspectedMachine) -> Problems:
 
 def _measure_disks(paths: t.Iterable[str]) -> t.Iterator[tuple[str, int, int]]:
     """Yield for each disk one of its paths (or the nearest existing parent), its free bytes, and its count of paths."""
-    places = grouped((os.stat(place).st_dev, place) for place in map(_find_existing, paths))
+    places = group_by_statement((os.stat(place).st_dev, place) for place in map(_find_existing, paths))
     for on_disk in places.values():
         yield on_disk[0], shutil.disk_usage(on_disk[0]).free, len(on_disk)
 
@@ -344,12 +355,12 @@ def _find_tight_disks(machine: InspectedMachine) -> Problems:
     for place, free, count in _measure_disks(
         str(node["options"]["Db"]) for node in machine["nodes"] if _has_data(node)
     ):
-        found = space.problem(free, place, count)
+        found = space.check_free_space(free, place, count)
         if found:
             yield found
 
 
-def space_note(tight: Problem) -> str:
+def format_space_note(tight: Problem) -> str:
     """Format a full or nearly full disk as advice for a play that goes on."""
     left_out = ". Until then playbook rolling_restart leaves this machine out" if tight.code == space.FULL else ""
     return f"{tight.text}. {tight.hint}{left_out}"
@@ -357,8 +368,8 @@ def space_note(tight: Problem) -> str:
 
 def _check_files(machine: InspectedMachine) -> Problems:
     """Refuse existing files that are unreadable or damaged; they are never overwritten."""
-    keyed = server_traits.traits(dotnet.version(machine)).reader != server_traits.RAGS
-    for service in servers(machine):
+    keyed = server_traits.traits(dotnet.get_planned_version(machine)).reader != server_traits.RAGS
+    for service in list_machine_servers(machine):
         yield from _check_file(service["config"], lambda text, path: document.read(text, where=path, keyed=keyed))
     if machine["manager"]:
         yield from _check_file(
@@ -399,19 +410,19 @@ def _collect_notes(machine: InspectedMachine) -> t.Iterator[str]:
 
 def inspect_nodes(machine: InspectedMachine) -> t.Iterator[dict[str, t.Any]]:
     """Yield for each planned node whether it runs or why not, the ClusterSize of its process or file, and its TLS."""
-    running = {node["name"]: process_tree.with_config([node["config"]]) for node in machine["nodes"]}
-    reasons = start_failures.reasons(machine, [name for name, pids in running.items() if not pids])
+    running = {node["name"]: process_tree.find_with_config([node["config"]]) for node in machine["nodes"]}
+    reasons = start_failures.read_reasons(machine, [name for name, pids in running.items() if not pids])
     for node in machine["nodes"]:
         pids = running[node["name"]]
-        sizes = [size for size in map(process_tree.cluster_size_of, pids) if size]
+        sizes = [size for size in map(process_tree.read_cluster_size, pids) if size]
         text = _read_text(node["config"])
-        size = max(sizes) if sizes else in_use.cluster_size(text)
+        size = max(sizes) if sizes else in_use.read_file_cluster_size(text)
         yield {
             "name": node["name"],
             "running": bool(pids),
             **({"reason": reasons[node["name"]]} if node["name"] in reasons else {}),
             "cluster_size": size,
-            "insecure": in_use.insecure(text),
+            "insecure": in_use.read_file_insecure(text),
             **_read_operations(node),
             **_inspect_data(node, is_running=bool(pids), is_given_up=bool(machine.get("start_empty"))),
         }
@@ -427,7 +438,7 @@ def _read_operations(node: NodePlan) -> dict[str, t.Any]:
 def _inspect_data(node: NodePlan, *, is_running: bool, is_given_up: bool) -> dict[str, t.Any]:
     """Report whether a node has data, of which database, and up to where. ``is_given_up``: any database will do."""
     with contextlib.suppress(EventStoreError):  # _check_data says so
-        place = planned.place(node)
+        place = planned.locate_data(node)
         if place.in_memory:
             return {"has_data": is_running}
         # While data move, the planned directory has only a part of them.
@@ -442,12 +453,12 @@ def _inspect_data(node: NodePlan, *, is_running: bool, is_given_up: bool) -> dic
 
 def _find_cluster_wide_changes(machine: InspectedMachine, running: t.Mapping[str, t.Sequence[int]]) -> list[str]:
     """Return the options of running servers that the plan changes, and that must change on all servers together."""
-    version = dotnet.version(machine)
+    version = dotnet.get_planned_version(machine)
     found: set[str] = set()
-    for service in servers(machine):
+    for service in list_machine_servers(machine):
         if running[service["config"]]:
             options = option_set("manager" if service is machine["manager"] else "database", version)
-            found |= {*in_use.changes_together(_read_text(service["config"]), service["options"], options)}
+            found |= {*in_use.compare_cluster_wide_options(_read_text(service["config"]), service["options"], options)}
     return sorted(found)
 
 

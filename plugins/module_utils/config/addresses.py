@@ -70,7 +70,7 @@ OPTIONS = frozenset(
 _PREFIX = re.compile(r"(?i:https?)://(\[[0-9A-Fa-f:.]+\]|[^/:\s\[\]]+)(?::([0-9]{1,5}))?(/\S*)?")
 
 
-def ports(options: Options) -> dict[str, Port]:
+def find_port_options(options: Options) -> dict[str, Port]:
     """Map the option of each port that this server has to the options that belong to it."""
     # A file may leave all ports at their defaults; NodeIp alone tells a version, as the addresses before had one name.
     first = _FROM_23 if "NodeIp" in options else _UNTIL_5
@@ -80,28 +80,29 @@ def ports(options: Options) -> dict[str, Port]:
     return {name: port for name, port in found.items() if name not in _OFF}
 
 
-def http_ports(options: Options) -> list[str]:
+def list_http_ports(options: Options) -> list[str]:
     """List the options of the HTTP ports: other servers use the first, clients the last."""
-    return [name for name in ports(options) if name in _SIDES or name in _ONE_HTTP]
+    return [name for name in find_port_options(options) if name in _SIDES or name in _ONE_HTTP]
 
 
-def between_nodes(options: Options) -> list[str]:
+def list_internal_ports(options: Options) -> list[str]:
     """List the options of the ports to which other servers connect."""
-    return [name for name in ports(options) if name.startswith(("Int", "Replication")) or name in _ONE_HTTP]
+    return [name for name in find_port_options(options) if name.startswith(("Int", "Replication")) or name in _ONE_HTTP]
 
 
-def listeners(options: Options) -> list[tuple[str, str, int]]:
+def list_listeners(options: Options) -> list[tuple[str, str, int]]:
     """List (option, IP, port) of everything a server listens on; a port of 0 is off.
 
     A prefix with another host than an IP counts for the side's own IP: there, at least, it is listened on. Those that
     answer to an IP come first.
     """
     found = []
-    for name, port in ports(options).items():
+    for name, port in find_port_options(options).items():
         if name in _SIDES and port.ip in options:
             own_ip = options[port.ip]
             parsed = sorted(
-                _parse_prefixes(prefixes(options, _SIDES[name])), key=lambda prefix: not _answers(prefix, own_ip)
+                _parse_prefixes(list_http_prefixes(options, _SIDES[name])),
+                key=lambda prefix: not _answers(prefix, own_ip),
             )
             found += [(name, _choose_ip(prefix, own_ip), prefix.port) for prefix in parsed]
         elif options.get(name):
@@ -109,49 +110,51 @@ def listeners(options: Options) -> list[tuple[str, str, int]]:
     return list(dict.fromkeys(found))
 
 
-def http_listeners(options: Options, side: str) -> list[Endpoint]:
+def list_http_listeners(options: Options, side: str) -> list[Endpoint]:
     """List the addresses on which the HTTP server of a side listens; none if it has no prefix."""
-    return [Endpoint(ip, port) for option, ip, port in listeners(options) if option == f"{side}HttpPort"]
+    return [Endpoint(ip, port) for option, ip, port in list_listeners(options) if option == f"{side}HttpPort"]
 
 
-def advertised(options: Options, name: str) -> Endpoint:
+def find_advertised_address(options: Options, name: str) -> Endpoint:
     """Return the address that is advertised for a port's option; that of the first HTTP port names the server."""
-    port = ports(options)[name]
+    port = find_port_options(options)[name]
     return Endpoint(options.get(port.host_as) or options[port.ip], options.get(port.port_as) or options.get(name, 0))
 
 
-def for_clients(options: Options) -> Endpoint:
+def find_client_address(options: Options) -> Endpoint:
     """Return the address that the server advertises to clients; from 20.6 on, that can be yet another one."""
-    others = advertised(options, http_ports(options)[-1])
+    others = find_advertised_address(options, list_http_ports(options)[-1])
     host, names = _CLIENTS
     port = next(filter(None, map(options.get, names)), others.port)
     return Endpoint(options.get(host) or others.host, port)
 
 
-def in_gossip(options: Options, *, lists_clients: bool) -> Endpoint:
+def find_gossip_address(options: Options, *, lists_clients: bool) -> Endpoint:
     """Return the address under which gossip lists the server; it is not the seed's where clients have another."""
-    return for_clients(options) if lists_clients else advertised(options, http_ports(options)[0])
+    return (
+        find_client_address(options) if lists_clients else find_advertised_address(options, list_http_ports(options)[0])
+    )
 
 
-def known_as(options: Options) -> frozenset[Endpoint]:
+def list_known_addresses(options: Options) -> frozenset[Endpoint]:
     """Return every HTTP address under which gossip, or someone who asks, can know the server."""
-    names = http_ports(options)
-    found = {Endpoint(ip, port) for name, ip, port in listeners(options) if name in names}
-    found |= {for_clients(options), *(advertised(options, name) for name in names)}
+    names = list_http_ports(options)
+    found = {Endpoint(ip, port) for name, ip, port in list_listeners(options) if name in names}
+    found |= {find_client_address(options), *(find_advertised_address(options, name) for name in names)}
     return frozenset(endpoint for endpoint in found if not is_any(endpoint.host))
 
 
-def asked(options: Options, name: str) -> Endpoint:
+def choose_query_address(options: Options, name: str) -> Endpoint:
     """Return the address that the collection queries: the server's own if it answers there, else the advertised."""
-    own = [Endpoint(ip, port) for option, ip, port in listeners(options) if option == name]
+    own = [Endpoint(ip, port) for option, ip, port in list_listeners(options) if option == name]
     side = _SIDES.get(name)
     answering = [
         endpoint for endpoint in own if not is_any(endpoint.host) and (not side or answers_to(options, side, *endpoint))
     ]
-    return answering[0] if answering else advertised(options, name)
+    return answering[0] if answering else find_advertised_address(options, name)
 
 
-def prefixes(options: Options, side: str) -> list[str]:
+def list_http_prefixes(options: Options, side: str) -> list[str]:
     """List the HTTP prefixes that a side registers. On Windows each needs a URL ACL; other Host headers get 400."""
     given = list(options.get(f"{side}HttpPrefixes") or ())
     ip, port = options[f"{side}Ip"], options[f"{side}HttpPort"]
@@ -167,7 +170,8 @@ def prefixes(options: Options, side: str) -> list[str]:
 def answers_to(options: Options, side: str, host: str, port: int | None = None) -> bool:
     """Tell whether a request with this host in its Host header is served, and not refused with 400 Invalid host."""
     return any(
-        _answers(prefix, host) and port in (None, prefix.port) for prefix in _parse_prefixes(prefixes(options, side))
+        _answers(prefix, host) and port in (None, prefix.port)
+        for prefix in _parse_prefixes(list_http_prefixes(options, side))
     )
 
 
@@ -175,7 +179,7 @@ def _answers(prefix: Endpoint, host: str) -> bool:
     return prefix.host in ("*", "+", host.lower())
 
 
-def prefix_problem(text: str) -> str:
+def find_prefix_problem(text: str) -> str:
     """Say why HttpListener refuses a prefix, so that the server does not start; "" if it accepts it."""
     match = _PREFIX.fullmatch(text)
     if not match:
@@ -185,16 +189,16 @@ def prefix_problem(text: str) -> str:
     return "" if text.endswith("/") else "it must end in /"
 
 
-def refused_prefixes(options: Options, side: str) -> dict[str, str]:
+def find_refused_prefixes(options: Options, side: str) -> dict[str, str]:
     """Map each prefix of a side that HttpListener refuses to the reason."""
-    problems = {text: prefix_problem(text) for text in options.get(f"{side}HttpPrefixes") or ()}
+    problems = {text: find_prefix_problem(text) for text in options.get(f"{side}HttpPrefixes") or ()}
     return {text: why for text, why in problems.items() if why}
 
 
 def _parse_prefixes(texts: t.Iterable[str]) -> t.Iterator[Endpoint]:
     """Parse prefixes as HttpListener and http.sys do; the host is ``*`` or ``+`` in one that matches any name."""
     for text in texts:
-        match = None if prefix_problem(text) else _PREFIX.fullmatch(text)
+        match = None if find_prefix_problem(text) else _PREFIX.fullmatch(text)
         if match:
             default = 443 if text.lower().startswith("https") else 80
             yield Endpoint(match[1].lower(), int(match[2] or default))
@@ -212,17 +216,17 @@ __all__ = [
     "LISTENERS",
     "OPTIONS",
     "SIDES",
-    "advertised",
     "answers_to",
-    "asked",
-    "between_nodes",
-    "http_listeners",
-    "http_ports",
-    "in_gossip",
-    "known_as",
-    "listeners",
-    "ports",
-    "prefix_problem",
-    "prefixes",
-    "refused_prefixes",
+    "choose_query_address",
+    "find_advertised_address",
+    "find_gossip_address",
+    "find_port_options",
+    "find_prefix_problem",
+    "find_refused_prefixes",
+    "list_http_listeners",
+    "list_http_ports",
+    "list_http_prefixes",
+    "list_internal_ports",
+    "list_known_addresses",
+    "list_listeners",
 ]

@@ -84,7 +84,7 @@ def _permits_unknown(options: OptionSet, wanted: t.Mapping[str, object]) -> bool
 def _explain_unknown(options: OptionSet, name: str, option: Option | None) -> str:
     if option:
         return f"{name} is an option of the built-in manager, but not of the vendor's" if option.builtin else ""
-    meant = renamed_options.meant(options, name)
+    meant = renamed_options.suggest_option(options, name)
     return f"{name} is not an option of a {options.kind} node {options.version}{f'; {meant}' if meant else ''}"
 
 
@@ -186,7 +186,7 @@ def _check_items(items: t.Sequence[object]) -> tuple[str, ...]:
     return texts
 
 
-def dns_name_problem(text: str) -> str:
+def find_dns_name_problem(text: str) -> str:
     """Say why the string is not a DNS name; "" if it is. The server resolves the whole string, even a list."""
     if not text.strip() or re.fullmatch(DNS_NAME, text):
         return ""  # that it is empty is a matter of other options
@@ -196,8 +196,8 @@ def dns_name_problem(text: str) -> str:
 
 def _check_string(option: Option, given: object, _traits: server_traits.Traits) -> str:
     text = _check_text(given, secret=option.secret)
-    if option.name == "ClusterDns" and dns_name_problem(text):
-        raise ValueError(dns_name_problem(text))
+    if option.name == "ClusterDns" and find_dns_name_problem(text):
+        raise ValueError(find_dns_name_problem(text))
     if option.path:
         _check_path(option, text)
     return text
@@ -249,4 +249,4 @@ _CHECKS: dict[str, t.Callable[[Option, object, server_traits.Traits], Value]] = 
 }
 
 
-__all__ = ["DNS_NAME", "Checked", "check", "check_value", "dns_name_problem"]
+__all__ = ["DNS_NAME", "Checked", "check", "check_value", "find_dns_name_problem"]

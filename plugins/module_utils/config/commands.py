@@ -8,7 +8,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.watchdog import Entry, require_expressible
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import WatchdogError
-from ansible_collections.eventstore.cluster.plugins.module_utils.paths import path_problem, same_path
+from ansible_collections.eventstore.cluster.plugins.module_utils.paths import explain_bad_path, normalize_path
 
 
 def render(nodes: t.Iterable[t.Sequence[str]], *, where: str = "watchdog file") -> str:
@@ -31,13 +31,13 @@ def require_separate_configs(entries: t.Sequence[Entry], *, where: str = "watchd
         key = shown
         if entry.config is not None:
             windows = not entry.config.startswith("/")
-            problem = path_problem(entry.config, windows=windows)
+            problem = explain_bad_path(entry.config, windows=windows)
             if problem:
                 raise WatchdogError(
                     f"node {number}: --config {problem}", where=where, hint="Write the absolute path of the file"
                 )
             shown = f"--config {entry.config}"
-            key = same_path(entry.config, windows=windows)
+            key = normalize_path(entry.config, windows=windows)
         first = seen.setdefault(key, number)
         if first != number:
             raise WatchdogError(
@@ -47,7 +47,7 @@ def require_separate_configs(entries: t.Sequence[Entry], *, where: str = "watchd
             )
 
 
-def wanted(nodes: t.Iterable[t.Sequence[object]]) -> str:
+def render_checked_nodes(nodes: t.Iterable[t.Sequence[object]]) -> str:
     """Return the watchdog file for ``nodes``; WatchdogError if they cannot be written, or cannot run side by side."""
     entries = []
     for number, node in enumerate(nodes, start=1):
@@ -60,4 +60,4 @@ def wanted(nodes: t.Iterable[t.Sequence[object]]) -> str:
     return text
 
 
-__all__ = ["render", "require_separate_configs", "wanted"]
+__all__ = ["render", "render_checked_nodes", "require_separate_configs"]

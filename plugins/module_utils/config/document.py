@@ -13,9 +13,9 @@ from dataclasses import dataclass
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import Value
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret import (
     MASK,
-    parted,
+    collect_secrets,
+    split_secrets,
     tells_of_secret,
-    texts,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError
 
@@ -196,7 +196,7 @@ def _read_raw(key: t.Any, value: t.Any, where: str, *, keyed: bool) -> str | tup
     return tuple(str(entry.value) for entry in value.value)
 
 
-def joined(raw: str | tuple[str, ...]) -> str:
+def join_raw_list(raw: str | tuple[str, ...]) -> str:
     """Join a list with commas, as the server does before it converts the value."""
     return raw if isinstance(raw, str) else ",".join(raw)
 
@@ -220,15 +220,15 @@ def _load_strings(text: str) -> dict[t.Any, t.Any] | None:
     return data if isinstance(data, dict) else None
 
 
-def secrets(text: str) -> set[str]:
+def find_file_secrets(text: str) -> set[str]:
     """Return the secrets in a file, to be masked in all output; none if the file is not YAML."""
-    return texts(options=_load_strings(text) or {})
+    return collect_secrets(options=_load_strings(text) or {})
 
 
 def has_secret(text: str) -> bool:
     """Tell whether a file holds a secret outside its comments."""
     data = _load_strings(text)
-    return tells_of_secret(text) if data is None else bool(parted(data)[1])
+    return tells_of_secret(text) if data is None else bool(split_secrets(data)[1])
 
 
 def mask(text: str) -> str:
@@ -236,13 +236,13 @@ def mask(text: str) -> str:
     data = _load_strings(text)
     if data is None:
         return _NOT_SHOWN if tells_of_secret(text) else text
-    shown, hidden = parted(data)
+    shown, hidden = split_secrets(data)
     if not hidden and not tells_of_secret(" ".join(_COMMENT.findall(text))):
         return text
     comments = [line for line in text.splitlines() if line.lstrip().startswith("#")]
     comments = [f"# {MASK}" if tells_of_secret(line) else line for line in comments]
-    masked = "\n".join([*comments, "---", *(entry(name, value) for name, value in shown.items())]) + "\n"
-    for secret in sorted(texts(options=data), key=len, reverse=True):  # an alias can repeat it under any name
+    masked = "\n".join([*comments, "---", *(format_option_line(name, value) for name, value in shown.items())]) + "\n"
+    for secret in sorted(collect_secrets(options=data), key=len, reverse=True):  # an alias can repeat it under any name
         masked = masked.replace(secret, MASK)
     return masked
 
@@ -250,10 +250,10 @@ def mask(text: str) -> str:
 def to_text(checked: t.Mapping[str, Value], *, header: str = "") -> str:
     """Format a file from the values that ``checks.check`` returned; ``header`` is a comment above them."""
     comments = [f"# {line}".rstrip() for line in header.splitlines()]
-    return "\n".join([*comments, "---", *(entry(name, value) for name, value in checked.items())]) + "\n"
+    return "\n".join([*comments, "---", *(format_option_line(name, value) for name, value in checked.items())]) + "\n"
 
 
-def entry(name: str, value: t.Any) -> str:
+def format_option_line(name: str, value: t.Any) -> str:
     """Format one option as a line of a file."""
     text = str(value).lower() if isinstance(value, bool) else str(value)
     if isinstance(value, dict) or (isinstance(value, list) and any(isinstance(element, dict) for element in value)):
@@ -274,13 +274,13 @@ __all__ = [
     "MASK",
     "Document",
     "Item",
-    "entry",
+    "find_file_secrets",
+    "format_option_line",
     "has_secret",
     "is_blank",
-    "joined",
+    "join_raw_list",
     "mask",
     "read",
     "read_written",
-    "secrets",
     "to_text",
 ]

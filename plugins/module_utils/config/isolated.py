@@ -24,19 +24,19 @@ LOOPBACK = "127.0.0.1"
 
 
 @functools.cache
-def named_ports(version: str, with_tcp: bool) -> tuple[tuple[str, addresses.Port], ...]:
+def list_named_ports(version: str, with_tcp: bool) -> tuple[tuple[str, addresses.Port], ...]:
     """Return the options of the ports under the names that this version knows."""
     known = {option.name: None for option in option_set("database", version)}
-    return tuple(addresses.ports({**known, "EnableExternalTcp": with_tcp}).items())
+    return tuple(addresses.find_port_options({**known, "EnableExternalTcp": with_tcp}).items())
 
 
-def quiet(version: str) -> Options:
+def build_quiet_options(version: str) -> Options:
     """Return the options that disable connectors and automatic scavenges, which come with another cluster's data."""
     known = option_set("database", version).sections
     return {name: {"Enabled": False} for name in ("AutoScavenge", "Connectors") if name in known}
 
 
-def alone(version: str, free_ports: t.Iterator[int], access: Options) -> Options:
+def build_standalone_options(version: str, free_ports: t.Iterator[int], access: Options) -> Options:
     """Return the options of a node without a cluster, which only this machine can reach.
 
     ``access``: from 20.6 on, its certificates, or that it has none.
@@ -45,9 +45,9 @@ def alone(version: str, free_ports: t.Iterator[int], access: Options) -> Options
     if server_traits.traits(version).managers:
         found |= {"IntIp": LOOPBACK, "ExtIp": LOOPBACK}
         return {**found, **{option: next(free_ports) for option in VARIABLES_UNTIL_5}}
-    for name, port in named_ports(version, with_tcp=False):
+    for name, port in list_named_ports(version, with_tcp=False):
         found |= {port.ip: LOOPBACK, name: next(free_ports)}
-    return {**found, **quiet(version), **access, "EnableAtomPubOverHttp": True}
+    return {**found, **build_quiet_options(version), **access, "EnableAtomPubOverHttp": True}
 
 
-__all__ = ["LOOPBACK", "VARIABLES_UNTIL_5", "alone", "named_ports", "quiet"]
+__all__ = ["LOOPBACK", "VARIABLES_UNTIL_5", "build_quiet_options", "build_standalone_options", "list_named_ports"]

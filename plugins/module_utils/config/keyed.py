@@ -39,7 +39,7 @@ def read(
     _read_command_line(layers, arguments)
 
 
-def config_file(options: OptionSet, arguments: t.Sequence[str], environment: t.Mapping[str, str]) -> str | None:
+def find_config_file(options: OptionSet, arguments: t.Sequence[str], environment: t.Mapping[str, str]) -> str | None:
     """Return the configuration file that the command line or the environment chooses."""
     layers = Layers(options)
     read(layers, None, "", environment, arguments)
@@ -47,7 +47,7 @@ def config_file(options: OptionSet, arguments: t.Sequence[str], environment: t.M
     return chosen[-1] if chosen else None
 
 
-def other_options(options: OptionSet, home: str) -> t.Iterator[Problem]:
+def check_json_options(options: OptionSet, home: str) -> t.Iterator[Problem]:
     """Report options, such as another Db, that nodes installed in ``home`` read from other files than their own.
 
     These hold for all nodes of a machine, and up to 25.1 they are stronger than the file of a node.
@@ -200,4 +200,4 @@ def _split_arguments(arguments: t.Sequence[str]) -> t.Iterator[tuple[str, str | 
             yield name, words.pop(0)
 
 
-__all__ = ["YAML", "config_file", "other_options", "read"]
+__all__ = ["YAML", "check_json_options", "find_config_file", "read"]

@@ -66,7 +66,7 @@ def effective(
 
 
 def _build_unknown_error(options: OptionSet, unknown: t.Sequence[tuple[str, str]]) -> Refused:
-    meant = [renamed_options.meant(options, name) for name, _where in unknown]
+    meant = [renamed_options.suggest_option(options, name) for name, _where in unknown]
     told = [f"nor is {where}{f'; {advice}' if advice else ''}" for (_name, where), advice in zip(unknown, meant)]
     told[0] = f"not an option of a {options.kind} node {options.version}{f'; {meant[0]}' if meant[0] else ''}"
     hint = f"Correct or remove it{', or set AllowUnknownOptions' if options.find('AllowUnknownOptions') else ''}"
@@ -74,12 +74,12 @@ def _build_unknown_error(options: OptionSet, unknown: t.Sequence[tuple[str, str]
     return Refused("; ".join(told), where=unknown[0][1], hint=hint, option=names[0], unknown=names)
 
 
-def config_file(
+def find_config_file(
     options: OptionSet, arguments: t.Sequence[str], environment: t.Mapping[str, str] | None = None
 ) -> str | None:
     """Return the file that ``--config`` chooses; from 21.6 on an environment variable can choose it too."""
     if options.keyed:
-        return keyed.config_file(options, arguments, environment or {})
+        return keyed.find_config_file(options, arguments, environment or {})
     for name, value in _split_arguments(options, arguments):
         # The server looks the word up before it removes dashes: --con-fig sets the option and chooses no file.
         if name.lower() == "config" and value not in (None, "", "+", "-"):
@@ -100,7 +100,7 @@ def _read_file(layers: Layers, text: str, file_name: str) -> None:
             layers.ignored.append(f"{place}: ignored; only --config on the command line sets a file")
         else:
             raw = item.raw if isinstance(item.raw, str) else f"[ {', '.join(item.raw)} ]" if item.raw else ""
-            layers.given.append(Given(option, document.joined(item.raw), raw, CONFIG_FILE, place))
+            layers.given.append(Given(option, document.join_raw_list(item.raw), raw, CONFIG_FILE, place))
     config = options.find("Config")
     if file_name and config:
         layers.given.append(Given(config, file_name, file_name, CONFIG_FILE, where))
@@ -114,7 +114,9 @@ def _read_environment(layers: Layers, environment: t.Mapping[str, str]) -> None:
         option = names.get(variable)
         if not option:
             if variable.upper().startswith(PREFIX):
-                meant = renamed_options.meant(options, variable[len(PREFIX) :], lambda option: option.environment_name)
+                meant = renamed_options.suggest_option(
+                    options, variable[len(PREFIX) :], lambda option: option.environment_name
+                )
                 layers.ignored.append(f"{where}: not known to the server{f'; {meant}' if meant else ''}")
             continue
         if not text:
@@ -124,7 +126,7 @@ def _read_environment(layers: Layers, environment: t.Mapping[str, str]) -> None:
             layers.ignored.append(
                 f"{where}: the server does not read this file; only --config on the command line does"
             )
-        named = reference(options.version, text)
+        named = find_referenced_variable(options.version, text)
         if named and not environment.get(named):
             raise ConfigError(
                 f"{named} is not set; {option.name} would get the server's default without a message",
@@ -135,7 +137,7 @@ def _read_environment(layers: Layers, environment: t.Mapping[str, str]) -> None:
         layers.given.append(Given(option, text, text, ENVIRONMENT, where))
 
 
-def reference(version: str, text: str) -> str:
+def find_referenced_variable(version: str, text: str) -> str:
     """Return the variable that ``text`` refers to as ``${env:NAME}``; empty if the server takes ``text`` literally."""
     match = _REFERENCE.fullmatch(text) if server_traits.traits(version).references else None
     return match[1] if match else ""
@@ -206,7 +208,7 @@ __all__ = [
     "Effective",
     "Refused",
     "Setting",
-    "config_file",
     "effective",
-    "reference",
+    "find_config_file",
+    "find_referenced_variable",
 ]

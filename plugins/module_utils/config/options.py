@@ -84,14 +84,14 @@ class OptionSet:
         self.version = version
         self.traits = server_traits.traits(version)
         self.keyed = self.traits.reader != server_traits.RAGS
-        self._options = {flat(option.name): option for option in options}
+        self._options = {flatten_name(option.name): option for option in options}
 
     def __iter__(self) -> t.Iterator[Option]:
         return iter(self._options.values())
 
     def find(self, name: str) -> Option | None:
         """Find the option that ``name`` stands for in a file or on a command line; case and dashes do not count."""
-        return self._options.get(flat(name))
+        return self._options.get(flatten_name(name))
 
     def doubt(self, option: Option) -> str:
         """Return a warning if this version may lack the option; empty if it is known to have it."""
@@ -140,12 +140,12 @@ def option_set(kind: str, version: str) -> OptionSet:
             f"{version} has no manager: there are none from 20.x on",
             hint="Set kind: database, or a version from 3.x to 5.x",
         )
-    there = (option for option in table(kind) if _has(option, version) is not False)
+    there = (option for option in list_all_options(kind) if _has(option, version) is not False)
     return OptionSet(kind, version, (_adapt_to_version(option, version) for option in there))
 
 
 @functools.cache
-def table(kind: str) -> tuple[Option, ...]:
+def list_all_options(kind: str) -> tuple[Option, ...]:
     """Return the options that any version of this kind of node has or had."""
     if kind not in KINDS:
         raise ConfigError(f"the kind of node is {kind!r}, expected {' or '.join(KINDS)}")
@@ -177,7 +177,7 @@ def _adapt_to_version(option: Option, version: str) -> Option:
     return option
 
 
-def flat(name: str) -> str:
+def flatten_name(name: str) -> str:
     """Normalize an option's name as the server does to compare it: lower case, without dashes."""
     return name.replace("-", "").lower()
 
@@ -216,4 +216,14 @@ _MANAGER = (
     Option("WatchdogSilenceLimit", "int", 0, builtin=True),
 )
 
-__all__ = ["CHANGES", "KINDS", "VERSIONS", "Option", "OptionSet", "Value", "flat", "option_set", "table"]
+__all__ = [
+    "CHANGES",
+    "KINDS",
+    "VERSIONS",
+    "Option",
+    "OptionSet",
+    "Value",
+    "flatten_name",
+    "list_all_options",
+    "option_set",
+]

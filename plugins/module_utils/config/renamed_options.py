@@ -10,7 +10,12 @@ import re
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import Option, OptionSet, flat, table
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import (
+    Option,
+    OptionSet,
+    flatten_name,
+    list_all_options,
+)
 
 # What 20.6 renamed; the second ones have the opposite value too. What 23.10 renamed is in the generated table.
 _RENAMED = {
@@ -38,13 +43,13 @@ _INSTEAD = {
 }
 
 
-def present(options: OptionSet, name: str) -> tuple[Option | None, bool]:
+def find_present_option(options: OptionSet, name: str) -> tuple[Option | None, bool]:
     """Find this version's option for a name of any version, and tell whether it takes the opposite value."""
     for old, new in _OPPOSITE.items():
-        option = options.find({flat(old): new, flat(new): old}.get(flat(name), ""))
+        option = options.find({flatten_name(old): new, flatten_name(new): old}.get(flatten_name(name), ""))
         if option:
             return option, True
-    there = [option for alias in _group_names().get(flat(name), (name,)) if (option := options.find(alias))]
+    there = [option for alias in _group_names().get(flatten_name(name), (name,)) if (option := options.find(alias))]
     certain = [option for option in there if not options.doubt(option)]
     return next(iter([*certain, *there]), None), False
 
@@ -53,25 +58,29 @@ def present(options: OptionSet, name: str) -> tuple[Option | None, bool]:
 def _group_names() -> dict[str, tuple[str, ...]]:
     """Map each name, normalized by ``flat``, to all names of the same option, the newest first."""
     found = {}
-    for old in table("database"):
+    for old in list_all_options("database"):
         if old.renamed:
             group = (old.renamed, old.name, *(legacy for legacy, new in _RENAMED.items() if new == old.name))
-            found.update({flat(alias): group for alias in group})
+            found.update({flatten_name(alias): group for alias in group})
     return found
 
 
-def meant(options: OptionSet, name: str, spell: t.Callable[[Option], str] = lambda option: option.name) -> str:
+def suggest_option(options: OptionSet, name: str, spell: t.Callable[[Option], str] = lambda option: option.name) -> str:
     """Return a hint for a name, in any spelling, that is not an option of this version; "" if there is none."""
     name = re.sub("[-_ ]", "", name)
-    option, is_opposite = present(options, name)
+    option, is_opposite = find_present_option(options, name)
     if option:
         return f"write {spell(option)}{', with the opposite value' if is_opposite else ''}"
     other_kind = "manager" if options.kind == "database" else "database"
-    if options.traits.managers and _find(table(other_kind), name):
+    if options.traits.managers and _find(list_all_options(other_kind), name):
         return f"it is one of a {other_kind} node"
-    known = _find(table("database")[:: -1 if options.traits.managers else 1], name)  # those up to 5.x are the last
+    known = _find(
+        list_all_options("database")[:: -1 if options.traits.managers else 1], name
+    )  # those up to 5.x are the last
     if not known:
-        close = difflib.get_close_matches(flat(name), [flat(candidate.name) for candidate in options], 1)
+        close = difflib.get_close_matches(
+            flatten_name(name), [flatten_name(candidate.name) for candidate in options], 1
+        )
         nearest = options.find(close[0]) if close else None
         return f"did you mean {spell(nearest)}?" if nearest else ""
     when = f"it was removed after {known.until}"
@@ -82,7 +91,7 @@ def meant(options: OptionSet, name: str, spell: t.Callable[[Option], str] = lamb
 
 
 def _find(options: t.Iterable[Option], name: str) -> Option | None:
-    return next((option for option in options if flat(option.name) == flat(name)), None)
+    return next((option for option in options if flatten_name(option.name) == flatten_name(name)), None)
 
 
-__all__ = ["CLIENT_TCP", "meant", "present"]
+__all__ = ["CLIENT_TCP", "find_present_option", "suggest_option"]

@@ -67,7 +67,9 @@ def _normalize(name: str) -> str:
     return re.sub("[-_]", "", prefixed[1] if prefixed else name).lower()
 
 
-def parted(options: t.Mapping[t.Any, t.Any], instead: str | None = MASK) -> tuple[dict[str, t.Any], dict[str, t.Any]]:
+def split_secrets(
+    options: t.Mapping[t.Any, t.Any], instead: str | None = MASK
+) -> tuple[dict[str, t.Any], dict[str, t.Any]]:
     """Separate the secrets from the options.
 
     Returns the options with ``instead`` in place of each secret, and the secrets by their places, such as
@@ -104,35 +106,37 @@ def _is_secret(place: t.Sequence[str], value: t.Any) -> bool:
     return any(_TELLING.search(name) and _NAME.fullmatch(name) for name in place)
 
 
-def texts(
+def collect_secrets(
     *,
     options: t.Mapping[t.Any, t.Any] | None = None,
     environment: t.Mapping[str, t.Any] | None = None,
     command: t.Sequence[str] = (),
 ) -> set[str]:
     """Collect the secrets with which a server is started, also under misspelt names, to mask them in all output."""
-    values = [*parted(options or {})[1].values()]
+    values = [*split_secrets(options or {})[1].values()]
     for name, value in (environment or {}).items():
         prefixed = _PREFIXED.fullmatch(name)
         if tells_of_secret(name) or (prefixed and is_secret_option(prefixed[1])):
             values.append(value)
     found = {str(item) for value in values for item in (value if isinstance(value, (list, tuple)) else [value])}
-    return {text for text in found | secrets_in(command) if len(text) > 3}  # a shorter one is in every text
+    return {text for text in found | find_command_secrets(command) if len(text) > 3}  # a shorter one is in every text
 
 
-def given(arguments: t.Mapping[str, t.Any]) -> set[str]:
+def collect_task_secrets(arguments: t.Mapping[str, t.Any]) -> set[str]:
     """Collect the secrets for servers from the arguments of a task, including its ``files`` and ``nodes``."""
     parts = [arguments, *(arguments.get("files") or ()), *(arguments.get("nodes") or ())]
     return set().union(
         *(
-            texts(options=part.get("options"), environment=part.get("environment"), command=part.get("arguments") or ())
+            collect_secrets(
+                options=part.get("options"), environment=part.get("environment"), command=part.get("arguments") or ()
+            )
             for part in parts
             if isinstance(part, dict)
         )
     )
 
 
-def secrets_in(command: t.Sequence[str]) -> set[str]:
+def find_command_secrets(command: t.Sequence[str]) -> set[str]:
     """Collect the values of a command line's options whose names say that they are secret."""
     found = set()
     is_secret = False
@@ -147,9 +151,9 @@ def secrets_in(command: t.Sequence[str]) -> set[str]:
     return found - {""}
 
 
-def concealed(command: t.Sequence[str]) -> list[str]:
+def mask_command(command: t.Sequence[str]) -> list[str]:
     """Mask the secrets in a command line: everybody may read the logs, messages and files of this collection."""
-    hidden = secrets_in(command)
+    hidden = find_command_secrets(command)
     return [_mask_word(word, hidden) for word in command]
 
 
@@ -160,7 +164,7 @@ def _mask_word(word: str, secrets: t.Container[str]) -> str:
     return f"{name}={MASK}" if value in secrets else word
 
 
-def without_credentials(url: str) -> str:
+def strip_credentials(url: str) -> str:
     """Remove user, password and query from a URL; the query can hold a key."""
     try:
         parts = urlsplit(url)
@@ -175,29 +179,29 @@ def has_credentials(url: str) -> bool:
     return "://" in url and "@" in re.split("[/?#]", url.partition("://")[2])[0]
 
 
-def redacted(value: t.Any, secrets: t.Collection[str]) -> t.Any:
+def redact_secrets(value: t.Any, secrets: t.Collection[str]) -> t.Any:
     """Mask each secret in all strings and numbers of a result, or of any part of one."""
     if isinstance(value, dict):
-        return {name: redacted(inner, secrets) for name, inner in value.items()}
+        return {name: redact_secrets(inner, secrets) for name, inner in value.items()}
     if isinstance(value, (list, tuple)):
-        return [redacted(item, secrets) for item in value]
+        return [redact_secrets(item, secrets) for item in value]
     if isinstance(value, (int, float)) and not isinstance(value, bool):
-        return MASK if redacted(str(value), secrets) != str(value) else value
+        return MASK if redact_secrets(str(value), secrets) != str(value) else value
     if isinstance(value, str):
         for secret in sorted(filter(None, secrets), key=len, reverse=True):
             value = value.replace(secret, MASK)
     return value
 
 
-def shown(arguments: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
+def mask_task_arguments(arguments: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     """Mask a task's arguments for a log: secret options, the values of variables, and passwords in URLs."""
     found = dict(arguments)
     if isinstance(found.get("options"), dict):
-        found["options"] = parted(found["options"])[0]
+        found["options"] = split_secrets(found["options"])[0]
     if isinstance(found.get("files"), list):
-        found["files"] = [shown(file) if isinstance(file, dict) else file for file in found["files"]]
+        found["files"] = [mask_task_arguments(file) if isinstance(file, dict) else file for file in found["files"]]
     if isinstance(found.get("arguments"), list):
-        found["arguments"] = concealed([*map(str, found["arguments"])])
+        found["arguments"] = mask_command([*map(str, found["arguments"])])
     if isinstance(found.get("environment"), dict):
         found["environment"] = {
             name: MASK if is_secret_variable(str(name)) else value for name, value in found["environment"].items()
@@ -206,21 +210,21 @@ def shown(arguments: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
         found["environment"] = MASK
     for name in ("url", "archive"):
         if "://" in str(found.get(name)):
-            found[name] = without_credentials(str(found[name]))
+            found[name] = strip_credentials(str(found[name]))
     return found
 
 
 __all__ = [
     "MASK",
-    "concealed",
-    "given",
+    "collect_secrets",
+    "collect_task_secrets",
     "has_credentials",
     "is_secret_option",
     "is_secret_variable",
-    "parted",
-    "redacted",
-    "shown",
+    "mask_command",
+    "mask_task_arguments",
+    "redact_secrets",
+    "split_secrets",
+    "strip_credentials",
     "tells_of_secret",
-    "texts",
-    "without_credentials",
 ]

@@ -48,7 +48,7 @@ def _check_until_5(effective: Effective, value: Value) -> t.Iterator[Finding]:
     if value("UseInternalSsl") and not (internal_tls and value("SslTargetHost") not in ("", "n/a")):
         yield "UseInternalSsl", "is true without SslTargetHost or without IntSecureTcpPort", "Set both"
     for side in addresses.SIDES:
-        refused = addresses.refused_prefixes(effective.by_name, side)
+        refused = addresses.find_refused_prefixes(effective.by_name, side)
         if refused:  # HttpListener throws
             told = "; ".join(f"{text!r}: {why}" for text, why in refused.items())
             problem = f"has a prefix with which the server crashes: {told}"

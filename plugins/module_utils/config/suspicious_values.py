@@ -11,7 +11,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import a
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import is_any
 
 
-def doubts(effective: layers.Effective) -> list[str]:
+def describe_suspicious_values(effective: layers.Effective) -> list[str]:
     """Return one sentence for each suspicious value, with its option and its source."""
     return [f"{name} ({effective[name].source}): {why}" if name else why for name, why in _find_doubts(effective)]
 
@@ -23,7 +23,7 @@ def _find_doubts(effective: layers.Effective) -> t.Iterator[tuple[str, str]]:
     yield from ((name, doubt) for name, option in given.items() if (doubt := effective.options.doubt(option)))
     if server_traits.is_known(version) is None:
         yield "", f"nothing is known of the options of {version}, so those of {server_traits.RELEASES[-1]} are assumed"
-    problem = checks.dns_name_problem(value("ClusterDns")) if value("DiscoverViaDns") else ""
+    problem = checks.find_dns_name_problem(value("ClusterDns")) if value("DiscoverViaDns") else ""
     if problem:
         yield "ClusterDns", problem
     if not effective.options.traits.managers:
@@ -42,50 +42,53 @@ def _find_doubts(effective: layers.Effective) -> t.Iterator[tuple[str, str]]:
 def _find_http_doubts(effective: layers.Effective, is_alone: bool) -> t.Iterator[tuple[str, str]]:
     if not (effective.value("AddInterfacePrefixes") or is_alone):
         for side in addresses.SIDES:
-            if is_any(addresses.advertised(effective.by_name, f"{side}HttpPort").host):
+            if is_any(addresses.find_advertised_address(effective.by_name, f"{side}HttpPort").host):
                 yield (
                     f"{side}Ip",
                     f"with AddInterfacePrefixes false the node advertises {addresses.ANY_IP}, which other servers "
                     f"cannot reach; set {side}IpAdvertiseAs",
                 )
     for side, word in addresses.SIDES.items():
-        doubt = prefix_doubt(effective.by_name, side)
+        doubt = check_http_prefixes(effective.by_name, side)
         if doubt and (side == "Ext" or not is_alone):
             yield f"{side}HttpPrefixes", f"the {word} HTTP server {doubt}"
 
 
-def prefix_doubt(options: addresses.Options, side: str) -> str:
+def check_http_prefixes(options: addresses.Options, side: str) -> str:
     """Say why other servers or the collection cannot reach the HTTP server of a side; "" if they can."""
-    given, others = addresses.prefixes(options, side), addresses.advertised(options, f"{side}HttpPort")
+    given, others = (
+        addresses.list_http_prefixes(options, side),
+        addresses.find_advertised_address(options, f"{side}HttpPort"),
+    )
     port = options[f"{side}HttpPort"]
     if not given:
         other = "Ext" if side == "Int" else "Int"
         why = f"where {other}Ip is {addresses.ANY_IP} the server adds a prefix for that side only"
         why = why if options.get("AddInterfacePrefixes", True) else "AddInterfacePrefixes is false"
         return f"has no prefix, so it does not listen: {side}HttpPrefixes is empty, and {why}"
-    if port not in {listener.port for listener in addresses.http_listeners(options, side)} and not options.get(
+    if port not in {listener.port for listener in addresses.list_http_listeners(options, side)} and not options.get(
         f"{side}HttpPortAdvertiseAs"
     ):
         shown = ", ".join(given)
         return f"does not listen on {side}HttpPort {port}, which other servers query: its prefixes are {shown}"
-    host = others.host if side == "Int" else addresses.asked(options, f"{side}HttpPort").host
+    host = others.host if side == "Int" else addresses.choose_query_address(options, f"{side}HttpPort").host
     if not is_any(host) and not addresses.answers_to(options, side, host):
         return f"answers 400 Invalid host to {host}, at which it is queried: its prefixes are {', '.join(given)}"
     return ""
 
 
-def client_doubt(options: addresses.Options) -> str:
+def check_client_prefixes(options: addresses.Options) -> str:
     """Say why HTTP clients fail at the advertised address; "" if they do not. TCP clients are not affected."""
-    others = addresses.advertised(options, "ExtHttpPort")
+    others = addresses.find_advertised_address(options, "ExtHttpPort")
     if is_any(others.host) or addresses.answers_to(options, "Ext", others.host):
         return ""
     return (
         f"HTTP clients that use the advertised {others} get 400 Invalid host, because no prefix matches: set "
-        f"{any_prefixes(options)}"
+        f"{suggest_wildcard_prefixes(options)}"
     )
 
 
-def any_prefixes(options: addresses.Options) -> str:
+def suggest_wildcard_prefixes(options: addresses.Options) -> str:
     """Suggest options with which both sides answer to every name.
 
     They add no IP address: next to * on the same port, that is an address in use on Linux.
@@ -94,4 +97,4 @@ def any_prefixes(options: addresses.Options) -> str:
     return f"{', '.join(settings)} and AddInterfacePrefixes: false"
 
 
-__all__ = ["any_prefixes", "client_doubt", "doubts", "prefix_doubt"]
+__all__ = ["check_client_prefixes", "check_http_prefixes", "describe_suspicious_values", "suggest_wildcard_prefixes"]

@@ -11,8 +11,15 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import OptionSet, flat, table
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.renamed_options import CLIENT_TCP, present
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import (
+    OptionSet,
+    flatten_name,
+    list_all_options,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.renamed_options import (
+    CLIENT_TCP,
+    find_present_option,
+)
 
 # What a server can do without, and why. Sources: the vendor's upgrade guides, and its changelog.
 _LEFT_OUT = {
@@ -39,7 +46,7 @@ class Change(t.NamedTuple):
         return f"{self.given} is {f'written as {self.name}' if self.name else 'left out'}: {self.why}"
 
 
-def translated(options: OptionSet, given: t.Mapping[str, t.Any]) -> tuple[dict[str, t.Any], list[Change]]:
+def translate_options(options: OptionSet, given: t.Mapping[str, t.Any]) -> tuple[dict[str, t.Any], list[Change]]:
     """Translate ``given`` to the option names of this version, and list the changes.
 
     What this version does not have is left out without a word where it has its default.
@@ -48,14 +55,14 @@ def translated(options: OptionSet, given: t.Mapping[str, t.Any]) -> tuple[dict[s
         return dict(given), []
     result: dict[str, t.Any] = {}
     changes = []
-    canonical = {flat(name) for name in given}
+    canonical = {flatten_name(name) for name in given}
     for name, value in given.items():
-        option, is_opposite = present(options, name)
+        option, is_opposite = find_present_option(options, name)
         written = option.name if option else ""
         why = "" if _is_default(name, value) else _explain_omission(options, name, given)
-        if written and flat(written) != flat(name) and flat(written) in canonical:
+        if written and flatten_name(written) != flatten_name(name) and flatten_name(written) in canonical:
             changes.append(Change(name, "", f"{written} is set too"))
-        elif written and flat(written) != flat(name):
+        elif written and flatten_name(written) != flatten_name(name):
             result[written] = _negate(value) if is_opposite else value
             opposite = ", with the opposite value" if is_opposite else ""
             changes.append(Change(name, written, f"{options.version} has it under this name{opposite}"))
@@ -68,13 +75,15 @@ def translated(options: OptionSet, given: t.Mapping[str, t.Any]) -> tuple[dict[s
 
 def _explain_omission(options: OptionSet, name: str, given: t.Mapping[str, t.Any]) -> str:
     """Explain why an option that this version lacks can be left out; empty if that would lose something."""
-    key = flat(name)
+    key = flatten_name(name)
     if options.find(name):
         return ""
-    switched_on = any(flat(other) == flat(CLIENT_TCP[0]) and _negate(on) is False for other, on in given.items())
-    if key in map(flat, CLIENT_TCP) and not switched_on:
+    switched_on = any(
+        flatten_name(other) == flatten_name(CLIENT_TCP[0]) and _negate(on) is False for other, on in given.items()
+    )
+    if key in map(flatten_name, CLIENT_TCP) and not switched_on:
         return f"{options.version} has no TCP for clients, and it was not switched on"
-    return next((why for why, names in _LEFT_OUT.items() if key in map(flat, names)), "")
+    return next((why for why, names in _LEFT_OUT.items() if key in map(flatten_name, names)), "")
 
 
 def _negate(value: object) -> object:
@@ -83,9 +92,9 @@ def _negate(value: object) -> object:
 
 def _is_default(name: str, value: object) -> bool:
     """Tell whether the value is the default of this option in any version that has or had it."""
-    options = (option for option in table("database") if flat(option.name) == flat(name))
+    options = (option for option in list_all_options("database") if flatten_name(option.name) == flatten_name(name))
     defaults = (default for option in options for default in (option.default, *option.later.values()))
     return any(str(default).lower() == str(value).lower() for default in defaults)
 
 
-__all__ = ["Change", "translated"]
+__all__ = ["Change", "translate_options"]

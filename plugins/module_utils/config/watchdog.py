@@ -30,7 +30,7 @@ class Entry:
     @property
     def config(self) -> str | None:
         """The configuration file that the command line names, in any spelling of ``--config``."""
-        return layers.config_file(options.option_set("database", DATABASE_VERSION), self.arguments)
+        return layers.find_config_file(options.option_set("database", DATABASE_VERSION), self.arguments)
 
 
 def parse(text: str, *, where: str = "watchdog file") -> list[Entry]:

@@ -10,8 +10,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import c
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.document import (
     Document,
     Item,
-    entry,
-    joined,
+    format_option_line,
+    join_raw_list,
     read,
     read_written,
     to_text,
@@ -39,12 +39,12 @@ def edit(text: str, checked: t.Mapping[str, values.Value], *, options: OptionSet
         lines[-1] += newline
     first = {_normalize_name(options, item.key): item for item in reversed(document.items)}
     end = max((item.last_line for item in document.items), default=len(lines))
-    added = [entry(name, value) + newline for name, value in checked.items() if name not in first]
+    added = [format_option_line(name, value) + newline for name, value in checked.items() if name not in first]
     lines[end:end] = added
     for name, item in sorted(first.items(), key=lambda pair: -pair[1].line):
         if name in checked and not _reads_as(options, name, item, checked[name]):
             rest = lines[item.last_line - 1][item.end_column :] if item.line == item.last_line else newline
-            lines[item.line - 1 : item.last_line] = [entry(name, checked[name]) + rest]
+            lines[item.line - 1 : item.last_line] = [format_option_line(name, checked[name]) + rest]
     edited = "".join(lines)
     _verify_edit(document, edited, checked, options)
     return edited
@@ -80,7 +80,7 @@ def _reads_as(options: OptionSet, name: str, item: Item, value: values.Value) ->
     if option is None:
         return item.raw == value
     try:
-        return values.parse(option, joined(item.raw), options.traits) == value
+        return values.parse(option, join_raw_list(item.raw), options.traits) == value
     except ValueError:
         return False
 

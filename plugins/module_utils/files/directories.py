@@ -17,7 +17,7 @@ import stat
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.files.links import MAX_LINKS, steps
+from ansible_collections.eventstore.cluster.plugins.module_utils.files.links import MAX_LINKS, split_steps
 
 # What a file system makes in its root, and its check needs.
 KEPT = frozenset({"lost+found"})
@@ -66,7 +66,7 @@ class _Walk:
     def __init__(self, path: str, untrusted: Others) -> None:
         self._path = path
         self._untrusted = untrusted
-        self._todo = steps(os.path.normpath(path))
+        self._todo = split_steps(os.path.normpath(path))
         self._links = 0
         self._is_safe = True  # who is not trusted could replace nothing on the way
         self.at = os.open("/", _STEP)
@@ -115,7 +115,7 @@ class _Walk:
         if target.startswith("/"):
             os.close(self.at)
             self.at = os.open("/", _STEP)
-        self._todo += steps(target)
+        self._todo += split_steps(target)
 
 
 @contextlib.contextmanager

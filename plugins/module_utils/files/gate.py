@@ -112,7 +112,7 @@ def require_unused(directory: AnyPath, names: t.Iterable[str] | None = None) -> 
 def refuse_users(path: str, pids: t.Collection[int]) -> None:
     """Raise DistributionError if there are processes that use the directory."""
     if pids:
-        named = ", ".join(f"{pid} ({' '.join(procfs.shown(pid))[:80]})" for pid in pids)
+        named = ", ".join(f"{pid} ({' '.join(procfs.read_masked_command(pid))[:80]})" for pid in pids)
         raise DistributionError(
             f"is used by process {named}", where=path, hint="Nothing in it was changed. Stop these processes first"
         )

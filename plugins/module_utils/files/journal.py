@@ -16,7 +16,7 @@ NAME = ".es_config-unfinished"
 MAX_BYTES = 1024 * 1024
 
 
-def unfinished(path: str) -> list[str]:
+def read_unfinished(path: str) -> list[str]:
     """Return the set that ``path`` belongs to, if a run did not finish it: its files may be of two runs."""
     noted = _read(_find_directory(path))
     return noted if path in noted else []
@@ -60,4 +60,4 @@ def _write(directory: str, paths: t.Collection[str]) -> None:
         atomic.sync(directory)
 
 
-__all__ = ["begin", "end", "unfinished"]
+__all__ = ["begin", "end", "read_unfinished"]

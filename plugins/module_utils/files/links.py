@@ -15,7 +15,7 @@ def refuse_planted_links(path: str) -> None:
     """Raise ConfigError if this is root and the path leads over a link that another user made."""
     if os.geteuid() != 0:
         return
-    todo, at = steps(os.path.abspath(path)), "/"
+    todo, at = split_steps(os.path.abspath(path)), "/"
     for _link in range(MAX_LINKS):
         while todo and not os.path.islink(os.path.join(at, todo[-1])):
             at = os.path.join(at, todo.pop())
@@ -30,12 +30,12 @@ def refuse_planted_links(path: str) -> None:
             )
         target = os.readlink(link)
         at = "/" if target.startswith("/") else at
-        todo += steps(target)
+        todo += split_steps(target)
 
 
-def steps(path: str) -> list[str]:
+def split_steps(path: str) -> list[str]:
     """Return the names on the way, the last one first."""
     return [name for name in reversed(path.split("/")) if name not in ("", ".")]
 
 
-__all__ = ["MAX_LINKS", "refuse_planted_links", "steps"]
+__all__ = ["MAX_LINKS", "refuse_planted_links", "split_steps"]

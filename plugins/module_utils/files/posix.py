@@ -45,7 +45,7 @@ def current(module: AnsibleModule, path: str, check: t.Callable[[str | None], ob
         if not os.path.isfile(path) or not os.access(path, os.R_OK):
             raise
         if not module.params["force"]:
-            raise left_alone(error) from None
+            raise explain_damaged(error) from None
         module.warn(f"The damaged file is replaced: {error}")
         return None, True
     return text, False
@@ -67,7 +67,7 @@ def replace(module: AnsibleModule, files: t.Sequence[Desired]) -> list[dict[str,
     if not files:
         return []
     paths, changes = [file.path for file in files], [file.path for file in files if file.result["changed"]]
-    killed = sorted({path for file in files for path in journal.unfinished(file.path)})
+    killed = sorted({path for file in files for path in journal.read_unfinished(file.path)})
     if killed:
         module.warn(f"A run was killed, or failed, while it wrote {', '.join(killed)}: these files may not match")
     if module.check_mode:
@@ -145,15 +145,15 @@ def remove(module: AnsibleModule, path: str) -> dict[str, t.Any]:
             os.unlink(path)
         except OSError as error:
             raise ConfigError(f"cannot be removed: {error.strerror}", where=path) from error
-    return removed(path, changed=changed)
+    return report_removal(path, changed=changed)
 
 
-def removed(path: str, *, changed: bool) -> dict[str, t.Any]:
+def report_removal(path: str, *, changed: bool) -> dict[str, t.Any]:
     """Return the result of a task that removes a file."""
     return {"changed": changed, "path": path, "diff": [{"before": f"{path}\n" if changed else "", "after": ""}]}
 
 
-def left_alone(error: EventStoreError) -> EventStoreError:
+def explain_damaged(error: EventStoreError) -> EventStoreError:
     """Return the error for a file that is damaged and may not be replaced."""
     return type(error)(
         error.problem,
@@ -162,4 +162,4 @@ def left_alone(error: EventStoreError) -> EventStoreError:
     )
 
 
-__all__ = ["current", "left_alone", "remove", "removed", "replace", "write_text"]
+__all__ = ["current", "explain_damaged", "remove", "replace", "report_removal", "write_text"]

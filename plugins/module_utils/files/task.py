@@ -54,7 +54,7 @@ def run(module: t.Any, place: t.Any = posix) -> dict[str, t.Any]:
     for file in files:
         for warning in file.warnings:
             module.warn(warning)
-    return wanted.merged(params, place.replace(module, files))
+    return wanted.merge_results(params, place.replace(module, files))
 
 
 __all__ = ["ARGUMENTS", "RULES", "run"]

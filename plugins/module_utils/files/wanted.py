@@ -18,7 +18,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import (
     writing,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import OptionSet, option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.suspicious_values import doubts
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.suspicious_values import (
+    describe_suspicious_values,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError
 
 Params = t.Mapping[str, t.Any]
@@ -61,7 +63,7 @@ def desire_all(params: Params, current: Current) -> list[Desired]:
     ``current(path, check)``: the text that is there, and whether it is damaged and may be replaced.
     """
     files: list[Desired] = []
-    for file_params in each_file(params):
+    for file_params in list_file_params(params):
         path = file_params["path"]
         keyed = option_set(file_params["kind"], file_params["version"]).keyed
         before, damaged = current(path, functools.partial(_refuse_damaged, where=path, keyed=keyed))
@@ -82,7 +84,7 @@ def desire_all(params: Params, current: Current) -> list[Desired]:
     return files
 
 
-def merged(params: Params, results: t.Sequence[dict[str, t.Any]]) -> dict[str, t.Any]:
+def merge_results(params: Params, results: t.Sequence[dict[str, t.Any]]) -> dict[str, t.Any]:
     """Return the result of a task of es_config, from that of each file."""
     if params.get("files") is None:
         return results[0]
@@ -93,7 +95,7 @@ def merged(params: Params, results: t.Sequence[dict[str, t.Any]]) -> dict[str, t
     }
 
 
-def each_file(params: Params) -> list[dict[str, t.Any]]:
+def list_file_params(params: Params) -> list[dict[str, t.Any]]:
     """Return the options of the task for each of its files."""
     files = params.get("files")
     return [dict(params)] if files is None else [{**params, **file} for file in files]
@@ -120,7 +122,7 @@ def desire_watchdog(
     path: str, nodes: t.Iterable[t.Sequence[object]], before: str | None, *, damaged: bool = False
 ) -> Desired:
     """Return the watchdog file for ``nodes``; WatchdogError for what it cannot express."""
-    text = commands.wanted(nodes)
+    text = commands.render_checked_nodes(nodes)
     listed = [list(entry.arguments) for entry in watchdog.parse(text)]
     return Desired(
         path=path,
@@ -146,7 +148,7 @@ def desire(params: Params, before: str | None, *, damaged: bool = False) -> Desi
         options = options.extended(name for name in names if not options.find(name))
     text = _render(params, options, before, checked.values)
     effective = _compute_effective(params, options, text)
-    warnings += [*(f"{path}: {text}" for text in doubts(effective)), *effective.ignored]
+    warnings += [*(f"{path}: {text}" for text in describe_suspicious_values(effective)), *effective.ignored]
     shown = {
         name: {"value": _mask(setting, values.plain(setting.value)), "source": setting.source}
         for name, setting in effective.items()
@@ -199,9 +201,9 @@ def _render(params: Params, options: OptionSet, before: str | None, wanted: dict
 
 def _compute_effective(params: Params, options: OptionSet, text: str) -> layers.Effective:
     environment = {name: str(value) for name, value in params["environment"].items()}
-    chosen = layers.config_file(options, params["arguments"], environment)
+    chosen = layers.find_config_file(options, params["arguments"], environment)
     if chosen is not None and chosen != params["path"]:
-        is_argument = layers.config_file(options, params["arguments"]) is not None
+        is_argument = layers.find_config_file(options, params["arguments"]) is not None
         by, where = ("--config", "arguments") if is_argument else ("a variable", "environment")
         raise ConfigError(
             f"{by} sets {chosen}, not the written file, {params['path']}",
@@ -225,6 +227,6 @@ __all__ = [
     "Desired",
     "desire_all",
     "desire_watchdog",
-    "merged",
+    "merge_results",
     "refuse_damaged_watchdog",
 ]

@@ -19,7 +19,7 @@ PASSWORD = "changeit"  # noqa: S105  (known to everyone)
 CURRENT = "/users/$current"  # the cheapest check of a password; 404 where nodes run with Insecure and have no users
 
 
-def works(target: Target, tls: ssl.SSLContext | None, user: str, timeout_s: float) -> bool:
+def accepts_default_password(target: Target, tls: ssl.SSLContext | None, user: str, timeout_s: float) -> bool:
     """Tell whether the user can log in with the default password.
 
     It sends one request; nodes lock no one out (measured on 3.4.0 and 4.1.4).
@@ -29,8 +29,8 @@ def works(target: Target, tls: ssl.SSLContext | None, user: str, timeout_s: floa
         return sweeper.sweep([request], timeout_s=timeout_s)[0].status == 200
 
 
-def problems(target: Target, tls: ssl.SSLContext | None, timeout_s: float) -> t.Iterator[Problem]:
-    if works(target, tls, USERS[0], timeout_s):
+def check_default_password(target: Target, tls: ssl.SSLContext | None, timeout_s: float) -> t.Iterator[Problem]:
+    if accepts_default_password(target, tls, USERS[0], timeout_s):
         yield Problem(
             "default-password",
             f"user admin still has the password {PASSWORD}, so everyone who reaches the nodes can read and delete "
@@ -40,4 +40,4 @@ def problems(target: Target, tls: ssl.SSLContext | None, timeout_s: float) -> t.
         )
 
 
-__all__ = ["CURRENT", "PASSWORD", "USERS", "problems", "works"]
+__all__ = ["CURRENT", "PASSWORD", "USERS", "accepts_default_password", "check_default_password"]

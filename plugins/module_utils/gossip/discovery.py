@@ -11,7 +11,7 @@ import ipaddress
 import typing as t
 from concurrent.futures import ThreadPoolExecutor
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint, by_number, is_ip
+from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint, is_ip, rank_address
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import names
 
@@ -29,13 +29,13 @@ def resolve(name: str, *, nameservers: t.Sequence[str] = (), timeout_s: float = 
     except ValueError:
         pass
     addresses = _ask(name, nameservers, timeout_s) if nameservers else _ask_system(name, timeout_s)
-    return sorted(set(addresses), key=by_number)
+    return sorted(set(addresses), key=rank_address)
 
 
 def compare_records(found: t.Iterable[str], expected: t.Iterable[str]) -> tuple[list[str], list[str]]:
     """Return (missing, extra): the addresses expected but not found, and those found but not expected."""
     have, want = ({str(ipaddress.ip_address(text)) for text in texts} for texts in (found, expected))
-    return sorted(want - have, key=by_number), sorted(have - want, key=by_number)
+    return sorted(want - have, key=rank_address), sorted(have - want, key=rank_address)
 
 
 def _build_not_found_error(name: str, asked: str, reason: str) -> GossipError:

@@ -30,9 +30,9 @@ def is_open(cluster: ClusterView) -> bool:
     return not (cluster.agreed and all(follow))
 
 
-def awaited(look: t.Callable[[], ClusterView]) -> ClusterView:
+def await_election_end(look: t.Callable[[], ClusterView]) -> ClusterView:
     """Wait until no election is under way, for at most ``LONGEST_S``, and return the last view of the cluster."""
     return wait_until(look, lambda cluster: not is_open(cluster), timeout_s=LONGEST_S).last
 
 
-__all__ = ["LONGEST_S", "awaited", "is_open"]
+__all__ = ["LONGEST_S", "await_election_end", "is_open"]

@@ -8,7 +8,7 @@ import time
 import typing as t
 from dataclasses import replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, problem_lines
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, format_problem_lines
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import default_password, election, query, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.findings import CONFIRM_AFTER_S, Doubts
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import JOINING
@@ -16,7 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report i
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.rules_quorum import QUORUM_UNKNOWN
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.rules_reachability import SILENT_CODES
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import GossipFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.watch import Watch, lines
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.watch import Watch, describe_watched
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep, tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
@@ -73,7 +73,7 @@ class ConditionNotMet(GossipError):
         self.facts = facts
 
 
-def not_met(error: ConditionNotMet, fail: bool) -> dict[str, t.Any]:
+def build_not_met_result(error: ConditionNotMet, fail: bool) -> dict[str, t.Any]:
     """Build the task's result for a condition that was not met. A failed task has the facts too, to show plays why."""
     facts = {"ansible_facts": {"es_gossip": error.facts}}
     if not fail:
@@ -96,7 +96,7 @@ def gather(params: t.Mapping[str, t.Any], tell: Tell = lambda _cluster: None) ->
         facts = _gather(params, targets, sweeper, tell)
     if params["try_default_password"] and facts["master"]:
         master = next(target for target in targets if str(target.address) == facts["master"]["address"])
-        tried = default_password.problems(master, access.context if access else None, params["timeout"])
+        tried = default_password.check_default_password(master, access.context if access else None, params["timeout"])
         facts["problems"] += [problem.facts() for problem in tried]
     return facts
 
@@ -114,7 +114,7 @@ def read_access(params: t.Mapping[str, t.Any]) -> sweep.Access | None:
         raise GossipError("expected both or none of user and password", where="user" if password else "password")
     if ":" in user:
         raise GossipError("expected a user without a colon", where="user")  # it would end the name (RFC 7617)
-    return sweep.Access(tls.trusting(params["tls"]["ca"]), user, password)
+    return sweep.Access(tls.build_context_from_path(params["tls"]["ca"]), user, password)
 
 
 def _gather(
@@ -140,8 +140,10 @@ def _gather(
             else _describe_failure(until, waited.last)
         )
         first = f"{why}, {time.monotonic() - began:.1f} s after the first query (until: {until})"
-        happened = [f"- watched: {line}." for line in lines(waited.last["watched"]) if until == "steady"]
-        raise ConditionNotMet("\n".join([first, *problem_lines(waited.last["problems"]), *happened]), waited.last)
+        happened = [f"- watched: {line}." for line in describe_watched(waited.last["watched"]) if until == "steady"]
+        raise ConditionNotMet(
+            "\n".join([first, *format_problem_lines(waited.last["problems"]), *happened]), waited.last
+        )
     return waited.last
 
 
@@ -199,4 +201,4 @@ class _Observer:
         return seconds >= self._params["watch"] and not elects and not self._doubts.open
 
 
-__all__ = ["ARGUMENT_SPEC", "DEFAULTS", "ConditionNotMet", "gather", "not_met"]
+__all__ = ["ARGUMENT_SPEC", "DEFAULTS", "ConditionNotMet", "build_not_met_result", "gather"]

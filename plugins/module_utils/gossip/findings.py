@@ -11,7 +11,7 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import joined
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import join_names
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
@@ -61,13 +61,13 @@ def _choose_problem(finding: Finding, confirmed: t.Container[tuple[object, ...]]
     return finding.problem if finding.name in confirmed else finding.provisional
 
 
-def titles(views: t.Iterable[View]) -> str:
+def join_titles(views: t.Iterable[View]) -> str:
     """Join the names of the servers that gave these answers, for use in a sentence."""
-    return joined(view.target.title for view in views)
+    return join_names(view.target.title for view in views)
 
 
-def life(server: ServerView | Member) -> str:
+def describe_liveness(server: ServerView | Member) -> str:
     return f"{server.state}, {'alive' if server.is_alive else 'dead'}"
 
 
-__all__ = ["ASK_AGAIN", "CONFIRM_AFTER_S", "Doubt", "Doubts", "Finding", "Findings", "life", "titles"]
+__all__ = ["ASK_AGAIN", "CONFIRM_AFTER_S", "Doubt", "Doubts", "Finding", "Findings", "describe_liveness", "join_titles"]

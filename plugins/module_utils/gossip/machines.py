@@ -11,7 +11,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, field
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint, by_number, is_any
+from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint, is_any, rank_address
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import facts, members, query, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.discovery import resolve
@@ -48,7 +48,7 @@ class Machine:
     @property
     def groups(self) -> list[str]:
         """A group for each role that a server of the machine has now; ``unreachable`` if one did not answer."""
-        roles = [role(node["state"]) for node in self.nodes if node["answers"]]
+        roles = [name_state_group(node["state"]) for node in self.nodes if node["answers"]]
         managers = [self.manager] if self.manager else []
         roles += ["manager" for manager in managers if manager["answers"]]
         silent = [UNREACHABLE for server in [*self.nodes, *managers] if not server["answers"]]
@@ -68,7 +68,7 @@ class Machine:
         }
 
 
-def role(state: str) -> str:
+def name_state_group(state: str) -> str:
     """Return the inventory group for a state; Master and Leader share one, and so do Slave and Follower."""
     if state in members.MASTERS:
         return "master"
@@ -89,11 +89,13 @@ def gather(
     """
     params = {**facts.DEFAULTS, **(access or {})}
     with sweep.Sweeper(facts.read_access(params)) as sweeper:
-        known = find(entries(endpoints, nameservers=nameservers, timeout_s=timeout_s), timeout_s, sweeper)
+        known = find(
+            resolve_endpoint_entries(endpoints, nameservers=nameservers, timeout_s=timeout_s), timeout_s, sweeper
+        )
     return facts.gather({**params, "timeout": timeout_s, "endpoints": known})
 
 
-def entries(
+def resolve_endpoint_entries(
     endpoints: t.Sequence[str], kind: str = "", *, nameservers: t.Sequence[str] = (), timeout_s: float
 ) -> list[Entry]:
     """Resolve the names to one entry of ``endpoints`` for each address; a certificate must carry the name."""
@@ -124,14 +126,14 @@ def find(known: t.Sequence[Entry], timeout_s: float, sweeper: sweep.Sweeper | No
     return [_build_entry(cluster, node) for node in cluster.servers if node.target or node.member]
 
 
-def machines(gossip: GossipFacts) -> list[Machine]:
+def group_by_machine(gossip: GossipFacts) -> list[Machine]:
     """Group the servers of the fact ``es_gossip`` into machines, sorted by address, names last."""
     found: dict[str, Machine] = {}
     for node in gossip["members"]:
         found.setdefault(_find_host(node), Machine(_find_host(node))).nodes.append(node)
     for manager in gossip["managers"]:
         found.setdefault(_find_host(manager), Machine(_find_host(manager))).manager = manager
-    return sorted(found.values(), key=lambda machine: by_number(machine.host))
+    return sorted(found.values(), key=lambda machine: rank_address(machine.host))
 
 
 def _find_host(server: ServerFacts) -> str:
@@ -154,4 +156,12 @@ def _build_entry(cluster: view.ClusterView, node: view.ServerView) -> Entry:
     }
 
 
-__all__ = ["UNREACHABLE", "Machine", "entries", "find", "gather", "machines", "role"]
+__all__ = [
+    "UNREACHABLE",
+    "Machine",
+    "find",
+    "gather",
+    "group_by_machine",
+    "name_state_group",
+    "resolve_endpoint_entries",
+]

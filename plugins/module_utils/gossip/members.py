@@ -185,7 +185,7 @@ def parse_object(body: bytes, *, where: str) -> dict[str, t.Any]:
     return data
 
 
-def seconds(time_stamp: str) -> float:
+def parse_time_stamp(time_stamp: str) -> float:
     """Convert a gossip time stamp to seconds since 1970; raise FormatError if it is malformed."""
     match = _PARTS.match(time_stamp)
     if not match:
@@ -215,7 +215,7 @@ def _define_integer(low: int, high: int) -> _Kind:
 
 def _is_time(text: str) -> bool:
     try:
-        seconds(text)
+        parse_time_stamp(text)
     except FormatError:
         return False
     return True
@@ -312,5 +312,5 @@ __all__ = [
     "Member",
     "parse",
     "parse_object",
-    "seconds",
+    "parse_time_stamp",
 ]

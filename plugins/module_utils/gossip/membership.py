@@ -28,11 +28,11 @@ def require_relayable(info: ClusterInfo) -> None:
     """Raise GossipError unless the gossip can be passed on: servers refuse a whole message for one unreadable field."""
     if len(info.members) > MAX_MEMBERS:
         raise GossipError(f"expected at most {MAX_MEMBERS} members, got {len(info.members)}")
-    for fault in filter(None, map(fault_of, info.members)):
+    for fault in filter(None, map(find_member_fault, info.members)):
         raise GossipError(fault)
 
 
-def fault_of(member: Member) -> str:
+def find_member_fault(member: Member) -> str:
     """Return the reason why servers cannot read this entry; empty if they can."""
     endpoints = (member.internal_http, member.external_http, member.internal_tcp, member.external_tcp)
     for ip in (endpoint.host for endpoint in endpoints):
@@ -46,7 +46,7 @@ def fault_of(member: Member) -> str:
     return "" if member.state in STATES else f"expected the state of a node, but a member has {member.state[:60]!r}"
 
 
-def changes(before: Members, after: Members, why: str) -> list[str]:
+def describe_member_changes(before: Members, after: Members, why: str) -> list[str]:
     """Describe the changes of the members for the log; times and positions always change and are left out."""
     lines = []
     for key in sorted(before.keys() | after.keys()):
@@ -70,14 +70,14 @@ def changes(before: Members, after: Members, why: str) -> list[str]:
     return lines
 
 
-def master(members: t.Iterable[Member]) -> Member | None:
+def find_latest_leader(members: t.Iterable[Member]) -> Member | None:
     """Return the live leader of the latest epoch: a frozen one can look alive next to its successor."""
     masters = (member for member in members if member.is_master and member.is_alive)
     return max(masters, key=lambda member: member.epoch_number, default=None)
 
 
 def _find_leader_key(members: Members) -> Endpoint | None:
-    leader = master(members.values())
+    leader = find_latest_leader(members.values())
     return leader.key if leader else None
 
 
@@ -131,9 +131,9 @@ def render_member(member: Member, internal: str = "internalHttp", external: str 
 __all__ = [
     "DEAD_MEMBER_REMOVAL_S",
     "MAX_MEMBERS",
-    "changes",
-    "fault_of",
-    "master",
+    "describe_member_changes",
+    "find_latest_leader",
+    "find_member_fault",
     "render",
     "render_member",
     "require_relayable",

@@ -28,17 +28,17 @@ class Progress:
         lag = cluster.lag_bytes(node) if node.answers else None
         if lag is None:
             return text
-        text += f", {size(lag)} behind"
+        text += f", {format_byte_size(lag)} behind"
         began, first = self._first.setdefault(node.key, (now, lag))
         if now <= began:
             return text
         rate = (first - lag) / (now - began)
         if rate <= 0:
             return f"{text}, no progress for {now - began:.0f} s"
-        return f"{text}, {size(rate)}/s, about {lag / rate:.0f} s left"
+        return f"{text}, {format_byte_size(rate)}/s, about {lag / rate:.0f} s left"
 
 
-def size(number: float) -> str:
+def format_byte_size(number: float) -> str:
     """Format a number of bytes for people: ``0 B``, ``16.0 MiB``."""
     if number < 1024:
         return f"{number:.0f} B"
@@ -49,4 +49,4 @@ def size(number: float) -> str:
     return f"{number:.1f} {unit}"
 
 
-__all__ = ["Progress", "size"]
+__all__ = ["Progress", "format_byte_size"]

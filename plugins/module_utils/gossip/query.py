@@ -40,7 +40,7 @@ RULES: dict[str, t.Any] = {
 }
 
 
-def in_parts(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
+def expand_cluster_option(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     """Return a module's parameters, with ``endpoints``, ``cluster_size`` and ``tls`` taken from ``cluster``."""
     given = params.get("cluster") or {}
     return {**params, **{name: value for name, value in given.items() if name in PARTS}}
@@ -97,7 +97,7 @@ def _read_endpoint(entry: t.Any, where: str, names: bool) -> view.Target:
         host=str(entry.get("host") or ""),
         kind=str(kind),
         internal=_read_address(internal, f"{where}, internal", names) if internal else None,
-        server_name=_read_server_name(tls.server_names(entry), f"{where}, server_name"),
+        server_name=_read_server_name(tls.join_server_names(entry), f"{where}, server_name"),
         cluster_size=int(entry.get("cluster_size") or 0),
     )
 
@@ -117,12 +117,12 @@ def _read_server_name(text: t.Any, where: str) -> str:
     return name
 
 
-def sweeper(trust: t.Mapping[str, t.Any] | None) -> sweep.Sweeper:
+def build_sweeper(trust: t.Mapping[str, t.Any] | None) -> sweep.Sweeper:
     """Build a sweeper from the option ``tls`` of es_service, which holds the CA certificates in PEM form."""
     try:
-        return sweep.Sweeper(sweep.Access(tls.trusting_text(trust["ca"])) if trust else None)
+        return sweep.Sweeper(sweep.Access(tls.build_context_from_pem(trust["ca"])) if trust else None)
     except (ssl.SSLError, ValueError):
         raise GossipError("expected certificates in PEM form", where="cluster.tls.ca") from None
 
 
-__all__ = ["CLUSTER", "PARTS", "RULES", "ask", "in_parts", "read_endpoints", "sweeper"]
+__all__ = ["CLUSTER", "PARTS", "RULES", "ask", "build_sweeper", "expand_cluster_option", "read_endpoints"]

@@ -22,37 +22,37 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types im
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ClusterView, ServerView, View
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificate import read
-from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import grouped
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import group_by_statement
 
 UNREACHABLE = "Unreachable"
 
 # In the order of importance. Each code that a rule reports has an entry in scripts/problem_codes.yml, whose severity
 # decides whether it is in ADVICE, and so leaves the cluster healthy.
 RULES: tuple[t.Callable[[ClusterView], Findings], ...] = (
-    rules_quorum.no_quorum,
-    rules_quorum.cluster_size,
-    rules_quorum.several_masters,
-    rules_reachability.own_cluster,
-    rules_reachability.silent_master,
-    rules_reachability.no_answer,
-    rules_membership.forgotten_nodes,
-    rules_membership.dead_managers,
-    rules_reachability.wildcard,
-    rules_reachability.impostor,
-    rules_quorum.no_master,
-    rules_membership.unresolved_seeds,
-    rules_membership.missing_member,
-    rules_membership.cut_off,
-    rules_membership.surplus_node,
-    rules_membership.unexpected_member,
-    rules_quorum.not_in_sync,
-    rules_quorum.disagree,
-    rules_quorum.lagging,
-    rules_quorum.replicas,
-    rules_reachability.certificates_end,
-    rules_quorum.clock_skew,
-    rules_quorum.versions_differ,
-    rules_membership.unreached_seeds,
+    rules_quorum.check_has_quorum,
+    rules_quorum.check_voter_count,
+    rules_quorum.check_several_leaders,
+    rules_reachability.check_own_cluster,
+    rules_reachability.check_silent_leader,
+    rules_reachability.check_no_answer,
+    rules_membership.check_forgotten_nodes,
+    rules_membership.check_dead_managers,
+    rules_reachability.check_wildcard_address,
+    rules_reachability.check_impostor,
+    rules_quorum.check_has_leader,
+    rules_membership.check_unresolved_seeds,
+    rules_membership.check_missing_member,
+    rules_membership.check_cut_off,
+    rules_membership.check_surplus_node,
+    rules_membership.check_unexpected_member,
+    rules_quorum.check_nodes_in_sync,
+    rules_quorum.check_agreement,
+    rules_quorum.check_follower_lag,
+    rules_quorum.check_read_only_replicas,
+    rules_reachability.check_certificate_expiry,
+    rules_quorum.check_clock_skew,
+    rules_quorum.check_same_version,
+    rules_membership.check_unreached_seeds,
 )
 
 
@@ -73,7 +73,7 @@ def report(cluster: ClusterView, doubts: Doubts | None = None, now: float = 0.0)
         "members": [_describe_member(cluster, node) for node in cluster.nodes],
         "managers": [_describe_server(node) for node in cluster.managers],
         "unresolved_seeds": [str(seed) for seed in cluster.seeds],
-        "nodes_by_state": grouped((_get_shown_state(node), node.name) for node in cluster.nodes),
+        "nodes_by_state": group_by_statement((_get_shown_state(node), node.name) for node in cluster.nodes),
         "clock_skew_s": round(cluster.clock_skew_s, 3),
         "views": [_describe_view(cluster, view) for view in cluster.views],
         "problems": [problem.facts() for problem in problems],

@@ -8,10 +8,14 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import members
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.findings import Findings, life, titles
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.findings import (
+    Findings,
+    describe_liveness,
+    join_titles,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import MANAGER
-from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificate import mention
-from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import joined
+from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificate import describe_presented
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import join_names
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
@@ -25,7 +29,7 @@ class _DeadManager(t.NamedTuple):
     node: ServerView
 
 
-def forgotten_nodes(cluster: ClusterView) -> Findings:
+def check_forgotten_nodes(cluster: ClusterView) -> Findings:
     """Report nodes that are neither asked nor listed: gossip forgets a dead node after 30 minutes."""
     known = cluster.count_voters()
     if known < cluster.cluster_size:
@@ -37,7 +41,7 @@ def forgotten_nodes(cluster: ClusterView) -> Findings:
         )
 
 
-def dead_managers(cluster: ClusterView) -> Findings:
+def check_dead_managers(cluster: ClusterView) -> Findings:
     """Report dead managers that were not asked; those that were asked and are silent have separate problems."""
     for text, node in _find_dead_managers(cluster).values():
         yield Problem(
@@ -56,7 +60,7 @@ def _find_dead_managers(cluster: ClusterView) -> dict[Endpoint, _DeadManager]:
     for manager in cluster.managers:
         if not manager.target and manager.key.host in alone:
             node = alone[manager.key.host]
-            reporters = titles(view for view, _member in manager.seen)
+            reporters = join_titles(view for view, _member in manager.seen)
             text = f"the manager {manager.key} is dead in the gossip of {reporters}, and {node.name} runs without it"
             dead[manager.key] = _DeadManager(text, node)
     for seed in cluster.seeds:  # after 30 minutes it is forgotten, and a node that was restarted has never known it
@@ -75,18 +79,18 @@ def _is_manager_seed(cluster: ClusterView, seed: Endpoint) -> bool:
     return seeds | {view.own.key.host for view in views if view.own} == {seed.host}
 
 
-def unresolved_seeds(cluster: ClusterView) -> Findings:
+def check_unresolved_seeds(cluster: ClusterView) -> Findings:
     """Report unreached seeds at which a server of this cluster should be. Other rules report silent or dead ones."""
     seeds = _find_unexplained_seeds(cluster)
     if not seeds:
         return
     there = [server.key for server in cluster.servers if server.key.host in {seed.host for seed in seeds}]
     is_port = there and {seed.port for seed in seeds}.isdisjoint(server.key.port for server in cluster.servers)
-    which = f"these machines have {joined(map(str, there))}" if there else "no given endpoint has these addresses"
+    which = f"these machines have {join_names(map(str, there))}" if there else "no given endpoint has these addresses"
     reporters, places = _describe_reporters(cluster, seeds)
     yield Problem(
         "gossip-port" if is_port else "unresolved-seed",
-        f"{reporters} did not reach {joined(map(str, seeds))} yet, given as seeds; {which}",
+        f"{reporters} did not reach {join_names(map(str, seeds))} yet, given as seeds; {which}",
         f"If a manager or a node should be there, start it, and check the network to it from {places}. If not, correct "
         "GossipSeed on these machines, or ClusterGossipPort and the records of ClusterDns",
     )
@@ -105,14 +109,14 @@ def _find_unexplained_seeds(cluster: ClusterView) -> list[Endpoint]:
     return seeds
 
 
-def unreached_seeds(cluster: ClusterView) -> Findings:
+def check_unreached_seeds(cluster: ClusterView) -> Findings:
     """Report unreached seeds that do no harm, as no server of this cluster can be there."""
     seeds = list(filter(cluster.is_spare, cluster.seeds))
     if seeds:
         reporters, places = _describe_reporters(cluster, seeds)
         yield Problem(
             "unreached-seed",
-            f"{reporters} did not reach {joined(map(str, seeds))}, given as seeds, and no node has these addresses",
+            f"{reporters} did not reach {join_names(map(str, seeds))}, given as seeds, and no node has these addresses",
             f"Ignore this if nodes will be started there. If not, on {places} correct GossipSeed, or the records of "
             "ClusterDns",
         )
@@ -121,7 +125,7 @@ def unreached_seeds(cluster: ClusterView) -> Findings:
 def _describe_reporters(cluster: ClusterView, seeds: t.Sequence[Endpoint]) -> tuple[str, str]:
     """Name the servers that list one of these seeds as not reached, and their machines."""
     views = _find_views_listing(cluster, seeds)
-    return titles(views), joined(dict.fromkeys(view.target.place for view in views))
+    return join_titles(views), join_names(dict.fromkeys(view.target.place for view in views))
 
 
 def _find_views_listing(cluster: ClusterView, seeds: t.Sequence[Endpoint]) -> list[View]:
@@ -132,7 +136,7 @@ def _find_views_listing(cluster: ClusterView, seeds: t.Sequence[Endpoint]) -> li
     ]
 
 
-def missing_member(cluster: ClusterView) -> Findings:
+def check_missing_member(cluster: ClusterView) -> Findings:
     if cluster.never_formed:
         return
     others = [view for view in cluster.trusted if view.target.kind != MANAGER]
@@ -152,9 +156,9 @@ def missing_member(cluster: ClusterView) -> Findings:
         )
 
 
-def cut_off(cluster: ClusterView) -> Findings:
+def check_cut_off(cluster: ClusterView) -> Findings:
     for node in cluster.servers:
-        blind = titles(view for view, member in node.seen if not member.is_alive)
+        blind = join_titles(view for view, member in node.seen if not member.is_alive)
         if not blind or node.view not in cluster.trusted:
             continue
         if _is_dead_to_peers(cluster, node):
@@ -163,7 +167,7 @@ def cut_off(cluster: ClusterView) -> Findings:
             yield Problem(
                 "dead-to-peers",
                 f"{node.label} says that it is {node.state}, but is dead in the gossip of {blind}: they cannot reach "
-                f"it at {node.key}{mention(node.view.answer.certificate) if node.view else ''}",
+                f"it at {node.key}{describe_presented(node.view.answer.certificate) if node.view else ''}",
                 f"It may lack votes in the next election. Check that its certificate carries {node.key.host}, has not "
                 "expired, and is signed by a CA in the others' TrustedRootCertificatesPath. Then check the network "
                 "and the firewalls between the nodes",
@@ -186,13 +190,13 @@ def _is_dead_to_peers(cluster: ClusterView, node: ServerView) -> bool:
     return any(member.is_alive for member in others) and not node.is_seen_alive
 
 
-def surplus_node(cluster: ClusterView) -> Findings:
+def check_surplus_node(cluster: ClusterView) -> Findings:
     """Report nodes beyond ClusterSize. The leader makes each exit with 0 when it joins; a supervisor restarts it."""
     for node in _find_surplus(cluster):
         yield Problem(
             "surplus-node",
-            f"{node.label} is a member ({life(node)}), but the leader has the {cluster.cluster_size} nodes of its "
-            "ClusterSize already: it makes the node exit with code 0 each time that it joins",
+            f"{node.label} is a member ({describe_liveness(node)}), but the leader has the {cluster.cluster_size} "
+            "nodes of its ClusterSize already: it makes the node exit with code 0 each time that it joins",
             f"Stop the node on {node.place} for good, or make it a ReadOnlyReplica, or set a ClusterSize that "
             "counts it on all nodes, the leader last",
         )
@@ -207,7 +211,7 @@ def _find_surplus(cluster: ClusterView) -> list[ServerView]:
     return [node for node, member in voters if member.state in wants and cluster.is_recent(member)]
 
 
-def unexpected_member(cluster: ClusterView) -> Findings:
+def check_unexpected_member(cluster: ClusterView) -> Findings:
     are_all_given = len(cluster.asked) >= cluster.cluster_size
     dead = _find_dead_managers(cluster)
     managers = [node for node in cluster.managers if node.key not in dead]
@@ -220,31 +224,31 @@ def unexpected_member(cluster: ClusterView) -> Findings:
         if not are_all_given and node in cluster.nodes:
             yield Problem(
                 "not-asked",
-                f"{node.label} is a member ({life(node)}), but was not queried",
+                f"{node.label} is a member ({describe_liveness(node)}), but was not queried",
                 "Add it to endpoints: only nodes that answer themselves count for the quorum",
             )
         elif node.is_alive:
             yield Problem(
                 "unexpected-member",
-                f"{node.label} is a member ({life(node)}), but no given endpoint has this address",
+                f"{node.label} is a member ({describe_liveness(node)}), but no given endpoint has this address",
                 "Add it to endpoints if it belongs to the cluster. If not, two clusters share a seed or a DNS "
                 f"name: fix GossipSeed or ClusterDns on {node.key.host}",
             )
         else:
             yield Problem(
                 "old-member",
-                f"{node.label} is still listed ({life(node)}), but no given endpoint has this address",
+                f"{node.label} is still listed ({describe_liveness(node)}), but no given endpoint has this address",
                 "If you have removed this machine, wait: a dead member is dropped after 30 minutes",
             )
 
 
 __all__ = [
-    "cut_off",
-    "dead_managers",
-    "forgotten_nodes",
-    "missing_member",
-    "surplus_node",
-    "unexpected_member",
-    "unreached_seeds",
-    "unresolved_seeds",
+    "check_cut_off",
+    "check_dead_managers",
+    "check_forgotten_nodes",
+    "check_missing_member",
+    "check_surplus_node",
+    "check_unexpected_member",
+    "check_unreached_seeds",
+    "check_unresolved_seeds",
 ]

@@ -10,10 +10,17 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import members
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.findings import ASK_AGAIN, Doubt, Findings
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ALLOWED_LAG_BYTES, live_states
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import (
+    ALLOWED_LAG_BYTES,
+    collect_live_states,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import tls
-from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import two_masters_possible
-from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import MAX_NAMES, grouped, joined
+from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import allows_split_brain
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import (
+    MAX_NAMES,
+    group_by_statement,
+    join_names,
+)
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ClusterView, ServerView
@@ -21,7 +28,7 @@ if t.TYPE_CHECKING:
 QUORUM_UNKNOWN = "quorum-unknown"
 
 
-def no_quorum(cluster: ClusterView) -> Findings:
+def check_has_quorum(cluster: ClusterView) -> Findings:
     """Report a lost quorum, or why the answers do not show whether there is one."""
     if not cluster.has_quorum:
         yield _report_untrusted_majority(cluster) or _report_unreached_majority(cluster) or _report_lost_quorum(cluster)
@@ -35,7 +42,7 @@ def _report_untrusted_majority(cluster: ClusterView) -> Problem | None:
     # Nodes whose certificates have expired go on acknowledging writes, until they lose a connection (measured).
     return Problem(
         QUORUM_UNKNOWN,
-        f"whether the cluster has quorum is not known: the certificates of {joined(untrusted)} are not trusted",
+        f"whether the cluster has quorum is not known: the certificates of {join_names(untrusted)} are not trusted",
         "If they have expired, run playbook eventstore.cluster.renew_certificates. Until then restart no node, and "
         "disconnect none from the others: it could not rejoin",
     )
@@ -49,7 +56,7 @@ def _report_unreached_majority(cluster: ClusterView) -> Problem | None:
     detours = dict.fromkeys(node.view.answer.detour for node in unreached if node.view and node.view.answer.detour)
     return Problem(
         QUORUM_UNKNOWN,
-        f"whether the cluster has quorum is not known: {joined(node.name for node in unreached)} cannot be reached"
+        f"whether the cluster has quorum is not known: {join_names(node.name for node in unreached)} cannot be reached"
         + "".join(f"; {detour}" for detour in detours),
         "The nodes may be working: recover nothing yet. Check that the machines run, and that the controller "
         "reaches the HTTP port of the nodes or logs in to a machine (ansible -m ping). eventstore_query_from "
@@ -58,7 +65,7 @@ def _report_unreached_majority(cluster: ClusterView) -> Problem | None:
 
 
 def _report_lost_quorum(cluster: ClusterView) -> Problem:
-    names = joined(node.name for node in cluster.in_sync) or "none"
+    names = join_names(node.name for node in cluster.in_sync) or "none"
     return Problem(
         "no-quorum",
         f"no quorum: {cluster.quorum_size} of {cluster.cluster_size} nodes must be in sync with one leader; in sync: "
@@ -67,7 +74,7 @@ def _report_lost_quorum(cluster: ClusterView) -> Problem:
     )
 
 
-def cluster_size(cluster: ClusterView) -> Findings:
+def check_voter_count(cluster: ClusterView) -> Findings:
     """Report more voters than ClusterSize; a clone has a vote, too.
 
     Four nodes with ClusterSize 3 are as healthy as three until the network is partitioned. Then both halves elect a
@@ -82,7 +89,7 @@ def cluster_size(cluster: ClusterView) -> Findings:
             "Set cluster_size to ClusterSize of the nodes' configuration; the quorum depends on it. If they are equal, "
             "set the same ClusterSize on all nodes",
         )
-    elif two_masters_possible((node.target and node.target.cluster_size) or size for node in voters):
+    elif allows_split_brain((node.target and node.target.cluster_size) or size for node in voters):
         yield Problem(
             "cluster-size",
             f"{len(voters)} nodes have a vote, but cluster_size is {size}: in a network partition both sides could "
@@ -91,10 +98,10 @@ def cluster_size(cluster: ClusterView) -> Findings:
         )
 
 
-def several_masters(cluster: ClusterView) -> Findings:
+def check_several_leaders(cluster: ClusterView) -> Findings:
     if len(cluster.claimants) < 2:
         return
-    labels = joined(node.label for node in cluster.claimants)
+    labels = join_names(node.label for node in cluster.claimants)
     claims = f"{len(cluster.claimants)} nodes report themselves as leader: {labels}"
     yield Doubt(
         tuple(node.key for node in cluster.claimants),
@@ -111,11 +118,13 @@ def _advise_on_split_brain(cluster: ClusterView) -> str:
     groups = {master.name: _list_followers(cluster, master) for master in cluster.claimants}
     alone = [master for master, names in groups.items() if not names]
     if 0 < len(alone) < len(groups):
-        return f"stop {joined(alone)}, which no node follows, and correct ClusterSize and seeds before the next start"
+        return (
+            f"stop {join_names(alone)}, which no node follows, and correct ClusterSize and seeds before the next start"
+        )
     if alone:
         return "stop all but one of them, and correct ClusterSize and seeds before the next start"
     # In 7 of 7 partitions of 3.4.0 and 4.1.4 one side's events were gone from every node within 7 s of the repair.
-    details = "; ".join(joined([master, *names]) for master, names in groups.items())
+    details = "; ".join(join_names([master, *names]) for master, names in groups.items())
     return (
         f"these are separate clusters: {details}. This is a split brain: each acknowledges writes, and when they "
         "join, one of them loses all writes since the partition. Stop the writers, and copy the data directory of one "
@@ -129,23 +138,23 @@ def _list_followers(cluster: ClusterView, master: ServerView) -> list[str]:
     return [node.name for node in others if node.view and node.view.masters == {master.key}]
 
 
-def no_master(cluster: ClusterView) -> Findings:
+def check_has_leader(cluster: ClusterView) -> Findings:
     answering = [node for node in cluster.asked if node.own]
-    states = joined(f"{node.name} is {node.state}" for node in answering)
+    states = join_names(f"{node.name} is {node.state}" for node in answering)
     # Checked even if there is a leader: nodes of a former cluster can elect one although their managers list no node.
     if cluster.never_formed:
         yield Problem(
             "never-formed",
             f"the nodes do not know each other: {states}, and each lists only itself",
             "Each node needs the others, or its manager, as seeds. If it persists, check GossipSeed, or "
-            f"DiscoverViaDns, ClusterDns and ClusterGossipPort, on {joined(node.place for node in answering)}",
+            f"DiscoverViaDns, ClusterDns and ClusterGossipPort, on {join_names(node.place for node in answering)}",
         )
         return
     if cluster.claimants or not answering:
         return
     missing = cluster.quorum_size - len(answering)
-    silent = joined(node.label for node in cluster.asked if not node.answers)
-    resigning = joined(node.name for node in answering if node.state == members.RESIGNING)
+    silent = join_names(node.label for node in cluster.asked if not node.answers)
+    resigning = join_names(node.name for node in answering if node.state == members.RESIGNING)
     if resigning:
         hint = f"{resigning} is resigning: the others elect another leader within seconds. {ASK_AGAIN}"
     elif missing > 0:
@@ -158,7 +167,7 @@ def no_master(cluster: ClusterView) -> Findings:
     yield Problem("no-master", f"no node reports itself as leader: {states}", hint)
 
 
-def not_in_sync(cluster: ClusterView) -> Findings:
+def check_nodes_in_sync(cluster: ClusterView) -> Findings:
     if not cluster.master:
         return
     for node in cluster.asked:
@@ -174,14 +183,15 @@ def not_in_sync(cluster: ClusterView) -> Findings:
         yield Problem("not-in-sync", f"{node.label} is {node.state}{behind}", hint)
 
 
-def disagree(cluster: ClusterView) -> Findings:
-    if cluster.agreed or cluster.never_formed or len({live_states(view) for view in cluster.trusted}) < 2:
+def check_agreement(cluster: ClusterView) -> Findings:
+    if cluster.agreed or cluster.never_formed or len({collect_live_states(view) for view in cluster.trusted}) < 2:
         return
-    masters = grouped(
-        (joined(map(cluster.name_at, sorted(view.masters))) or "none", view.target.title) for view in cluster.trusted
+    masters = group_by_statement(
+        (join_names(map(cluster.name_at, sorted(view.masters))) or "none", view.target.title)
+        for view in cluster.trusted
     )
     if len(masters) > 1:
-        details = "; ".join(f"{joined(names)}: {master}" for master, names in masters.items())
+        details = "; ".join(f"{join_names(names)}: {master}" for master, names in masters.items())
         text = f"the nodes do not agree on the leader ({details})"
     else:
         details = "; ".join(itertools.islice(_describe_differences(cluster), MAX_NAMES))
@@ -195,15 +205,15 @@ def disagree(cluster: ClusterView) -> Findings:
 
 
 def _describe_differences(cluster: ClusterView) -> t.Iterator[str]:
-    views = [(view.target.title, dict(live_states(view))) for view in cluster.trusted]
+    views = [(view.target.title, dict(collect_live_states(view))) for view in cluster.trusted]
     for key in sorted({key for _view, states in views for key in states}):
-        words = grouped((states.get(key, "dead or not listed"), name) for name, states in views)
+        words = group_by_statement((states.get(key, "dead or not listed"), name) for name, states in views)
         if len(words) > 1:
-            details = ", ".join(f"{word} for {joined(names)}" for word, names in words.items())
+            details = ", ".join(f"{word} for {join_names(names)}" for word, names in words.items())
             yield f"{cluster.name_at(key)} is {details}"
 
 
-def lagging(cluster: ClusterView) -> Findings:
+def check_follower_lag(cluster: ClusterView) -> Findings:
     for node in cluster.in_sync:
         lag = cluster.lag_bytes(node) or 0
         if lag > ALLOWED_LAG_BYTES:
@@ -214,7 +224,7 @@ def lagging(cluster: ClusterView) -> Findings:
             )
 
 
-def replicas(cluster: ClusterView) -> Findings:
+def check_read_only_replicas(cluster: ClusterView) -> Findings:
     """Report read-only replicas that lag or have no leader. They have no part in the quorum, so they have own codes."""
     for node in cluster.asked:
         if not node.own or not (node.own.is_read_only_replica or node.own.state in members.READ_ONLY):
@@ -234,7 +244,7 @@ def replicas(cluster: ClusterView) -> Findings:
             )
 
 
-def clock_skew(cluster: ClusterView) -> Findings:
+def check_clock_skew(cluster: ClusterView) -> Findings:
     if cluster.clock_skew_s <= members.ALLOWED_SKEW_S:
         return
     clocks = sorted(
@@ -249,25 +259,25 @@ def clock_skew(cluster: ClusterView) -> Findings:
     )
 
 
-def versions_differ(cluster: ClusterView) -> Findings:
-    versions = grouped(
+def check_same_version(cluster: ClusterView) -> Findings:
+    versions = group_by_statement(
         (node.view.es_version, node.name) for node in cluster.nodes if node.view and node.view.es_version
     )
     if len(versions) > 1:
-        details = "; ".join(f"{version} on {joined(names)}" for version, names in sorted(versions.items()))
+        details = "; ".join(f"{version} on {join_names(names)}" for version, names in sorted(versions.items()))
         yield Problem("versions-differ", f"the nodes run different versions: {details}", "Finish the upgrade")
 
 
 __all__ = [
     "QUORUM_UNKNOWN",
-    "clock_skew",
-    "cluster_size",
-    "disagree",
-    "lagging",
-    "no_master",
-    "no_quorum",
-    "not_in_sync",
-    "replicas",
-    "several_masters",
-    "versions_differ",
+    "check_agreement",
+    "check_clock_skew",
+    "check_follower_lag",
+    "check_has_leader",
+    "check_has_quorum",
+    "check_nodes_in_sync",
+    "check_read_only_replicas",
+    "check_same_version",
+    "check_several_leaders",
+    "check_voter_count",
 ]

@@ -13,8 +13,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.findings
     ASK_AGAIN,
     Doubt,
     Findings,
-    life,
-    titles,
+    describe_liveness,
+    join_titles,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import (
     MANAGER,
@@ -22,8 +22,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view imp
     lets_gossip_hang,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep, tls
-from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificate import ENDS_SOON_S, mention, read
-from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import grouped, joined
+from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificate import (
+    ENDS_SOON_S,
+    describe_presented,
+    read,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import group_by_statement, join_names
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
@@ -33,7 +37,7 @@ DAY_S = 24 * 3600
 ENDS_NOW_S = 7 * DAY_S
 
 
-def own_cluster(cluster: ClusterView) -> Findings:
+def check_own_cluster(cluster: ClusterView) -> Findings:
     if cluster.single:
         return
     for node in cluster.asked:
@@ -70,21 +74,22 @@ def _report_hanging_gossip(cluster: ClusterView, node: ServerView) -> Problem:
     )
 
 
-def silent_master(cluster: ClusterView) -> Findings:
+def check_silent_leader(cluster: ClusterView) -> Findings:
     if cluster.master:
         return  # the others have elected one, and have not all heard of it yet
     for node in cluster.asked:
         views = _find_views_with_leader(node)
         if not views or not node.view or node.own:
             continue
-        text = f"{node.label} is a live leader in the gossip of {titles(views)}, but does not answer: {node.view.text}"
+        text = f"{node.label} is a live leader in the gossip of {join_titles(views)}, but does not answer: "
+        text += node.view.text
         followers = [other.name for other in cluster.asked if other.own and other.own.state in members.SLAVES]
         if not _is_stuck(node.view):
             yield Problem("master-silent", text, _explain_silence(cluster, node, node.view).hint)
         elif followers:
             yield Problem(
                 "master-silent",
-                f"{text}. {joined(followers)} still follow it",
+                f"{text}. {join_names(followers)} still follow it",
                 f"The process hangs, is frozen or is slow. {ASK_AGAIN}, and check the load of {node.place}",
             )
         else:
@@ -110,7 +115,7 @@ def _find_views_with_leader(node: ServerView) -> list[View]:
     return [view for view, member in node.seen if member.is_master and member.is_alive]
 
 
-def no_answer(cluster: ClusterView) -> Findings:
+def check_no_answer(cluster: ClusterView) -> Findings:
     for node in [*cluster.asked, *cluster.managers]:
         view = node.view
         if (
@@ -138,7 +143,7 @@ def no_answer(cluster: ClusterView) -> Findings:
             yield Doubt((node.key,), problem, silent)
 
 
-def wildcard(cluster: ClusterView) -> Findings:
+def check_wildcard_address(cluster: ClusterView) -> Findings:
     """Report nodes that advertise 0.0.0.0, as with IntIp 0.0.0.0 and AddInterfacePrefixes false (Program.cs)."""
     for view in cluster.views:
         if view.gossip and is_any(view.gossip.server.host):
@@ -150,7 +155,7 @@ def wildcard(cluster: ClusterView) -> Findings:
             )
 
 
-def impostor(cluster: ClusterView) -> Findings:
+def check_impostor(cluster: ClusterView) -> Findings:
     for view in cluster.impostors:
         server = view.gossip.server if view.gossip else None
         if server is None or is_any(server.host):
@@ -178,7 +183,7 @@ def _explain_wrong_address(cluster: ClusterView, view: View, server: Endpoint) -
     return f"but is expected at {view.target.internal}"
 
 
-def certificates_end(cluster: ClusterView) -> Findings:
+def check_certificate_expiry(cluster: ClusterView) -> Findings:
     """Report certificates that expire soon. The servers warn of that only in their log, once a day."""
     for view in cluster.views:
         certificate = read(view.answer.certificate)
@@ -330,25 +335,27 @@ def _explain_silence(cluster: ClusterView, node: ServerView, view: View) -> Prob
     ):
         hint += _TRUNCATES
     text = found.text.format(label=node.label, why=view.text)
-    return Problem(found.code, f"{text}{mention(view.answer.certificate)}{_describe_listing(cluster, node)}", hint)
+    return Problem(
+        found.code, f"{text}{describe_presented(view.answer.certificate)}{_describe_listing(cluster, node)}", hint
+    )
 
 
 def _describe_listing(cluster: ClusterView, node: ServerView) -> str:
     """Describe how the other nodes list this one, to be appended to a sentence."""
     if not node.seen:
         return ". No other node lists it" if any(view.target != node.target for view in cluster.trusted) else ""
-    words = grouped((life(member), view.target.title) for view, member in node.seen)
+    words = group_by_statement((describe_liveness(member), view.target.title) for view, member in node.seen)
     if len(words) == 1 and len(node.seen) > 1:
         return f". All others that answer list it as {next(iter(words))}"
-    return ". Others list it as " + "; as ".join(f"{word}, by {joined(names)}" for word, names in words.items())
+    return ". Others list it as " + "; as ".join(f"{word}, by {join_names(names)}" for word, names in words.items())
 
 
 __all__ = [
     "SILENT_CODES",
-    "certificates_end",
-    "impostor",
-    "no_answer",
-    "own_cluster",
-    "silent_master",
-    "wildcard",
+    "check_certificate_expiry",
+    "check_impostor",
+    "check_no_answer",
+    "check_own_cluster",
+    "check_silent_leader",
+    "check_wildcard_address",
 ]

@@ -19,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import m
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import ClusterInfo, Member
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep
 from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import quorum
-from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import printable
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.http.sweep import Result
@@ -120,7 +120,7 @@ def read(target: Target, gossip: Result, info: Result | None) -> View:
         gossip=cluster,
         error=error,
         text=text,
-        clock_offset_s=members.seconds(own.time_stamp) - gossip.time if own else None,
+        clock_offset_s=members.parse_time_stamp(own.time_stamp) - gossip.time if own else None,
         state=state,
         es_version=es_version or (own.es_version if own and own.es_version not in _NO_VERSIONS else ""),
     )
@@ -136,7 +136,7 @@ def _read_info(target: Target, info: Result | None) -> tuple[str, str]:
     state, es_version = data.get("state"), data.get("esVersion")
     return (
         _STATES.get(state.lower(), "") if isinstance(state, str) else "",
-        printable(es_version, 40) if isinstance(es_version, str) else "",
+        make_printable(es_version, 40) if isinstance(es_version, str) else "",
     )
 
 
@@ -168,7 +168,9 @@ class ServerView:
         """The server's own gossip entry, or else the latest entry that another server has for it."""
         if self.own or not self.seen:
             return self.own
-        return max((member for _view, member in self.seen), key=lambda member: members.seconds(member.time_stamp))
+        return max(
+            (member for _view, member in self.seen), key=lambda member: members.parse_time_stamp(member.time_stamp)
+        )
 
     @property
     def state(self) -> str:
@@ -267,8 +269,8 @@ class ClusterView:
 
     def is_recent(self, member: Member) -> bool:
         """Tell whether a member is alive, or was a moment ago."""
-        now = max(members.seconds(entry.time_stamp) for view in self.trusted for entry in view.listed)
-        return member.is_alive or now - members.seconds(member.time_stamp) < JUST_ENDED_S
+        now = max(members.parse_time_stamp(entry.time_stamp) for view in self.trusted for entry in view.listed)
+        return member.is_alive or now - members.parse_time_stamp(member.time_stamp) < JUST_ENDED_S
 
     @property
     def never_formed(self) -> bool:
@@ -392,7 +394,7 @@ class ClusterView:
             return False
         if self.single:
             return True
-        return len({live_states(view) for view in self.trusted}) == 1
+        return len({collect_live_states(view) for view in self.trusted}) == 1
 
 
 def lets_gossip_hang(view: View) -> bool:
@@ -400,7 +402,7 @@ def lets_gossip_hang(view: View) -> bool:
     return view.answer.status == 408 or (view.error == sweep.TIMEOUT and bool(view.state))
 
 
-def live_states(view: View) -> frozenset[tuple[Endpoint, str]]:
+def collect_live_states(view: View) -> frozenset[tuple[Endpoint, str]]:
     """Return the live database nodes in a view, with their states; each node drops the dead in its own time."""
     return frozenset((member.key, member.state) for member in view.listed if member.is_alive and not member.is_manager)
 
@@ -446,7 +448,7 @@ __all__ = [
     "ServerView",
     "Target",
     "View",
+    "collect_live_states",
     "lets_gossip_hang",
-    "live_states",
     "read",
 ]

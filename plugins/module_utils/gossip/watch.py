@@ -209,7 +209,7 @@ def _compute_signature(cluster: ClusterView) -> tuple[object, ...] | None:
     return master.key, master.own.epoch_number if master.own else None, *answering
 
 
-def lines(watched: Watched) -> list[str]:
+def describe_watched(watched: Watched) -> list[str]:
     """Describe each event in a sentence without its full stop."""
     events = []
     if watched["elections"]:
@@ -234,4 +234,4 @@ def _count_names(names: t.Iterable[str]) -> t.Iterator[tuple[str, str]]:
         yield name, f" {times} times" if times > 1 else ""
 
 
-__all__ = ["Marks", "Rejoined", "Watch", "Watched", "lines"]
+__all__ = ["Marks", "Rejoined", "Watch", "Watched", "describe_watched"]

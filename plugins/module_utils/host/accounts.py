@@ -17,7 +17,7 @@ NOT_YET_MADE = -2
 _PROTECTED = ("/home/", "/root", "/run/user/")  # by ProtectHome= of systemd
 
 
-def user_name(uid: int) -> str:
+def get_user_name(uid: int) -> str:
     """Return the account of a uid, or the number as text."""
     try:
         return pwd.getpwuid(uid).pw_name
@@ -25,7 +25,7 @@ def user_name(uid: int) -> str:
         return str(uid)
 
 
-def group_name(gid: int) -> str:
+def get_group_name(gid: int) -> str:
     """Return the group of a gid, or the number as text."""
     try:
         return grp.getgrgid(gid).gr_name
@@ -33,7 +33,7 @@ def group_name(gid: int) -> str:
         return str(gid)
 
 
-def own() -> pwd.struct_passwd:
+def get_own_account() -> pwd.struct_passwd:
     """Return the account of this process; if it has none, make one up from its uid, gid and HOME."""
     uid = os.geteuid()
     try:
@@ -46,13 +46,13 @@ def own() -> pwd.struct_passwd:
 def open_home(user: str | None) -> str:
     """Return the account's home if the account owns it and a sandboxed service can write there; else ""."""
     with contextlib.suppress(KeyError, OSError):
-        account = pwd.getpwnam(user) if user else own()
+        account = pwd.getpwnam(user) if user else get_own_account()
         is_hidden = account.pw_dir.startswith(_PROTECTED)
         return "" if is_hidden or os.stat(account.pw_dir).st_uid != account.pw_uid else account.pw_dir
     return ""
 
 
-def numbers(user: str | None, group: str | None, *, check_mode: bool) -> tuple[int, int]:
+def resolve_ids(user: str | None, group: str | None, *, check_mode: bool) -> tuple[int, int]:
     """Return the uid and gid of a user and a group, by default the user's own group; -1 where none is given."""
     if user and not group:
         with contextlib.suppress(KeyError):  # a number, or it is still to be made
@@ -78,4 +78,4 @@ def _look_up_id(option: str, name: str | None, look_up: t.Callable[[str], int], 
         ) from None
 
 
-__all__ = ["group_name", "numbers", "own", "user_name"]
+__all__ = ["get_group_name", "get_own_account", "get_user_name", "resolve_ids"]

@@ -26,7 +26,7 @@ class DiscreetModule(AnsibleModule):
 
     def secrets(self) -> set[str]:
         """Return the values that are masked wherever they turn up."""
-        return secret.given(self.params)
+        return secret.collect_task_secrets(self.params)
 
     def hide(self, values: t.Iterable[str]) -> None:
         """Mask these values in the log and in the result."""
@@ -37,15 +37,15 @@ class DiscreetModule(AnsibleModule):
 
     def _log_invocation(self) -> None:
         self.hide(self.secrets())
-        given, self.params = self.params, secret.shown(self.params)
+        given, self.params = self.params, secret.mask_task_arguments(self.params)
         try:
             super()._log_invocation()
         finally:
             self.params = given
 
     def _return_formatted(self, kwargs: dict[str, t.Any]) -> None:
-        kwargs.setdefault("invocation", {"module_args": secret.shown(self.params)})
-        super()._return_formatted(secret.redacted(kwargs, self.no_log_values))
+        kwargs.setdefault("invocation", {"module_args": secret.mask_task_arguments(self.params)})
+        super()._return_formatted(secret.redact_secrets(kwargs, self.no_log_values))
 
 
 def finish(module: AnsibleModule, work: t.Callable[[], dict[str, t.Any]]) -> None:

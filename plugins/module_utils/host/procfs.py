@@ -14,7 +14,7 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret import concealed
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret import mask_command
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 
@@ -65,9 +65,9 @@ def command_line(pid: int) -> list[str]:
     return _read_strings(pid, "cmdline")
 
 
-def shown(pid: int) -> list[str]:
+def read_masked_command(pid: int) -> list[str]:
     """Return the command line as a message may have it, without secrets."""
-    return concealed(command_line(pid))
+    return mask_command(command_line(pid))
 
 
 def environment(pid: int) -> dict[str, str]:
@@ -108,7 +108,7 @@ def is_of_container(pid: int) -> bool:
     return _read_link(pid, "ns/pid") not in ("", _read_link(os.getpid(), "ns/pid"))
 
 
-def ancestors(pid: int) -> list[int]:
+def list_ancestors(pid: int) -> list[int]:
     """Return parent, grandparent and so on, without pid 1."""
     found: list[int] = []
     above = parent(pid)
@@ -139,7 +139,7 @@ def all_pids() -> t.Iterator[int]:
     yield from (int(name) for name in names if name.isdigit())
 
 
-def descendants(pids: t.Iterable[int]) -> list[int]:
+def list_descendants(pids: t.Iterable[int]) -> list[int]:
     """Return the running children of processes, theirs and so on. Orphans are not found: their parent is another."""
     children: dict[int, list[int]] = {}
     for other in all_pids():
@@ -155,7 +155,7 @@ def descendants(pids: t.Iterable[int]) -> list[int]:
     return sorted(found)
 
 
-def writers(directory: str, pids: t.Iterable[int]) -> dict[int, list[str]]:
+def find_writers(directory: str, pids: t.Iterable[int]) -> dict[int, list[str]]:
     """Map each of these processes to the files below a directory that it has open for writing, if visible.
 
     A file is known by its inode: that of a container can have the path of another one here, or another path.
@@ -185,7 +185,7 @@ class OpenFile(t.NamedTuple):
 
 def open_files(pid: int, inodes: t.Container[tuple[int, int]]) -> t.Iterator[OpenFile]:
     """Yield those of the files, given by device and inode, that the process has open, as far as that may be seen."""
-    for descriptor, target in descriptors(pid):
+    for descriptor, target in list_descriptors(pid):
         if target.startswith("/") and not target.startswith(("/dev/pts/", "/proc/")):
             with contextlib.suppress(OSError):  # closed by then
                 inode = _read_inode(f"{PROC}/{pid}/fd/{descriptor}")
@@ -211,7 +211,7 @@ def _writes(pid: int, descriptor: str) -> bool:
     return flags[-1] not in "04"
 
 
-def group(leader: int) -> list[int]:
+def list_process_group(leader: int) -> list[int]:
     """Return the running processes of a process group, whether or not its leader still runs."""
     found = ((pid, _stat(pid)) for pid in all_pids())
     return sorted(pid for pid, fields in found if fields and int(fields[2]) == leader)
@@ -231,7 +231,7 @@ def listening(pids: t.Iterable[int]) -> list[tuple[int, Endpoint]]:
     return [
         (pid, at)
         for pid in pids
-        for at in sorted({sockets[target] for _number, target in descriptors(pid) if target in sockets})
+        for at in sorted({sockets[target] for _number, target in list_descriptors(pid) if target in sockets})
     ]
 
 
@@ -253,12 +253,12 @@ def overlap(one: Endpoint, other: Endpoint) -> bool:
     return one.port == other.port and (one.host == other.host or one.host in ANY_IP or other.host in ANY_IP)
 
 
-def holder(endpoint: Endpoint) -> int | None:
+def find_holder(endpoint: Endpoint) -> int | None:
     """Return the process that listens there; None if none does, or if it may not be seen."""
-    return holders([endpoint])[0]
+    return find_holders([endpoint])[0]
 
 
-def holders(endpoints: t.Sequence[Endpoint]) -> list[int | None]:
+def find_holders(endpoints: t.Sequence[Endpoint]) -> list[int | None]:
     """Return the ``holder`` of each endpoint."""
     found = listening(all_pids()) if endpoints else []
     return [min((pid for pid, theirs in found if overlap(theirs, endpoint)), default=None) for endpoint in endpoints]
@@ -268,7 +268,7 @@ def describe(pid: int | None) -> str:
     """Describe a process for a message."""
     if pid is None:
         return "a process that this user cannot see" + ("" if os.geteuid() == 0 else " (root can see more)")
-    return f"pid {pid} ({' '.join(shown(pid))[:200] or 'a thread of the kernel'})"
+    return f"pid {pid} ({' '.join(read_masked_command(pid))[:200] or 'a thread of the kernel'})"
 
 
 def boot_id() -> str:
@@ -348,7 +348,7 @@ def _parse_address(text: str) -> Endpoint:
     return Endpoint(str(mapped or address), int(port, 16))
 
 
-def descriptors(pid: int) -> t.Iterator[tuple[str, str]]:
+def list_descriptors(pid: int) -> t.Iterator[tuple[str, str]]:
     """Yield the number and the target of each open descriptor of a process."""
     with contextlib.suppress(OSError):  # it has ended, or belongs to another user
         for descriptor in os.listdir(f"{PROC}/{pid}/fd"):
@@ -377,33 +377,33 @@ def refusal(endpoint: Endpoint) -> int:
 
 __all__ = [
     "all_pids",
-    "ancestors",
     "boot_id",
     "command_line",
     "connections",
-    "descendants",
     "describe",
-    "descriptors",
     "directory",
     "environment",
     "find",
-    "group",
-    "holder",
-    "holders",
+    "find_holder",
+    "find_holders",
+    "find_writers",
     "ignores",
     "is_later",
     "is_of_container",
     "is_running",
     "is_visible",
+    "list_ancestors",
+    "list_descendants",
+    "list_descriptors",
+    "list_process_group",
     "listening",
     "open_files",
     "overlap",
     "parent",
     "program",
+    "read_masked_command",
     "refusal",
-    "shown",
     "start_time",
     "started_at",
     "unit",
-    "writers",
 ]

@@ -18,7 +18,7 @@ from datetime import datetime, timezone
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import tls
-from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import printable
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable
 
 # From 30 days on the servers warn, in their log alone; see CertificateExpiryMonitor of 20.10 to 26.1.
 ENDS_SOON_S = 30 * 24 * 3600
@@ -102,7 +102,12 @@ def parse(der: bytes) -> Certificate:
     extensions = dict(_read_extensions(rest))
     names = tuple(_read_names(extensions)) if _ALTERNATIVE_NAMES in extensions else ()
     return Certificate(
-        _read_subject(subject.content), names, begins, ends, tls.thumbprint(der), tuple(_read_usages(extensions))
+        _read_subject(subject.content),
+        names,
+        begins,
+        ends,
+        tls.compute_thumbprint(der),
+        tuple(_read_usages(extensions)),
     )
 
 
@@ -113,13 +118,13 @@ def read(der: bytes) -> Certificate | None:
     return None
 
 
-def mention(der: bytes) -> str:
+def describe_presented(der: bytes) -> str:
     """Describe the certificate that a server has presented, to be appended to a sentence; empty without one."""
     found = read(der)
     return f"; it shows the {found}" if found else ""
 
 
-def in_pem(text: str) -> dict[str, Certificate]:
+def parse_pem_blocks(text: str) -> dict[str, Certificate]:
     """Map each PEM block of a string to its certificate, in their order; everything else is ignored."""
     try:
         return {found[0]: parse(base64.b64decode(found[1])) for found in _BLOCK.finditer(text)}
@@ -167,7 +172,7 @@ def _parse_time(time: _Element) -> int:
     try:
         return int(datetime.strptime(f"{text}+0000", "%Y%m%d%H%M%SZ%z").timestamp())
     except ValueError:
-        raise FormatError(f"a certificate's time is {printable(text, 20)!r}") from None
+        raise FormatError(f"a certificate's time is {make_printable(text, 20)!r}") from None
 
 
 def _read_subject(content: bytes) -> str:
@@ -180,7 +185,7 @@ def _read_subject(content: bytes) -> str:
             kind, value, *_rest = [*_split_elements(pair.content), _Element(0, b"")]
             if kind.content in _ATTRIBUTES:
                 text = value.content.decode(_ENCODINGS.get(value.tag, "latin-1"), "replace")
-                texts.append(f"{_ATTRIBUTES[kind.content]}={printable(text, MAX_TEXT)}")
+                texts.append(f"{_ATTRIBUTES[kind.content]}={make_printable(text, MAX_TEXT)}")
     return ", ".join(texts[:MAX_NAMES])
 
 
@@ -210,7 +215,7 @@ def _read_names(extensions: t.Mapping[bytes, bytes]) -> t.Iterator[str]:
     """Yield the subject alternative names that are DNS names or IP addresses."""
     for name in _split_elements(_read_first(extensions[_ALTERNATIVE_NAMES], _SEQUENCE))[:MAX_NAMES]:
         if name.tag == _DNS_NAME:
-            yield printable(name.content.decode("ascii", "replace"), MAX_TEXT)
+            yield make_printable(name.content.decode("ascii", "replace"), MAX_TEXT)
         elif name.tag == _IP_ADDRESS and len(name.content) in (4, 16):
             yield str(ipaddress.ip_address(name.content))
 
@@ -219,4 +224,4 @@ def _format_time(seconds: int) -> str:
     return datetime.fromtimestamp(seconds, timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
-__all__ = ["ENDS_SOON_S", "Certificate", "CertificateFacts", "in_pem", "mention", "parse", "read"]
+__all__ = ["ENDS_SOON_S", "Certificate", "CertificateFacts", "describe_presented", "parse", "parse_pem_blocks", "read"]

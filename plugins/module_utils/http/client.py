@@ -16,7 +16,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError
-from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import printable
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable
 
 MAX_BODY_BYTES = 4 * 1024 * 1024
 # What comes out where there is no such answer.
@@ -209,7 +209,7 @@ def send_from_here(message: Message) -> Answer:
             return connection.ask(message.method, message.path, fields, deadline, body=message.body)
     except NO_ANSWER as error:
         why = f"no answer within {timeout_s:g} s" if isinstance(error, socket.timeout) else f"no answer: {error}"
-        raise GossipError(printable(why), where=message.url) from error
+        raise GossipError(make_printable(why), where=message.url) from error
 
 
 async def request(method: str, endpoint: Endpoint, path: str, **options: t.Any) -> Answer:

@@ -53,7 +53,7 @@ def lookup(name: str, timeout_s: float) -> list[str]:
     raise errors[0] if errors else TimeoutError
 
 
-def addresses(hosts: t.Iterable[str], timeout_s: float) -> dict[str, str | Unresolved]:
+def resolve_hosts(hosts: t.Iterable[str], timeout_s: float) -> dict[str, str | Unresolved]:
     """Resolve each of ``hosts`` to one address; an IP address stays as it is."""
     end = time.monotonic() + timeout_s
 
@@ -76,4 +76,4 @@ def addresses(hosts: t.Iterable[str], timeout_s: float) -> dict[str, str | Unres
         return {**found, **dict(zip(missing, pool.map(address, missing)))}
 
 
-__all__ = ["Unresolved", "addresses", "lookup"]
+__all__ = ["Unresolved", "lookup", "resolve_hosts"]

@@ -41,13 +41,13 @@ def knock(endpoint: Endpoint, timeout_s: float) -> int:
     return OPEN
 
 
-def packed(record: t.Any) -> Message:
+def pack_record(record: t.Any) -> Message:
     """Convert a result of a sweep, or an answer, to the types of JSON."""
     fields = record._asdict().items()
     return {name: {"base64": encode(value)} if isinstance(value, bytes) else [value] for name, value in fields}
 
 
-def unpacked(fields: Message) -> Message:
+def unpack_record(fields: Message) -> Message:
     """Restore the fields of a record from what ``packed`` returned."""
     return {
         name: base64.b64decode(value["base64"]) if isinstance(value, dict) else value[0]
@@ -61,10 +61,10 @@ def encode(data: bytes) -> str:
 
 @functools.lru_cache(maxsize=8)
 def _build_context(authorities: str | None) -> ssl.SSLContext | None:
-    """Rebuild the TLS context from what ``tls.authorities_of`` returned."""
+    """Rebuild the TLS context from what ``tls.get_trusted_cas`` returned."""
     if authorities is None:
         return None
-    return tls.trusting_text(authorities) if authorities else tls.looking()
+    return tls.build_context_from_pem(authorities) if authorities else tls.build_unverified_context()
 
 
 def _knock(asked: Message) -> list[int]:
@@ -77,7 +77,7 @@ def _sweep(asked: Message) -> list[Message]:
     access.headers = asked["headers"]
     requests = [sweep.Request(Endpoint(*endpoint), *rest) for endpoint, *rest in asked["requests"]]
     with sweep.Sweeper(access) as sweeper:
-        return [packed(result) for result in sweeper.sweep(requests, timeout_s=asked["timeout_s"])]
+        return [pack_record(result) for result in sweeper.sweep(requests, timeout_s=asked["timeout_s"])]
 
 
 def _send(asked: Message) -> Message:
@@ -94,18 +94,18 @@ def _send(asked: Message) -> Message:
         )
     except GossipError as error:
         return {"problem": error.problem, "where": error.where}
-    return {"answer": packed(answer)}
+    return {"answer": pack_record(answer)}
 
 
 def _list_addresses(asked: Message) -> Message:
     """List the IPv4 addresses of this machine, and those that its resolver has for some names."""
-    found = names.addresses(asked["names"], asked["timeout_s"])
+    found = names.resolve_hosts(asked["names"], asked["timeout_s"])
     resolved = {name: address for name, address in found.items() if isinstance(address, str)}
     with open("/proc/net/fib_trie", encoding="ascii") as table:
-        return {"own": local_addresses(table.read()), "resolved": resolved}
+        return {"own": parse_local_addresses(table.read()), "resolved": resolved}
 
 
-def local_addresses(fib_trie: str) -> list[str]:
+def parse_local_addresses(fib_trie: str) -> list[str]:
     """Read this machine's own addresses from /proc/net/fib_trie, without loopback and link-local ones."""
     found, address = [], ""
     for words in map(str.split, fib_trie.splitlines()):
@@ -149,8 +149,8 @@ __all__ = [
     "answer",
     "encode",
     "knock",
-    "local_addresses",
-    "packed",
+    "pack_record",
+    "parse_local_addresses",
     "serve",
-    "unpacked",
+    "unpack_record",
 ]

@@ -25,7 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.http.client imp
     Deadline,
     TooLong,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import printable
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable
 
 # The kinds of failure.
 REFUSED, UNREACHABLE, TIMEOUT, CLOSED = "refused", "unreachable", "timeout", "closed"
@@ -126,7 +126,7 @@ class Sweeper:
         deadlines = [Deadline(timeout_s) for _request in requests]
         hosts = {request.endpoint.host for request in requests}
         missing = [host for host in hosts if not isinstance(self._addresses.get(host), str)]
-        self._addresses.update(names.addresses(missing, timeout_s))
+        self._addresses.update(names.resolve_hosts(missing, timeout_s))
         with ThreadPoolExecutor(MAX_THREADS) as pool:
             return list(pool.map(self._fetch, requests, deadlines))
 
@@ -174,7 +174,7 @@ class Sweeper:
         kind, text = _classify(error, deadline)
         with contextlib.suppress(*NO_ANSWER):  # then the first failure tells more
             if kind in tls.MISTRUSTED or (kind == CLOSED and not self.tls):
-                with Connection(server, deadline, tls=tls.looking(), server_name=request.name) as seen:
+                with Connection(server, deadline, tls=tls.build_unverified_context(), server_name=request.name) as seen:
                     deadline.certificate = seen.certificate
                 if not self.tls:
                     kind, text = IS_TLS, "it speaks TLS, but was asked over plain HTTP"
@@ -188,8 +188,8 @@ class Sweeper:
 def _read(answer: Answer, certificate: bytes) -> Result:
     if answer.status == 200:
         return Result(answer.body, status=200, certificate=certificate)
-    server = printable(answer.headers.get("server", ""), 80)
-    text = f"HTTP status {printable(f'{answer.status} {answer.reason}'.rstrip(), 80)}"
+    server = make_printable(answer.headers.get("server", ""), 80)
+    text = f"HTTP status {make_printable(f'{answer.status} {answer.reason}'.rstrip(), 80)}"
     text += f", from {server}" if server else ""
     return Result(error=STATUS, text=text, status=answer.status, server=server, certificate=certificate)
 
@@ -200,7 +200,7 @@ def _classify(error: Exception, deadline: Deadline) -> tuple[str, str]:
     if isinstance(error, ssl.SSLEOFError):
         return CLOSED, "the connection was closed in the TLS handshake"
     if isinstance(error, ssl.SSLError):
-        return tls.kind_of(error)
+        return tls.classify_tls_error(error)
     if isinstance(error, TooLong):
         return TOO_LONG, str(error)
     if isinstance(error, http.client.IncompleteRead):
@@ -211,7 +211,7 @@ def _classify(error: Exception, deadline: Deadline) -> tuple[str, str]:
         return CLOSED, "the connection was closed without an answer"
     if isinstance(error, OSError):
         return UNREACHABLE, error.strerror or str(error)
-    return NOT_HTTP, f"not an HTTP answer: {printable(str(error), 60)}"
+    return NOT_HTTP, f"not an HTTP answer: {make_printable(str(error), 60)}"
 
 
 __all__ = [

@@ -39,15 +39,15 @@ class _Trust(ssl.SSLContext):
     authorities = ""
 
 
-def trusting(path: str) -> ssl.SSLContext:
+def build_context_from_path(path: str) -> ssl.SSLContext:
     """Build a context that trusts only the CAs in the file or folder ``path``, never the system's.
 
     GossipError where there is none. Folders are read as the servers read theirs: no names made by ``c_rehash``.
     """
-    return trusting_text(authorities(path))
+    return build_context_from_pem(read_ca_certificates(path))
 
 
-def trusting_text(authorities: str) -> ssl.SSLContext:
+def build_context_from_pem(authorities: str) -> ssl.SSLContext:
     """Build a context that trusts only these CA certificates in PEM form."""
     context = _Trust(ssl.PROTOCOL_TLS_CLIENT)  # checks chain and name
     context.authorities = authorities
@@ -57,29 +57,29 @@ def trusting_text(authorities: str) -> ssl.SSLContext:
     return context
 
 
-def authorities(path: str) -> str:
+def read_ca_certificates(path: str) -> str:
     """Read the certificates of a file or folder in PEM form, for another machine; a key next to them is left out."""
     return "".join(map(_read_certificates, _list_files(path)))
 
 
-def authorities_of(context: ssl.SSLContext | None) -> str | None:
+def get_trusted_cas(context: ssl.SSLContext | None) -> str | None:
     """Return the CAs that a context of this module trusts, in PEM form; empty for ``looking``, None for plain HTTP."""
     if context is None:
         return None
     return "" if context.verify_mode == ssl.CERT_NONE else t.cast("_Trust", context).authorities
 
 
-def server_names(endpoint: t.Mapping[str, t.Any]) -> str:
+def join_server_names(endpoint: t.Mapping[str, t.Any]) -> str:
     """Join with commas the names of an entry of ``endpoints``, of which its certificate must carry one."""
     return ",".join(str(endpoint[key]) for key in ("server_name", "cluster_dns") if endpoint.get(key))
 
 
-def thumbprint(der: bytes) -> str:
+def compute_thumbprint(der: bytes) -> str:
     """Return a certificate's thumbprint as the servers log it: the SHA-1 of its DER form, in upper case."""
     return hashlib.sha1(der, usedforsecurity=False).hexdigest().upper()
 
 
-def looking() -> ssl.SSLContext:
+def build_unverified_context() -> ssl.SSLContext:
     """Build a context that verifies nothing, to see a certificate that is not trusted. No request is sent over it."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname = False
@@ -105,7 +105,7 @@ def _read_certificates(file: str) -> str:
             raw = opened.read(1024 * 1024)
         is_pem = b"-----BEGIN" in raw
         found = "".join(_PEM.findall(raw.decode("ascii", "ignore"))) if is_pem else ssl.DER_cert_to_PEM_cert(raw)
-        trusting_text(found)
+        build_context_from_pem(found)
     except ssl.SSLError:  # an OSError, too
         raise _build_ca_error(file, "it holds no certificate that can be read") from None
     except (OSError, ValueError) as error:
@@ -122,7 +122,7 @@ def _build_ca_error(path: str, reason: str) -> GossipError:
     )
 
 
-def kind_of(error: ssl.SSLError) -> tuple[str, str]:
+def classify_tls_error(error: ssl.SSLError) -> tuple[str, str]:
     """Return the kind of a TLS failure and its reason; for a certificate that is OpenSSL's own message."""
     if isinstance(error, ssl.SSLCertVerificationError):
         return _CODES.get(error.verify_code, UNTRUSTED), error.verify_message
@@ -138,12 +138,12 @@ __all__ = [
     "PLAIN_HTTP",
     "UNTRUSTED",
     "WRONG_NAME",
-    "authorities",
-    "authorities_of",
-    "kind_of",
-    "looking",
-    "server_names",
-    "thumbprint",
-    "trusting",
-    "trusting_text",
+    "build_context_from_path",
+    "build_context_from_pem",
+    "build_unverified_context",
+    "classify_tls_error",
+    "compute_thumbprint",
+    "get_trusted_cas",
+    "join_server_names",
+    "read_ca_certificates",
 ]

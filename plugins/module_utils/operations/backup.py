@@ -20,7 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import S
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import exclusive
-from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.matrix import edge
+from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.matrix import find_edge
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import Version, is_release
 
 ATTEMPTS = 5
@@ -47,7 +47,7 @@ def run(params: t.Mapping[str, t.Any], *, check: bool, alive: t.Callable[[], Non
         event=params["event"],
     )
     last = backups.last_of(node.name)
-    needed = copying.needed_bytes(place.db, place.index, last)
+    needed = copying.estimate_bytes(place.db, place.index, last)
     directory = str(backups.path / new.name)
     if check:
         copying.require_space(backups.path, needed)
@@ -118,7 +118,7 @@ def require_apart(path: str, place: data.Place) -> None:
 
 def require_local(name: str, db: str) -> None:
     """Raise ServiceError if scavenges have moved the beginning of the log to the archive."""
-    first = contents.first_chunk(os.listdir(db))
+    first = contents.find_first_chunk(os.listdir(db))
     if first:
         raise ServiceError(
             f"no backup was made: the log on this machine begins with chunk {first}. With the section Archive, older "
@@ -130,7 +130,7 @@ def require_local(name: str, db: str) -> None:
 
 def require_quiet(name: str, place: data.Place) -> None:
     """Raise ServiceError unless the node runs with these data and does not replace them."""
-    pids = procfs.writers(place.db, procfs.all_pids())
+    pids = procfs.find_writers(place.db, procfs.all_pids())
     if not pids:
         raise ServiceError(
             f"no process has the database in {place.db} open",
@@ -147,7 +147,7 @@ def require_quiet(name: str, place: data.Place) -> None:
 
 def require_readable(backup: store.Backup, version: str) -> None:
     """Raise ServiceError if the node would not start with data of the backup's version."""
-    if not is_release(backup.version, version) and not edge(Version.parse(backup.version), Version.parse(version)):
+    if not is_release(backup.version, version) and not find_edge(Version.parse(backup.version), Version.parse(version)):
         raise ServiceError(
             f"the backup is of version {backup.version}, and {version} may not start with its data",
             where=backup.name,

@@ -14,7 +14,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.certificates im
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep, tls
-from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificate import Certificate, in_pem, read
+from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificate import (
+    Certificate,
+    parse_pem_blocks,
+    read,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
 ANSWER_S = 5.0
@@ -35,13 +39,13 @@ class Files(t.TypedDict):
 def load(name: str, files: Files, endpoints: t.Sequence[t.Any], reload: t.Callable[[], None]) -> str:
     """Reload the node if it serves another certificate than its file has; ServiceError if that would harm it."""
     address = next(str(endpoint["address"]) for endpoint in endpoints if endpoint["name"] == name)
-    wanted = next(iter(in_pem(Path(files["certificate"]).read_text("ascii", "replace")).values()), None)
+    wanted = next(iter(parse_pem_blocks(Path(files["certificate"]).read_text("ascii", "replace")).values()), None)
     if wanted is None:
         raise ServiceError("holds no certificate in PEM form", where=files["certificate"], hint="Nothing was loaded")
     served = _fetch_served(address)
     if served is None:
         raise ServiceError("the node shows no certificate", where=name, hint="Nothing was loaded. Check that it runs")
-    fault = loading.fault(files["certificate"], files["key"], files["authorities"], files["password"])
+    fault = loading.find_load_fault(files["certificate"], files["key"], files["authorities"], files["password"])
     if served.thumbprint == wanted.thumbprint:
         if fault:  # a renewal has written the key or the CA alone, or none has come in time
             raise ServiceError(
@@ -74,7 +78,7 @@ def load(name: str, files: Files, endpoints: t.Sequence[t.Any], reload: t.Callab
 
 def _fetch_served(address: str) -> Certificate | None:
     request = sweep.Request(Endpoint.parse(address, names=True), "/info")
-    with sweep.Sweeper(sweep.Access(tls.looking())) as sweeper:
+    with sweep.Sweeper(sweep.Access(tls.build_unverified_context())) as sweeper:
         return read(sweeper.sweep([request], timeout_s=ANSWER_S)[0].certificate)
 
 
@@ -84,7 +88,7 @@ def _find_refusals(files: Files, others: t.Sequence[t.Any]) -> dict[str, str]:
         names = {sets.BUNDLE: files["certificate"], sets.KEY: files["key"], sets.FOLDER: files["authorities"]}
         for name, path in names.items():
             os.symlink(path, os.path.join(directory, name))
-        return trial.refusals(directory, directory, others, files["password"])
+        return trial.find_peer_refusals(directory, directory, others, files["password"])
 
 
 __all__ = ["Files", "load"]

@@ -57,12 +57,12 @@ def make(
         if entry.node == NODE:  # of a run that was killed
             backups.remove(entry)
     scratch = backups.path / verify.SCRATCH
-    with verify.alone(scratch):
+    with verify.reserve_scratch(scratch):
         verify.clear(scratch)
         copying.require_space(backups.path, source.size)
-        verify.fill(scratch, source, store.account(db))
+        verify.fill(scratch, source, store.read_owner(db))
         tls, name = (access.tls, access.server_name) if access else (None, "")
-        with verify.leading(scratch, source, software, timeout_s, tls, name) as node:
+        with verify.run_as_leader(scratch, source, software, timeout_s, tls, name) as node:
             changes = replace_users(node, access) if access else []
         copying.fill(backups, new, str(scratch / copying.DB), str(scratch / copying.INDEX), source, lambda: None)
     return new, changes
@@ -87,7 +87,7 @@ def replace_users(node: Target, access: Access) -> list[str]:
         )
     there.bring([access.admin], check=False)
     admin = Admin(access.tls, access.admin.name, access.admin.password or "")
-    canary.fly([node], admin)  # what the node reads is as new as its log: it lists all users
+    canary.write_canary([node], admin)  # what the node reads is as new as its log: it lists all users
     kept = [user for user in access.users if user.password or user.state != PRESENT]
     known = {access.admin.name, *(user.name for user in kept)}
     others = [Wanted(name, state=DISABLED) for name in _list_logins(admin, node) if name not in known]

@@ -90,7 +90,7 @@ class Mover:
         runs = self._is_running()
         self._read_log()
         self._refuse_others()
-        owner = store.account(Path(self._was.db))
+        owner = store.read_owner(Path(self._was.db))
         for room in self._copied:
             directories.give(str(room.new), owner, ())
             atomic.write(room.new / FORMER, self._describe_origin(room).encode(), mode=0o644, owner=owner)
@@ -176,7 +176,7 @@ class Mover:
                 gate.remove_file(room.new / WRITER)
 
     def _is_running(self) -> bool:
-        return bool(procfs.writers(self._was.db, procfs.all_pids()))
+        return bool(procfs.find_writers(self._was.db, procfs.all_pids()))
 
     def _copy(self, room: Room, name: str, size: int, owner: tuple[int, int]) -> None:
         target = room.new / name
@@ -197,27 +197,27 @@ class Mover:
             if name not in self._final
             or name not in there
             or there[name].st_size != status.st_size
-            or copying.ends(room.old / name) != copying.ends(room.new / name)
+            or copying.read_ends(room.old / name) != copying.read_ends(room.new / name)
         }
 
     def _read_log(self) -> None:
         """Find the files that the node never changes again: full chunks, and the tables of the index."""
-        db, names = Path(self._was.db), contents.listed(Path(self._was.index))
+        db, names = Path(self._was.db), contents.read_index_tables(Path(self._was.index))
         self._final = {*names, *(f"{name}.bloomfilter" for name in names)}
         with contextlib.suppress(FormatError, FileNotFoundError, KeyError):  # a scavenge replaces them at this moment
-            log = contents.log(db, contents.positions(db)[WRITER])
+            log = contents.log(db, contents.read_positions(db)[WRITER])
             self._final |= {chunk.name for chunk in log if chunk.is_full}
             self._used = {chunk.name: chunk.used for chunk in log}
 
 
-def of(node: NodePlan) -> Mover | None:
+def plan_move(node: NodePlan) -> Mover | None:
     """The move of a planned node; None if it has no configuration yet. ServiceError if its data are not there."""
-    was = data.place(["--config", node["config"]], node["environment"])
+    was = data.read_place(["--config", node["config"]], node["environment"])
     if was is None:
         return None
     for loss in data.losses(was):
         raise ServiceError.of(loss)
-    return Mover(was, planned.place(node))
+    return Mover(was, planned.locate_data(node))
 
 
 def require_same(files: t.Sequence[t.Mapping[str, t.Any]], version: str) -> None:
@@ -239,4 +239,4 @@ def require_same(files: t.Sequence[t.Mapping[str, t.Any]], version: str) -> None
             )
 
 
-__all__ = ["FORMER", "Mover", "of", "require_same"]
+__all__ = ["FORMER", "Mover", "plan_move", "require_same"]

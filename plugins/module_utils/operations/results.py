@@ -17,7 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations.units import JOBS
-from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json, printable
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable, parse_json
 
 RESULT = f"{NOTES}run-"
 # The name of the backup that was last sent; the file has the time at which that was done.
@@ -33,12 +33,12 @@ _FAILED = re.compile(rb'^eventstore_machine_job_failed\{[^}]*\bjob="([a-z]+)",re
 
 def note(data: str, job: str, code: str, text: str) -> None:
     """Keep the result of a run next to the data of a node. ``code``: why it was refused or has failed, else empty."""
-    _write(data, {"job": job, "code": code, "text": printable(text, MAX_TEXT)})
+    _write(data, {"job": job, "code": code, "text": make_printable(text, MAX_TEXT)})
 
 
 def note_start(data: str, job: str) -> None:
     """Note that a job runs, so that a power cut is seen afterwards. The result of the run before stays."""
-    _write(data, {"job": job, "code": "", "text": "", **results(data).get(job, {}), "running": True})
+    _write(data, {"job": job, "code": "", "text": "", **read_results(data).get(job, {}), "running": True})
 
 
 def _write(data: str, result: t.Mapping[str, t.Any]) -> None:
@@ -51,7 +51,7 @@ def is_of_earlier_boot(result: t.Mapping[str, t.Any]) -> bool:
     return bool(result.get("boot") != procfs.boot_id())
 
 
-def results(data: str | Path) -> dict[str, dict[str, t.Any]]:
+def read_results(data: str | Path) -> dict[str, dict[str, t.Any]]:
     """Map each job to the stored result of its last run. A job that never ran is left out."""
     by_job = {}
     for job in JOBS:
@@ -69,13 +69,13 @@ def read_last(data: str) -> dict[str, dict[str, t.Any]]:
     found = {}
     notes = {"backup": LAST_BACKUP, "sent": LAST_SENT, "verified": LAST_PROOF, "failed": FAILED_PROOF}
     for kind, name in notes.items():
-        with contextlib.suppress(FileNotFoundError), contents.opened(Path(data, name)) as stream:
-            backup = printable(stream.read(MAX_TEXT).decode("utf-8", "replace").strip())
+        with contextlib.suppress(FileNotFoundError), contents.open_without_links(Path(data, name)) as stream:
+            backup = make_printable(stream.read(MAX_TEXT).decode("utf-8", "replace").strip())
             found[kind] = {"name": backup, "age": time.time() - os.fstat(stream.fileno()).st_mtime}
     return found
 
 
-def problem(job: str, reason: str, host: str, prefix: str) -> Problem:
+def report_failed_job(job: str, reason: str, host: str, prefix: str) -> Problem:
     """Return the problem of a job whose last run has failed."""
     return Problem(
         "job-failed",
@@ -85,20 +85,20 @@ def problem(job: str, reason: str, host: str, prefix: str) -> Problem:
     )
 
 
-def problems(metrics: bytes, host: str, prefix: str) -> list[Problem]:
+def find_failed_jobs(metrics: bytes, host: str, prefix: str) -> list[Problem]:
     """The jobs whose last run has failed, by what the manager or the exporter of a machine serves as metrics."""
     failed = {job.decode(): reason.decode() for job, reason in _FAILED.findall(metrics)}
-    return [problem(job, reason, host, prefix) for job, reason in failed.items()]
+    return [report_failed_job(job, reason, host, prefix) for job, reason in failed.items()]
 
 
 __all__ = [
     "LAST_PROOF",
     "LAST_SENT",
+    "find_failed_jobs",
     "is_of_earlier_boot",
     "note",
     "note_start",
-    "problem",
-    "problems",
     "read_last",
-    "results",
+    "read_results",
+    "report_failed_job",
 ]

@@ -43,7 +43,7 @@ class Outbox:
         return name == self._read_last_sent()  # release 2.0 has noted only the last one
 
     def _read_last_sent(self) -> str:
-        with contextlib.suppress(FileNotFoundError), contents.opened(Path(self._data, LAST_SENT)) as stream:
+        with contextlib.suppress(FileNotFoundError), contents.open_without_links(Path(self._data, LAST_SENT)) as stream:
             return stream.read(_NAME_BYTES).decode("utf-8", "replace").strip()
         return ""
 
@@ -58,7 +58,7 @@ class Outbox:
         return "; ".join(done) or "no backup waits to be sent"
 
     def _send(self, entry: store.Entry, show: t.Callable[[str], object]) -> None:
-        with store.used(entry.path):
+        with store.keep_in_use(entry.path):
             try:
                 copying.require_whole(store.load(entry.path))
             except (FormatError, ServiceError) as error:

@@ -27,19 +27,19 @@ _OTHERS = ("backup_dir", "backup_keep", "backup_send", "admin_user", "admin_pass
 VARIABLES = (*SCHEDULES.values(), *(f"eventstore_{name}" for name in _OTHERS))
 
 
-def schedules(variables: Variables) -> dict[str, str]:
+def read_schedules(variables: Variables) -> dict[str, str]:
     """Map each job to its schedule, which is empty for a job that another one starts."""
     found = {job: str(variables[name]) for job, name in SCHEDULES.items() if variables.get(name)}
     return {**found, **({units.SEND: ""} if units.BACKUP in found and variables.get("eventstore_backup_send") else {})}
 
 
-def program(machine: MachinePlan) -> str:
+def locate_program(machine: MachinePlan) -> str:
     """The built-in manager, which is installed for the timers alone where there is neither manager nor exporter."""
     server = machine["manager"] or machine["exporter"]
     return server["program"] if server else join(machine["software"]["root"], "es-manager.pyz")
 
 
-def prefix(machine: MachinePlan) -> str:
+def build_unit_prefix(machine: MachinePlan) -> str:
     """The first part of the names of the machine's units, which no node's unit has."""
     if machine["manager"]:
         return f"{machine['manager']['service']}-job"
@@ -47,14 +47,16 @@ def prefix(machine: MachinePlan) -> str:
     return f"{node['service'][: -len(node['name'])]}job"
 
 
-def settings(plan: Plan, host: str, variables: Variables, peers: t.Iterable[str] | None = None) -> dict[str, t.Any]:
+def build_settings(
+    plan: Plan, host: str, variables: Variables, peers: t.Iterable[str] | None = None
+) -> dict[str, t.Any]:
     """Return the settings that es_manager/jobs.py reads.
 
     ``peers``: the machines with the same backup schedule, by default all.
     """
     machine = plan["hosts"][host]
     return {
-        "units": prefix(machine),
+        "units": build_unit_prefix(machine),
         "cluster": {
             "name": plan["cluster_name"],
             "endpoints": plan["endpoints"],
@@ -69,12 +71,12 @@ def settings(plan: Plan, host: str, variables: Variables, peers: t.Iterable[str]
                 "index": node["options"].get("Index"),
                 "log": node["log"],
                 "service": node["service"],
-                "certificate": certificate_files(node["options"]) if plan["tls"] else None,
+                "certificate": find_certificate_files(node["options"]) if plan["tls"] else None,
             }
             for node in machine["nodes"]
         ],
         "peers": sorted({host, *(plan["hosts"] if peers is None else peers)}),
-        "schedules": schedules(variables),
+        "schedules": read_schedules(variables),
         "path": variables.get("eventstore_backup_dir") or DIRECTORY,
         "keep": int(variables.get("eventstore_backup_keep") or KEEP),
         "send": variables.get("eventstore_backup_send"),
@@ -83,7 +85,7 @@ def settings(plan: Plan, host: str, variables: Variables, peers: t.Iterable[str]
     }
 
 
-def certificate_files(options: Options) -> Files | None:
+def find_certificate_files(options: Options) -> Files | None:
     """Return the certificate files of a node; None if it has no separate files for certificate and key."""
     if not options.get("CertificateFile") or not options.get("CertificatePrivateKeyFile"):
         return None
@@ -95,4 +97,12 @@ def certificate_files(options: Options) -> Files | None:
     }
 
 
-__all__ = ["SCHEDULES", "VARIABLES", "certificate_files", "prefix", "program", "schedules", "settings"]
+__all__ = [
+    "SCHEDULES",
+    "VARIABLES",
+    "build_settings",
+    "build_unit_prefix",
+    "find_certificate_files",
+    "locate_program",
+    "read_schedules",
+]

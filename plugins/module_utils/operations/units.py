@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.systemd import MARK, exec_start
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.systemd import MARK, quote_command
 
 BACKUP, SEND, SCAVENGE, CERTIFICATES = JOBS = ("backup", "send", "scavenge", "certificates")
 # It starts the jobs whose run a reboot or the change to summer time has taken away, and has no result of its own.
@@ -24,7 +24,7 @@ _AGAIN_S = {BACKUP: 300, SEND: 600, SCAVENGE: 600, CERTIFICATES: 600, RESUME: 60
 _LONGEST = {BACKUP: "infinity", SEND: "24h", SCAVENGE: "infinity", CERTIFICATES: "10min", RESUME: "10min"}
 
 
-def units(name: str, program: t.Sequence[str], schedules: t.Mapping[str, str]) -> dict[str, str]:
+def render_units(name: str, program: t.Sequence[str], schedules: t.Mapping[str, str]) -> dict[str, str]:
     """Map the file name of each unit to its text. ``schedules``: job -> OnCalendar=, empty if others start the job."""
     texts = {}
     for job, schedule in schedules.items():
@@ -37,7 +37,7 @@ def units(name: str, program: t.Sequence[str], schedules: t.Mapping[str, str]) -
     return texts
 
 
-def unit_files(name: str) -> list[str]:
+def list_unit_files(name: str) -> list[str]:
     """The names of all units that a machine can have."""
     return [f"{name}-{job}.{kind}" for job in (*JOBS, RESUME) for kind in ("service", "timer")]
 
@@ -52,7 +52,7 @@ StartLimitIntervalSec=0
 
 [Service]
 Type=simple
-ExecStart={exec_start(argv)}
+ExecStart={quote_command(argv)}
 Environment=HOME=/root
 Restart=on-failure
 RestartSec={_AGAIN_S[job]}
@@ -77,4 +77,4 @@ WantedBy=timers.target
 """
 
 
-__all__ = ["BACKUP", "CERTIFICATES", "JOBS", "RESUME", "SCAVENGE", "SEND", "unit_files", "units"]
+__all__ = ["BACKUP", "CERTIFICATES", "JOBS", "RESUME", "SCAVENGE", "SEND", "list_unit_files", "render_units"]

@@ -16,9 +16,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils import server_t
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import packaged
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import PlannedServer, variables_of
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import (
+    PlannedServer,
+    map_options_to_variables,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import MachinePlan, RunningServer
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import servers as planned_servers
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
+    list_machine_servers as planned_servers,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.variables import NODE_VARIABLES, VARIABLES
 
 Values = dict[str, t.Any]
@@ -44,7 +49,7 @@ def adopt(running: Found, name: str = "", own: t.Mapping[str, str] | None = None
     unknown = []
     for host, servers in running.items():
         if servers:
-            machines[host] = packaged.as_deployed(servers, name or _DEFAULTS["cluster_name"])
+            machines[host] = packaged.convert_servers_to_deployed(servers, name or _DEFAULTS["cluster_name"])
         else:
             unknown.append(f"{host}: no server was found here, and the inventory leaves the machine out")
     if not machines:
@@ -56,7 +61,7 @@ def adopt(running: Found, name: str = "", own: t.Mapping[str, str] | None = None
     unknown += _add_free_options(hosts, machines)
     for host in machines:
         for server in running[host]:
-            unknown += [f"{host}: {text}" for text in packaged.left_behind(server)]
+            unknown += [f"{host}: {text}" for text in packaged.list_settings_left_behind(server)]
     unknown += _list_unknown_variables(hosts, machines)
     return {"eventstore": _build_group(hosts)}, unknown
 
@@ -100,7 +105,7 @@ def _list_unknown_variables(hosts: t.Mapping[str, Values], machines: Found) -> t
 
 def _build_group(hosts: t.Mapping[str, Values]) -> Values:
     """Return the inventory group, with the variables that all hosts share as its ``vars``."""
-    shared = common(hosts.values())
+    shared = find_common_variables(hosts.values())
     shared.pop("eventstore_int_ip", None)
     rest = {}
     for host, values in hosts.items():
@@ -108,7 +113,7 @@ def _build_group(hosts: t.Mapping[str, Values]) -> Values:
     return {"vars": shared, "hosts": rest}
 
 
-def unplaced(running: Found) -> list[str]:
+def find_unplaced_hosts(running: Found) -> list[str]:
     """Return the hosts with a server that listens on all addresses and advertises one of its own choice."""
     return [
         host
@@ -119,7 +124,7 @@ def unplaced(running: Found) -> list[str]:
 
 def _list_unset_advertise_options(options: Values) -> list[str]:
     """Return the unset options that would tell the other servers at which address to reach this one."""
-    ports = addresses.ports(options).values()
+    ports = addresses.find_port_options(options).values()
     missing = (
         port.host_as for port in ports if options.get(port.ip) == addresses.ANY_IP and not options.get(port.host_as)
     )
@@ -154,7 +159,7 @@ def _compare_with_plan(server: RunningServer, machine: MachinePlan) -> tuple[Val
     free = {name: value for name, value in options.items() if packaged.differ(name, value, wanted.get(name), server)}
     added = [name for name in wanted if name not in options and name not in server["secrets"]]
     if packaged.is_others(server):  # the plan writes defaults out
-        version = packaged.version(server)
+        version = packaged.get_server_version(server)
         return free, [
             f"{file}: site would add {name}" for name in added if not packaged.is_default(name, wanted[name], version)
         ]
@@ -169,7 +174,7 @@ def _has_tls(values: Values) -> bool:
     return server_traits.is_supported(version) and server_traits.traits(version).tls
 
 
-def common(machines: t.Iterable[Values]) -> Values:
+def find_common_variables(machines: t.Iterable[Values]) -> Values:
     """Return the variables that have the same value on all machines."""
     first, *others = [*machines] or [{}]
     return {name: value for name, value in first.items() if all(other.get(name) == value for other in others)}
@@ -224,8 +229,8 @@ def _compute_defaults(version: str) -> Values:
 
 def _read_addresses(options: Values) -> Values:
     """Return the variables for the machine's addresses, and from 20.6 on for TLS."""
-    names = addresses.ports(options)
-    first, last = next(iter(names.values())), names[addresses.http_ports(options)[-1]]
+    names = addresses.find_port_options(options)
+    first, last = next(iter(names.values())), names[addresses.list_http_ports(options)[-1]]
     values = {"int_ip": options[first.ip], "ext_ip": options.get(last.ip, options[first.ip])}
     if "ExtHttpPort" in names:
         return values
@@ -264,7 +269,7 @@ def _read_nodes(nodes: t.Sequence[RunningServer]) -> Values:
     own = []
     for node in nodes:
         options = node["options"]
-        names = {option: name for option, name in variables_of(options).items() if name in NODE_VARIABLES}
+        names = {option: name for option, name in map_options_to_variables(options).items() if name in NODE_VARIABLES}
         role = PlannedServer("", node["name"], "database", options).role
         own.append({name: options[option] for option, name in names.items() if option in options})
         own[-1] |= {"role": role} if role != "voting" else {}
@@ -273,4 +278,4 @@ def _read_nodes(nodes: t.Sequence[RunningServer]) -> Values:
     return {**values, "nodes": [{"name": node["name"], **variables} for node, variables in zip(nodes, own)]}
 
 
-__all__ = ["adopt", "common", "unplaced"]
+__all__ = ["adopt", "find_common_variables", "find_unplaced_hosts"]

@@ -8,7 +8,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.variables import VARIABLES, HostVariables
-from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import grouped
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import group_by_statement
 
 VARIABLE = "eventstore_inventory_group"
 NAME = "eventstore_cluster_name"
@@ -21,7 +21,7 @@ LEAST_NODES = 3
 _EVERYBODY = frozenset({"all", "ungrouped"})
 
 
-def group_problems(
+def check_group(
     groups: t.Mapping[str, t.Sequence[str]], name: str, hosts: t.Sequence[str], *, only: bool = False
 ) -> t.Iterator[Problem]:
     """Refuse a play of the group that would work on none of ``hosts``, the hosts that --limit has left.
@@ -46,10 +46,10 @@ def group_problems(
         yield Problem("no-machines", text, hint)
 
 
-def several_clusters(inventory: t.Sequence[HostVariables]) -> t.Iterator[Problem]:
+def check_single_cluster(inventory: t.Sequence[HostVariables]) -> t.Iterator[Problem]:
     """Refuse machines of several clusters, told apart by the cluster's name or, if none is set, by their groups."""
-    names = grouped((str(variables.values[NAME]), variables.host) for variables in inventory)
-    groups = grouped((group, variables.host) for variables in inventory for group in variables.groups)
+    names = group_by_statement((str(variables.values[NAME]), variables.host) for variables in inventory)
+    groups = group_by_statement((group, variables.host) for variables in inventory for group in variables.groups)
     groups = {group: sorted(hosts) for group, hosts in groups.items() if len(hosts) < len(inventory)}
     if len(names) > 1:
         shown = "; ".join(f"{name} on {', '.join(hosts)}" for name, hosts in names.items())
@@ -67,7 +67,7 @@ def several_clusters(inventory: t.Sequence[HostVariables]) -> t.Iterator[Problem
         yield Problem("several-clusters", text, f"Nothing was changed. A play works on one cluster: {way}. {one}")
 
 
-def confirmation_warning(name: str, given: t.Mapping[str, t.Any]) -> str:
+def warn_of_default_name(name: str, given: t.Mapping[str, t.Any]) -> str:
     """Return a warning if the operator has confirmed something with the default cluster name; else ""."""
     typed = [word for word in CONFIRMATIONS if name == DEFAULT_NAME and given.get(word) == name]
     if not typed:
@@ -87,4 +87,4 @@ def _find_covering_groups(inventory: t.Sequence[HostVariables], groups: t.Mappin
     return [] if left else found
 
 
-__all__ = ["VARIABLE", "confirmation_warning", "group_problems", "several_clusters"]
+__all__ = ["VARIABLE", "check_group", "check_single_cluster", "warn_of_default_name"]

@@ -14,12 +14,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import E
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 
 
-def cluster_size(text: str | None) -> int | None:
+def read_file_cluster_size(text: str | None) -> int | None:
     """Return the ClusterSize of a node with this configuration file; None if the text cannot be read."""
     return t.cast("int | None", _read_value(text, Option("ClusterSize", "int", 1)))
 
 
-def insecure(text: str | None) -> bool | None:
+def read_file_insecure(text: str | None) -> bool | None:
     """Tell whether a node from 20.6 on with this file runs without TLS; None if the text cannot be read."""
     return t.cast("bool | None", _read_value(text, Option("Insecure", "bool", False)))
 
@@ -27,21 +27,21 @@ def insecure(text: str | None) -> bool | None:
 _ELSEWHERE = ("ClusterSize", "Insecure")  # they have checks of their own, which say more
 
 
-def together(options: OptionSet) -> list[str]:
+def list_cluster_wide_options(options: OptionSet) -> list[str]:
     """Return the options that must change on all nodes together, or a node does not find the others."""
     return [option.name for option in options if option.change == "cluster" and option.name not in _ELSEWHERE]
 
 
-def changes_together(text: str | None, planned: t.Mapping[str, t.Any], options: OptionSet) -> list[str]:
+def compare_cluster_wide_options(text: str | None, planned: t.Mapping[str, t.Any], options: OptionSet) -> list[str]:
     """Return the options that must change on all nodes together and differ between the plan and the file in use."""
     try:
         now, then = (layers.effective(options, file=content) for content in (text, document.to_text(planned)))
     except EventStoreError:  # a file of another version, or a damaged one, of which others tell
         return []
-    return [name for name in together(options) if text and then.value(name) != now.value(name)]
+    return [name for name in list_cluster_wide_options(options) if text and then.value(name) != now.value(name)]
 
 
-def problems(plan: Plan, looks: t.Mapping[str, t.Mapping[str, t.Any]]) -> t.Iterator[Problem]:
+def check_cluster_wide_changes(plan: Plan, looks: t.Mapping[str, t.Mapping[str, t.Any]]) -> t.Iterator[Problem]:
     """Refuse to write such changes while nodes run: a crash would start one of them alone with the new value."""
     changes = {host: look["stop_all_needed"] for host, look in looks.items() if look.get("stop_all_needed")}
     names = dict.fromkeys(name for found in changes.values() for name in found)
@@ -63,9 +63,15 @@ def _read_value(text: str | None, option: Option) -> object:
         items = document.read(text, where="", keyed=True).items
         found = [item for item in items if re.sub("[-_]", "", item.key).lower() == option.name.lower()]
         read = server_traits.traits(VERSIONS[0])
-        return values.parse(option, document.joined(found[0].raw), read) if found else option.default
+        return values.parse(option, document.join_raw_list(found[0].raw), read) if found else option.default
     except EventStoreError:
         return None
 
 
-__all__ = ["changes_together", "cluster_size", "insecure", "problems", "together"]
+__all__ = [
+    "check_cluster_wide_changes",
+    "compare_cluster_wide_options",
+    "list_cluster_wide_options",
+    "read_file_cluster_size",
+    "read_file_insecure",
+]

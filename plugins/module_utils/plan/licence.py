@@ -19,7 +19,7 @@ SET_KEY = "Set LicenseKey in the section Licensing of eventstore_database_option
 LAST_WITHOUT = "26.0 (long-term) and 26.1 are the last series that run as a cluster without a licence"
 
 
-def setting(options: Options, path: str) -> t.Any:
+def get_nested_setting(options: Options, path: str) -> t.Any:
     """Return the value at a path such as ``Licensing.LicenseKey``, ignoring case; None if there is none."""
     found: t.Any = options
     for name in path.lower().split("."):
@@ -30,15 +30,15 @@ def setting(options: Options, path: str) -> t.Any:
 
 def has_key(node: ServicePlan) -> bool:
     """Tell whether the options or the environment of the node have a key that is not blank."""
-    keys = [setting(node["options"], "Licensing.LicenseKey")]
+    keys = [get_nested_setting(node["options"], "Licensing.LicenseKey")]
     keys += [value for name, value in node["environment"].items() if name.upper().endswith("_LICENSING__LICENSE_KEY")]
     return any(str(key or "").strip() for key in keys)
 
 
 def shuts_down(version: str, node: ServicePlan) -> bool:
     """Tell whether the node would shut down with this version, because it is one of several and has no key."""
-    is_in_cluster = str(setting(node["options"], "ClusterSize") or 1) != "1"
+    is_in_cluster = str(get_nested_setting(node["options"], "ClusterSize") or 1) != "1"
     return server_traits.traits(version).licensed_clusters and is_in_cluster and not has_key(node)
 
 
-__all__ = ["LAST_WITHOUT", "SET_KEY", "has_key", "setting", "shuts_down"]
+__all__ = ["LAST_WITHOUT", "SET_KEY", "get_nested_setting", "has_key", "shuts_down"]

@@ -17,16 +17,21 @@ from ansible_collections.eventstore.cluster.plugins.module_utils import server_t
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, commands
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.suspicious_values import (
-    any_prefixes,
-    prefix_doubt,
+    check_http_prefixes,
+    suggest_wildcard_prefixes,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import is_any, is_ip
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, WatchdogError
-from ansible_collections.eventstore.cluster.plugins.module_utils.paths import is_within, join, same_path
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import PlannedServer, planned_servers
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Options, Plan, servers, units
+from ansible_collections.eventstore.cluster.plugins.module_utils.paths import is_within, join, normalize_path
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import PlannedServer, list_planned_servers
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
+    Options,
+    Plan,
+    list_machine_servers,
+    list_machine_units,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.variables import HostVariables
-from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import grouped
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import group_by_statement
 
 Problems = t.Iterator[Problem]
 Rule = t.Callable[[Plan, t.Sequence[HostVariables]], Problems]
@@ -77,7 +82,7 @@ def check(plan: Plan, inventory: t.Sequence[HostVariables]) -> list[Problem]:
 
 
 def _list_servers(plan: Plan, kind: str = "") -> list[PlannedServer]:
-    return [server for server, _service in planned_servers(plan["hosts"]) if kind in ("", server.kind)]
+    return [server for server, _service in list_planned_servers(plan["hosts"]) if kind in ("", server.kind)]
 
 
 def _list_discovered(plan: Plan) -> list[PlannedServer]:
@@ -105,7 +110,7 @@ def _check_cluster_size(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Pr
 def _check_derived_options(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
     """Refuse options that contradict what the servers need to find each other, and the plan to find them."""
     has_tls = server_traits.traits(plan["version"]).tls
-    for server, service in planned_servers(plan["hosts"]):
+    for server, service in list_planned_servers(plan["hosts"]):
         wanted: Options = {"ClusterSize": plan["cluster_size"]}
         if server.kind == "manager":
             wanted = {"EnableWatchdog": True, "WatchdogConfig": t.cast("t.Any", service)["watchdog"]["path"]}
@@ -120,7 +125,7 @@ def _check_derived_options(plan: Plan, _inventory: t.Sequence[HostVariables]) ->
         for name, planned in wanted.items():
             option = option_set(server.kind, plan["version"]).find(name)
             given = server.options.get(name, option.default if option else planned)
-            if same_path(str(given), windows=windows) != same_path(str(planned), windows=windows):
+            if normalize_path(str(given), windows=windows) != normalize_path(str(planned), windows=windows):
                 facts = {"name": name, "given": given, "planned": planned, "variable": server.variable}
                 problem = _DERIVED[name]
                 text, hint = problem.text.format(**facts), problem.hint.format(**facts)
@@ -129,8 +134,8 @@ def _check_derived_options(plan: Plan, _inventory: t.Sequence[HostVariables]) ->
 
 def _map_advertised_hosts(server: PlannedServer) -> dict[str, str]:
     """Map each address option of a server to the host that it advertises by it."""
-    ports = addresses.ports(server.options)
-    names = [*addresses.between_nodes(server.options), *server.http_ports]
+    ports = addresses.find_port_options(server.options)
+    names = [*addresses.list_internal_ports(server.options), *server.http_ports]
     return {
         ports[name].host_as if server.is_translated(name) else ports[name].ip: server.advertised(name).host
         for name in names
@@ -195,7 +200,7 @@ def _check_port_clashes(plan: Plan, inventory: t.Sequence[HostVariables]) -> Pro
     local = {variables.host for variables in inventory if variables.local}
     used: dict[int, list[_Listener]] = {}
     for server in _list_servers(plan):
-        for option, ip, port in addresses.listeners(server.options):
+        for option, ip, port in addresses.list_listeners(server.options):
             computer = "" if server.host in local else server.host
             # A prefix can have the address of another machine. Where all have one address, another rule says so.
             own = is_any(ip) or server.is_translated(option) or ip == server.options[addresses.LISTENERS[option]]
@@ -215,12 +220,17 @@ def _check_prefixes(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Proble
     # That for other nodes is not even started where there are none (measured on 3.4.0).
     sides = [side for side in addresses.SIDES if side == "Ext" or plan["cluster_size"] > 1]
     for server, side in itertools.product(_list_servers(plan, "database"), sides):
-        refused = addresses.refused_prefixes(server.options, side)
+        refused = addresses.find_refused_prefixes(server.options, side)
         doubt = "; ".join(f"does not start with {text!r}: {why}" for text, why in refused.items())
-        doubt = doubt or prefix_doubt(server.options, side)
+        doubt = doubt or check_http_prefixes(server.options, side)
         if doubt:
             text = f"its {addresses.SIDES[side]} HTTP server {doubt}"
-            yield Problem("http-prefix", text, f"Set {any_prefixes(server.options)} in {server.variable}", server.label)
+            yield Problem(
+                "http-prefix",
+                text,
+                f"Set {suggest_wildcard_prefixes(server.options)} in {server.variable}",
+                server.label,
+            )
 
 
 def _check_seeds(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
@@ -249,7 +259,9 @@ def _check_gossip_ports(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Pr
     if not plan["dns"]:
         return
     port = plan["dns"]["port"]
-    for host, ports in grouped((server.host, str(server.seed.port)) for server in _list_discovered(plan)).items():
+    for host, ports in group_by_statement(
+        (server.host, str(server.seed.port)) for server in _list_discovered(plan)
+    ).items():
         if str(port) not in ports:
             text = f"its servers are found at port {', '.join(ports)}, but with a DNS name all are asked at {port}"
             hint = "Use the same port on all machines, or set eventstore_discovery: seeds"
@@ -277,10 +289,11 @@ def _check_shared_files(plan: Plan, inventory: t.Sequence[HostVariables]) -> Pro
         host, machine = variables.host, plan["hosts"][variables.host]
         computer, run_dir = "" if variables.local else host, machine["run_dir"]
         written = {
-            same_path(server["config"], windows=variables.windows): server["config"] for server in servers(machine)
+            normalize_path(server["config"], windows=variables.windows): server["config"]
+            for server in list_machine_servers(machine)
         }
-        for service in (unit["service"] for unit in units(machine)):
-            written |= {same_path(join(run_dir, service), windows=False): run_dir} if run_dir else {}
+        for service in (unit["service"] for unit in list_machine_units(machine)):
+            written |= {normalize_path(join(run_dir, service), windows=False): run_dir} if run_dir else {}
             # Where units are systemd's, or perhaps are, the computer has one of each name.
             written |= {service: f"the service {service}"} if plan["provider"] != "process" else {}
         for key, shown in written.items():
@@ -300,7 +313,7 @@ def _check_shared_data(plan: Plan, inventory: t.Sequence[HostVariables]) -> Prob
     used: list[tuple[str, str, str]] = []
     for server in _list_servers(plan, "database"):
         computer = "" if server.host in local else server.host
-        path = same_path(server.options["Db"], windows=plan["hosts"][server.host]["platform"] == "windows")
+        path = normalize_path(server.options["Db"], windows=plan["hosts"][server.host]["platform"] == "windows")
         for other_computer, other, other_path in used:
             if computer == other_computer and (is_within(path, other_path) or is_within(other_path, path)):
                 text = f"{other} and {server.label} would keep their data in one directory, {server.options['Db']}"

@@ -15,14 +15,14 @@ from dataclasses import replace
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import checks, renamed_options
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import PREFIX, reference
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import PREFIX, find_referenced_variable
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import Option, OptionSet, option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.translation import translated
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.translation import translate_options
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.values import plain
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.paths import path_problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.paths import explain_bad_path
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.variables import HostVariables
-from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import grouped
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import group_by_statement
 
 VARIABLE = "eventstore_environment"
 COMMAND_LINE_ONLY = {
@@ -40,7 +40,7 @@ def read_options(
     """
     place, variable = f"{variables.host}/{server}", f"eventstore_{kind}_options"
     options = option_set(kind, variables["version"])
-    given, changes = translated(options, given)
+    given, changes = translate_options(options, given)
     notes = tuple(map(str, changes))
     try:
         checked = checks.check(options, given, refuse_unknown=False)
@@ -53,7 +53,7 @@ def read_options(
             text = f"{name} cannot be in a file: {COMMAND_LINE_ONLY[name]}"
             problems.append(Problem("wrong-option", text, f"Remove {name} from {variable}", place))
         option = options.find(name)
-        wrong = option and option.path and value and path_problem(str(value), windows=variables.windows)
+        wrong = option and option.path and value and explain_bad_path(str(value), windows=variables.windows)
         if wrong:
             problems.append(Problem("wrong-option", f"{name} {wrong}", f"Fix it in {variable}", place))
     # Of unknown ones nothing is known, their type neither, and the plan cannot be used.
@@ -70,7 +70,7 @@ def check_environment(inventory: t.Sequence[HostVariables]) -> list[Problem]:
         tables = [option_set(kind, variables["version"]) for kind in kinds]
         for name, given in variables["environment"].items():
             found.append((_check_variable(variables, tables, str(name), given), variables.host))
-    return [replace(problem, where=", ".join(hosts)) for problem, hosts in grouped(found).items() if problem]
+    return [replace(problem, where=", ".join(hosts)) for problem, hosts in group_by_statement(found).items() if problem]
 
 
 def _check_variable(variables: HostVariables, tables: list[OptionSet], name: str, given: object) -> Problem | None:
@@ -96,7 +96,8 @@ def _check_variable(variables: HostVariables, tables: list[OptionSet], name: str
 def _check_prefix(version: str, name: str) -> Problem | None:
     """Refuse a variable of KurrentDB for a version of EventStoreDB, which does not read it."""
     read, every = (
-        server_traits.traits(release).prefixes for release in (version, server_traits.newest(server_traits.KURRENT))
+        server_traits.traits(release).prefixes
+        for release in (version, server_traits.find_newest_sample(server_traits.KURRENT))
     )
     if not name.upper().startswith(every) or name.upper().startswith(read):
         return None
@@ -107,7 +108,7 @@ def _check_prefix(version: str, name: str) -> Problem | None:
 def _report_ignored(tables: list[OptionSet], name: str) -> Problem | None:
     known = [option.environment_name for table in tables for option in table]
     if name.upper().startswith(PREFIX):
-        meant = renamed_options.meant(tables[0], name[len(PREFIX) :], lambda option: option.environment_name)
+        meant = renamed_options.suggest_option(tables[0], name[len(PREFIX) :], lambda option: option.environment_name)
         hint = f"{meant[0].upper()}{meant[1:]}" if meant else f"Remove {name} from {VARIABLE}"
         return Problem("environment-ignored", f"{name} in {VARIABLE} is unknown to the server, which ignores it", hint)
     close = difflib.get_close_matches(name.upper(), known, 1, 0.85)
@@ -118,7 +119,7 @@ def _report_ignored(tables: list[OptionSet], name: str) -> Problem | None:
 
 def _check_value(variables: HostVariables, option: Option, given: str) -> str:
     """Return why the server does not start with the value, or reads another one; "" if the value is good."""
-    named = reference(variables["version"], given)
+    named = find_referenced_variable(variables["version"], given)
     if named:
         given = variables["environment"].get(named, "")
         if not isinstance(given, str) or not given:
@@ -127,7 +128,7 @@ def _check_value(variables: HostVariables, option: Option, given: str) -> str:
         checks.check_value(option, given, server_traits.traits(variables["version"]))
     except ValueError as error:
         return str(error)
-    wrong = path_problem(given, windows=variables.windows) if option.path else ""
+    wrong = explain_bad_path(given, windows=variables.windows) if option.path else ""
     return f"the path {wrong}" if wrong else ""
 
 

@@ -28,19 +28,21 @@ def is_others(server: t.Mapping[str, t.Any]) -> bool:
     return bool(server.get("service"))
 
 
-def version(server: t.Mapping[str, t.Any]) -> str:
+def get_server_version(server: t.Mapping[str, t.Any]) -> str:
     """Return the server's version as an inventory has it: nodes up to 23.10 report a fourth number."""
     return ".".join(str(server.get("version", "")).split(".")[:3])
 
 
-def as_deployed(servers: t.Sequence[RunningServer], name: str) -> list[RunningServer]:
+def convert_servers_to_deployed(servers: t.Sequence[RunningServer], name: str) -> list[RunningServer]:
     """Return the servers of a machine as site would have deployed them in a cluster ``name``; ours stay unchanged."""
-    others = [server for server in servers if is_others(server) and server_traits.is_supported(version(server))]
+    others = [
+        server for server in servers if is_others(server) and server_traits.is_supported(get_server_version(server))
+    ]
     made = {server["config"]: _convert_to_deployed(server, name, alone=len(others) == 1) for server in others}
     return [made.get(server["config"], server) for server in servers]
 
 
-def parted_environment(environment: t.Mapping[str, str], release: str) -> tuple[dict[str, str], dict[str, t.Any]]:
+def split_environment(environment: t.Mapping[str, str], release: str) -> tuple[dict[str, str], dict[str, t.Any]]:
     """Split an environment into the variables that are no options, and the options that the other variables set."""
     known, variables, options = option_set("database", release), {}, {}
     prefixes = known.traits.prefixes
@@ -55,7 +57,7 @@ def parted_environment(environment: t.Mapping[str, str], release: str) -> tuple[
 
 
 def _convert_to_deployed(server: RunningServer, name: str, *, alone: bool) -> RunningServer:
-    release = version(server)
+    release = get_server_version(server)
     traits = server_traits.traits(release)
     # Of a template such as es@2, too.
     name_of_unit = re.sub(r"[^A-Za-z0-9._-]+", "-", server["name"].removeprefix("es-"))[:40]
@@ -66,8 +68,8 @@ def _convert_to_deployed(server: RunningServer, name: str, *, alone: bool) -> Ru
         "name": node,
         "config": config,
         "options": _drop_cluster_options(_add_http_port(server["options"], release)),
-        "environment": parted_environment(server["environment"], release)[0],
-        "secrets": secrets(server, release),
+        "environment": split_environment(server["environment"], release)[0],
+        "secrets": list_secret_names(server, release),
         "command": [f"/opt/eventstore/{release}/{traits.executable}", "--config", config],
         "unit": f"es-{name}-{node}.service",
     }
@@ -76,7 +78,7 @@ def _convert_to_deployed(server: RunningServer, name: str, *, alone: bool) -> Ru
 def _add_http_port(options: dict[str, t.Any], release: str) -> dict[str, t.Any]:
     """Add HttpPort where the options do not show their series: with default ports, 20.6 to 23.6 look like 5.x."""
     option = option_set("database", release).find("HttpPort")
-    if option is None or "ExtHttpPort" not in addresses.ports(options):
+    if option is None or "ExtHttpPort" not in addresses.find_port_options(options):
         return options
     return {**options, option.name: option.default}
 
@@ -85,8 +87,8 @@ def _drop_cluster_options(options: dict[str, t.Any]) -> dict[str, t.Any]:
     """Drop the DNS name and the replication address that a single node has by default, and does not use."""
     if not _is_alone(options):
         return options
-    ports = addresses.ports(options)
-    others, clients = next(iter(ports.values())).ip, ports[addresses.http_ports(options)[-1]].ip
+    ports = addresses.find_port_options(options)
+    others, clients = next(iter(ports.values())).ip, ports[addresses.list_http_ports(options)[-1]].ip
     own = {name: value for name, value in options.items() if name not in _FOR_OTHERS}
     return {**own, others: options.get(clients, options.get(others)), "DiscoverViaDns": False}
 
@@ -95,10 +97,10 @@ def _is_alone(options: t.Mapping[str, t.Any]) -> bool:
     return str(options.get("ClusterSize", 1)) == "1"
 
 
-def secrets(server: t.Mapping[str, t.Any], release: str) -> list[str]:
+def list_secret_names(server: t.Mapping[str, t.Any], release: str) -> list[str]:
     """Return the options and variables that hold secrets, each once, whether the file or the environment has it."""
-    every = server_traits.traits(server_traits.newest(server_traits.KURRENT)).prefixes
-    variables, options = parted_environment(dict.fromkeys(server["secrets"], ""), release)
+    every = server_traits.traits(server_traits.find_newest_sample(server_traits.KURRENT)).prefixes
+    variables, options = split_environment(dict.fromkeys(server["secrets"], ""), release)
     return list(
         dict.fromkeys([*(name for name in server["secrets"] if not name.startswith(every)), *options, *variables])
     )
@@ -114,7 +116,7 @@ def differ(name: str, runs: t.Any, planned: t.Any, server: t.Mapping[str, t.Any]
         return False
     if name != SEEDS or not isinstance(runs, list) or not isinstance(planned, list):
         return bool(runs != planned)
-    ports = addresses.ports(server["options"])
+    ports = addresses.find_port_options(server["options"])
     own = {str(server["options"].get(port.ip)) for port in ports.values()}
     return _drop_own_seeds(runs, own) != _drop_own_seeds(planned, own)
 
@@ -125,7 +127,7 @@ def is_same_place(name: str, planned: str, server: t.Mapping[str, t.Any]) -> boo
     return posixpath.normpath(planned) in [posixpath.normpath(str(path)) for path in known if path]
 
 
-def left_behind(server: t.Mapping[str, t.Any]) -> list[str]:
+def list_settings_left_behind(server: t.Mapping[str, t.Any]) -> list[str]:
     """Return a line, with its remedy, for each setting of the node's unit that an inventory cannot express."""
     unit, lines = server["unit"], []
     if server.get("variables"):
@@ -151,13 +153,13 @@ def is_default(name: str, value: t.Any, release: str) -> bool:
 
 
 __all__ = [
-    "as_deployed",
+    "convert_servers_to_deployed",
     "differ",
+    "get_server_version",
     "is_default",
     "is_others",
     "is_same_place",
-    "left_behind",
-    "parted_environment",
-    "secrets",
-    "version",
+    "list_secret_names",
+    "list_settings_left_behind",
+    "split_environment",
 ]

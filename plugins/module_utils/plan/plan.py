@@ -14,13 +14,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, TopologyError
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import join
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import lint, requested_version, starts
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.group import several_clusters
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.group import check_single_cluster
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.options import check_environment, read_options
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import (
     PlannedServer,
-    certificates,
-    node_options,
-    tls,
+    build_node_options,
+    plan_certificates,
+    plan_tls,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
     Dns,
@@ -31,14 +31,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types impo
     Plan,
     PlannedEndpoint,
     Software,
-    servers,
-    units,
+    list_machine_servers,
+    list_machine_units,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.variables import (
     MODERN,
     PACKAGE,
     HostVariables,
-    differences,
+    check_cluster_wide_variables,
     read_machine,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import quorum
@@ -55,12 +55,12 @@ def plan(machines: t.Mapping[str, t.Mapping[str, t.Any]], *, with_leaving: bool 
             "there is no machine to plan a cluster for",
             hint="Put the machines into the group eventstore of the inventory",
         )
-    wrong_versions = list(requested_version.problems(machines, MODERN))
+    wrong_versions = list(requested_version.check_requested_version(machines, MODERN))
     if wrong_versions:
         machines = {host: {**variables, requested_version.NAME: None} for host, variables in machines.items()}
     problems: list[Problem] = []
     inventory = [read_machine(host, variables, problems) for host, variables in machines.items()]
-    problems += [*several_clusters(inventory)] or differences(inventory)
+    problems += [*check_single_cluster(inventory)] or check_cluster_wide_variables(inventory)
     problems += check_environment(inventory)
     if all(variables["leaving"] for variables in inventory):
         text = "eventstore_leaving is true for all machines, so that no cluster would be left"
@@ -75,9 +75,9 @@ def plan(machines: t.Mapping[str, t.Mapping[str, t.Any]], *, with_leaving: bool 
         "quorum_size": 0,
         "provider": cluster["service_provider"],
         "dns": None,
-        "tls": tls(cluster),
+        "tls": plan_tls(cluster),
         "endpoints": [],
-        "cluster": {"name": cluster["cluster_name"], "endpoints": [], "cluster_size": 0, "tls": tls(cluster)},
+        "cluster": {"name": cluster["cluster_name"], "endpoints": [], "cluster_size": 0, "tls": plan_tls(cluster)},
         "hosts": {},
         "problems": [],
     }
@@ -137,9 +137,9 @@ def _plan_servers(variables: HostVariables, problems: list[Problem]) -> list[Pla
     for node in variables["nodes"]:
         given = {**variables["database_options"], **node.get("options", {})}
         free, notes = read_options(node["name"], "database", variables, given, problems)
-        options = node_options(variables, node, free)
+        options = build_node_options(variables, node, free)
         planned.append(PlannedServer(variables.host, node["name"], "database", options, free, notes))
-        problems += starts.acting(variables, planned[-1])
+        problems += starts.check_clone_isolation(variables, planned[-1])
     if variables["cluster_mode"] == "managers":
         free, _notes = read_options("manager", "manager", variables, variables["manager_options"], problems)
         options = {
@@ -193,14 +193,14 @@ def _plan_machine(
         "urlacls": _list_urlacls(running)
         if variables.windows and server_traits.traits(made["version"]).url_acls
         else [],
-        "certificates": certificates(variables, nodes, made["dns"]),
+        "certificates": plan_certificates(variables, nodes, made["dns"]),
     }
     if manager:
         discovery = _plan_discovery(made, manager, known)
         machine["manager"] = _plan_manager(variables, manager, discovery, environment, planned)
     elif variables["exporter_port"] is not None:
         machine["exporter"] = _plan_exporter(variables, planned)
-    machine["directories"] = _merge_unique(*(unit["directories"] for unit in units(machine)))
+    machine["directories"] = _merge_unique(*(unit["directories"] for unit in list_machine_units(machine)))
     return machine
 
 
@@ -308,15 +308,15 @@ def _plan_exporter(variables: HostVariables, nodes: list[NodePlan]) -> ManagerPl
 
 
 def _list_listeners(options: Options) -> list[str]:
-    return [f"{ip}:{port}" for _option, ip, port in addresses.listeners(options)]
+    return [f"{ip}:{port}" for _option, ip, port in addresses.list_listeners(options)]
 
 
 def _list_internal_addresses(machine: MachinePlan) -> list[str]:
     """Return the addresses at which the servers of other machines reach those of this one."""
     return [
-        str(addresses.advertised(service["options"], port))
-        for service in servers(machine)
-        for port in addresses.between_nodes(service["options"])
+        str(addresses.find_advertised_address(service["options"], port))
+        for service in list_machine_servers(machine)
+        for port in addresses.list_internal_ports(service["options"])
         if service["options"].get(port)
     ]
 
@@ -327,9 +327,9 @@ def _merge_unique(*lists: t.Iterable[str | None]) -> list[str]:
 
 def _list_urlacls(running: list[PlannedServer]) -> list[str]:
     """Return the prefixes that the servers register with http.sys."""
-    urls = (addresses.prefixes(server.options, side) for server in running for side in addresses.SIDES)
+    urls = (addresses.list_http_prefixes(server.options, side) for server in running for side in addresses.SIDES)
     # One that HttpListener refuses cannot be reserved either; the lint has it.
-    return [url for url in _merge_unique(*urls) if not addresses.prefix_problem(url)]
+    return [url for url in _merge_unique(*urls) if not addresses.find_prefix_problem(url)]
 
 
 def _plan_endpoint(made: Plan, server: PlannedServer) -> PlannedEndpoint:
@@ -341,8 +341,8 @@ def _plan_endpoint(made: Plan, server: PlannedServer) -> PlannedEndpoint:
         "name": server.label,
         "host": server.host,
         "kind": server.kind,
-        "address": str(addresses.asked(server.options, port)),
-        "internal": str(addresses.in_gossip(server.options, lists_clients=lists_clients)),
+        "address": str(addresses.choose_query_address(server.options, port)),
+        "internal": str(addresses.find_gossip_address(server.options, lists_clients=lists_clients)),
     }
     if made["tls"]:
         endpoint["server_name"] = server.seed.host

@@ -29,7 +29,9 @@ def read(given: t.Any) -> t.Any:
     return f"{match[1]}{match[2] or ''}" if match else given
 
 
-def problems(machines: t.Mapping[str, t.Mapping[str, t.Any]], modern: t.Collection[str]) -> t.Iterator[Problem]:
+def check_requested_version(
+    machines: t.Mapping[str, t.Mapping[str, t.Any]], modern: t.Collection[str]
+) -> t.Iterator[Problem]:
     """Refuse a version that cannot be read. All other variables depend on it, so they are not checked then.
 
     ``modern``: the variables that only later versions have.
@@ -49,11 +51,11 @@ def problems(machines: t.Mapping[str, t.Mapping[str, t.Any]], modern: t.Collecti
             text = f"{NAME} is {given}, of which nothing is known: there are {server_traits.RANGE}"
             yield Problem("wrong-value", text, _suggest_version(""), host)
         elif server_traits.is_known(given) is False:
-            text = f"{NAME} is {given}, and there is no series {series_of(given)}"
+            text = f"{NAME} is {given}, and there is no series {get_series_name(given)}"
             yield Problem("wrong-value", text, _suggest_version(given), host)
 
 
-def series_of(version: str) -> str:
+def get_series_name(version: str) -> str:
     """Return the series of a version: ``24.10`` for ``24.10.14``."""
     return ".".join(version.split(".")[:2])
 
@@ -61,26 +63,30 @@ def series_of(version: str) -> str:
 def _suggest_version(given: object) -> str:
     """Return a hint with the right form, and a release that is near to what was written."""
     text = str(given).strip().removeprefix("v")
-    meant = [known for known in server_traits.RELEASES if isinstance(given, float) and float(series_of(known)) == given]
+    meant = [
+        known for known in server_traits.RELEASES if isinstance(given, float) and float(get_series_name(known)) == given
+    ]
     near = meant or [known for known in server_traits.RELEASES if known.startswith(f"{text}.")]
     near = near or [known for known in server_traits.RELEASES if known.startswith(f"{text.partition('.')[0]}.")]
     # A long-term release where there is the choice: the newest one can need a licence.
     release = max(near or server_traits.RELEASES, key=lambda newest: (newest in _STATIONS, server_traits.parse(newest)))
-    is_cut = meant and series_of(release) != text
-    why = f". YAML reads {series_of(release)} as the number {given}" if is_cut else ""
+    is_cut = meant and get_series_name(release) != text
+    why = f". YAML reads {get_series_name(release)} as the number {given}" if is_cut else ""
     return f"Write {'all three numbers' if text else 'it'}, such as {NAME}: {release}{why}"
 
 
-def note(version: str, *, said: bool) -> str:
+def note_assumed_version(version: str, *, said: bool) -> str:
     """Return a note if the version is assumed, which holds only for a cluster that runs already; else ""."""
     if not said:
         return f"{NAME} is not set, so {UNSAID} is assumed, as for clusters that were deployed without it"
     if server_traits.is_known(version) is None:
-        return f"Nothing is known of {series_of(version)}, so {version} is treated as {server_traits.RELEASES[-1]}"
+        return (
+            f"Nothing is known of {get_series_name(version)}, so {version} is treated as {server_traits.RELEASES[-1]}"
+        )
     return ""
 
 
-def missing(plan: Plan, gossip: t.Mapping[str, t.Any]) -> Problem | None:
+def check_version_is_set(plan: Plan, gossip: t.Mapping[str, t.Any]) -> Problem | None:
     """Refuse an inventory without a version if the running nodes cannot have the version that is assumed then."""
     versions = {str(member["es_version"]) for member in gossip["members"]}
     others = sorted(
@@ -99,7 +105,7 @@ def missing(plan: Plan, gossip: t.Mapping[str, t.Any]) -> Problem | None:
     return Problem("quorum-unknown", text, f"{hint}. Playbook eventstore.cluster.adopt writes both")
 
 
-def refusal(
+def check_new_deployment(
     plan: Plan, gossip: t.Mapping[str, t.Any], looks: t.Mapping[str, t.Mapping[str, t.Any]], accepted: str = ""
 ) -> Problem | None:
     """Return why the plan's version is not deployed on new machines; None if any machine has run a version.
@@ -131,4 +137,12 @@ def _may_be_default(plan: Plan) -> bool:
     return True
 
 
-__all__ = ["NAME", "UNSAID", "missing", "note", "problems", "read", "refusal"]
+__all__ = [
+    "NAME",
+    "UNSAID",
+    "check_new_deployment",
+    "check_requested_version",
+    "check_version_is_set",
+    "note_assumed_version",
+    "read",
+]

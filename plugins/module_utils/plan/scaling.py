@@ -16,11 +16,15 @@ from dataclasses import dataclass, replace
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.sizes import Nodes, SeenNode
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan, PlannedEndpoint, voters
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
+    Plan,
+    PlannedEndpoint,
+    list_voting_nodes,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import (
-    common_nodes,
+    allows_split_brain,
+    count_common_nodes,
     quorum,
-    two_masters_possible,
 )
 
 if t.TYPE_CHECKING:
@@ -73,7 +77,7 @@ class Candidate(t.NamedTuple):
     rank: int = 0
 
 
-def safest_step(voters: t.Sequence[Voter], *, resigns: bool) -> Step | None:
+def choose_safest_step(voters: t.Sequence[Voter], *, resigns: bool) -> Step | None:
     """Return the next step; None if all is as planned, or if no safe step is left.
 
     ``resigns``: the nodes are of 20.6 or later: a leader can resign, and makes each voting node exit for which its own
@@ -85,7 +89,7 @@ def safest_step(voters: t.Sequence[Voter], *, resigns: bool) -> Step | None:
     return min(safe, key=lambda candidate: (candidate.cost, candidate.rank)).step
 
 
-def impossible(voters: t.Sequence[Voter]) -> Problem | None:
+def check_size_change(voters: t.Sequence[Voter]) -> Problem | None:
     """Return why no sequence of steps reaches the planned sizes without an outage; None if one does."""
     sizes = {size for voter in voters for size in (voter.size, voter.planned) if size}
     if min(sizes) == 1 < max(sizes):
@@ -108,7 +112,7 @@ def _is_safe(before: t.Iterable[Voter], step: Step) -> bool:
 
 
 def _count_common_nodes(voters: t.Iterable[Voter]) -> int:
-    return common_nodes(voter.size for voter in voters if voter.size)
+    return count_common_nodes(voter.size for voter in voters if voter.size)
 
 
 def _list_candidates(voters: tuple[Voter, ...], resigns: bool) -> t.Iterator[Candidate]:
@@ -171,7 +175,9 @@ def _rate_absence(voter: Voter, leader: Voter, running: t.Sequence[Voter]) -> in
     return _ELECTION if all(len(others) >= quorum(other.size) for other in others) else _OUTAGE
 
 
-def problems(plan: Plan, gossip: GossipFacts, nodes: Nodes, *, lost: str = "", confirmed: str = "") -> list[Problem]:
+def check_scaling(
+    plan: Plan, gossip: GossipFacts, nodes: Nodes, *, lost: str = "", confirmed: str = ""
+) -> list[Problem]:
     """Return the reasons why the next step must not be taken now.
 
     ``plan``: with the nodes of the machines that leave. Typed by the operator: ``lost``, the addresses of dead nodes
@@ -184,7 +190,7 @@ def problems(plan: Plan, gossip: GossipFacts, nodes: Nodes, *, lost: str = "", c
     voters = _list_voters(plan, gossip, nodes)
     if not any(voter.size for voter in voters):
         return [Problem("nothing-runs", "no node runs, so there is no cluster to change", "Run playbook site")]
-    refusal = impossible(voters) or _check_nodes_together(plan, voters)
+    refusal = check_size_change(voters) or _check_nodes_together(plan, voters)
     if refusal:
         return [refusal]
     away = _find_out_of_sync(plan, gossip, nodes, voters)
@@ -257,9 +263,9 @@ def _is_unchecked(plan: Plan, voters: t.Sequence[Voter], step: Step) -> bool:
     return len(running) - 1 < quorum(running[step.names[0]])
 
 
-def successors(plan: Plan, gossip: GossipFacts, nodes: t.Mapping[str, t.Any]) -> t.Iterator[Problem]:
+def check_successors(plan: Plan, gossip: GossipFacts, nodes: t.Mapping[str, t.Any]) -> t.Iterator[Problem]:
     """Refuse to start new nodes outside playbook scale while a node that they replace may return."""
-    voting = {name: nodes[name] for name in voters(plan) if name in nodes}
+    voting = {name: nodes[name] for name in list_voting_nodes(plan) if name in nodes}
     new = [name for name, node in voting.items() if not node["running"] and node.get("has_data") is False]
     sizes = [_get_running_size(plan, node) for node in voting.values() if node["running"]]
     return _check_dead_nodes(plan, gossip, new, [*sizes, *(plan["cluster_size"] for _name in new)])
@@ -293,7 +299,7 @@ def _check_dead_nodes(
     dead = [
         address for address, is_alive in _find_unplanned_voters(gossip).items() if not is_alive and address not in lost
     ]
-    if new and dead and two_masters_possible([*sizes, *(plan["cluster_size"] for _address in dead)]):
+    if new and dead and allows_split_brain([*sizes, *(plan["cluster_size"] for _address in dead)]):
         yield Problem(
             "may-return",
             f"with {', '.join(new)}, two leaders become possible if the dead node at {' or '.join(dead)} returns "
@@ -303,7 +309,7 @@ def _check_dead_nodes(
         )
 
 
-def next_step(plan: Plan, gossip: GossipFacts, nodes: Nodes) -> dict[str, t.Any]:
+def plan_next_step(plan: Plan, gossip: GossipFacts, nodes: Nodes) -> dict[str, t.Any]:
     """Return the next step of a cluster without ``problems``; filter es_steps documents the keys."""
     now = _list_voters(plan, gossip, nodes)
     steps = [*_plan_replica_steps(plan, nodes, now), *_plan_voter_steps(plan, now)]
@@ -346,7 +352,7 @@ def _list_voters(plan: Plan, gossip: GossipFacts, nodes: Nodes) -> tuple[Voter, 
     leader = gossip["master"]["name"] if gossip["master"] else ""
     return tuple(
         Voter(name, _get_running_size(plan, nodes[name]), _get_planned_size(plan, name), name == leader)
-        for name in voters(plan)
+        for name in list_voting_nodes(plan)
         if name in nodes
     )
 
@@ -355,7 +361,7 @@ def _plan_replica_steps(plan: Plan, nodes: Nodes, now: tuple[Voter, ...]) -> t.I
     """Yield the steps of the replicas, which have no vote and so come and go in any order."""
     for name, node in nodes.items():
         size, planned = _get_running_size(plan, node), _get_planned_size(plan, name)
-        if size != planned and name not in voters(plan):
+        if size != planned and name not in list_voting_nodes(plan):
             action = START if not size else RESTART if planned else STOP
             yield Step(action, (name,), "writes go on", now)
 
@@ -363,10 +369,10 @@ def _plan_replica_steps(plan: Plan, nodes: Nodes, now: tuple[Voter, ...]) -> t.I
 def _plan_voter_steps(plan: Plan, now: tuple[Voter, ...]) -> t.Iterator[Step]:
     """Yield the steps of the voting nodes, in their order."""
     resigns = not server_traits.traits(plan["version"]).managers
-    step = safest_step(now, resigns=resigns)
+    step = choose_safest_step(now, resigns=resigns)
     while step:
         yield step
-        step = safest_step(step.after, resigns=resigns)
+        step = choose_safest_step(step.after, resigns=resigns)
 
 
 _LINES = {
@@ -395,4 +401,4 @@ def _reduce_to_running(plan: Plan, running: t.Container[str], voters: t.Sequence
     return {**made, "cluster": {**plan["cluster"], "endpoints": endpoints, "cluster_size": size}}
 
 
-__all__ = ["Voter", "impossible", "next_step", "problems", "safest_step", "successors"]
+__all__ = ["Voter", "check_scaling", "check_size_change", "check_successors", "choose_safest_step", "plan_next_step"]

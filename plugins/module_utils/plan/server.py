@@ -71,7 +71,7 @@ class PlannedServer:
     @property
     def http_ports(self) -> list[str]:
         """The options of its HTTP ports."""
-        return addresses.http_ports(self.options)
+        return addresses.list_http_ports(self.options)
 
     @property
     def seed(self) -> Endpoint:
@@ -81,18 +81,22 @@ class PlannedServer:
     @property
     def record(self) -> str:
         """The server's address in DNS: that of its seed or, if the seed is a name, the one on which it listens."""
-        return self.seed.host if is_ip(self.seed.host) else addresses.asked(self.options, self.http_ports[0]).host
+        return (
+            self.seed.host
+            if is_ip(self.seed.host)
+            else addresses.choose_query_address(self.options, self.http_ports[0]).host
+        )
 
     def advertised(self, port: str) -> Endpoint:
         """Return the address that the server advertises for the option of a port."""
-        return addresses.advertised(self.options, port)
+        return addresses.find_advertised_address(self.options, port)
 
     def is_translated(self, port: str) -> bool:
         """Tell whether the others use another host than the address on which the server listens."""
         return self.advertised(port).host != str(self.options[addresses.LISTENERS[port]])
 
 
-def planned_servers(hosts: t.Mapping[str, MachinePlan]) -> t.Iterator[tuple[PlannedServer, ServicePlan]]:
+def list_planned_servers(hosts: t.Mapping[str, MachinePlan]) -> t.Iterator[tuple[PlannedServer, ServicePlan]]:
     """Yield the servers of these machines of a plan, each with its part of the plan."""
     for host, machine in hosts.items():
         for node in machine["nodes"]:
@@ -101,15 +105,15 @@ def planned_servers(hosts: t.Mapping[str, MachinePlan]) -> t.Iterator[tuple[Plan
             yield PlannedServer(host, "manager", "manager", machine["manager"]["options"]), machine["manager"]
 
 
-def variables_of(options: Options) -> dict[str, str]:
+def map_options_to_variables(options: Options) -> dict[str, str]:
     """Map each option to the variable that sets it, for a database node with these options."""
-    ports = addresses.ports(options)
-    ips = next(iter(ports.values())).ip, ports[addresses.http_ports(options)[-1]].ip
+    ports = addresses.find_port_options(options)
+    ips = next(iter(ports.values())).ip, ports[addresses.list_http_ports(options)[-1]].ip
     names = isolated.VARIABLES_UNTIL_5 if "ExtHttpPort" in ports else dict(zip(ports, _FROM_20))
     return {"Db": "data_dir", "Log": "log_dir", **dict(zip(ips, ("int_ip", "ext_ip"))), **names}
 
 
-def node_options(variables: HostVariables, node: t.Mapping[str, t.Any], free: Options) -> Options:
+def build_node_options(variables: HostVariables, node: t.Mapping[str, t.Any], free: Options) -> Options:
     """Return the options of a node of ``eventstore_nodes``, without those that depend on other machines."""
     suffix = "" if node["name"] == "database" else f"-{node['name']}"
     options: Options = {"Db": node.get("data_dir", variables["data_dir"].rstrip("/\\") + suffix)}
@@ -124,7 +128,7 @@ def node_options(variables: HostVariables, node: t.Mapping[str, t.Any], free: Op
         **_build_network_options(variables, node, with_tcp=bool(free.get("EnableExternalTcp"))),
         **_build_tls_options(variables, free),
         **_ROLES[node.get("role", variables["role"])],
-        **(isolated.quiet(variables["version"]) if variables["clone_of"] else {}),
+        **(isolated.build_quiet_options(variables["version"]) if variables["clone_of"] else {}),
     }
 
 
@@ -134,7 +138,7 @@ def _build_network_options(variables: HostVariables, node: t.Mapping[str, t.Any]
     numbers = [node.get(name, variables[name]) for name in _FROM_20]
     options: Options = {}
     for (name, port), ip, number in zip(
-        isolated.named_ports(variables["version"], with_tcp), ips, [*numbers, CLIENT_TCP_PORT]
+        isolated.list_named_ports(variables["version"], with_tcp), ips, [*numbers, CLIENT_TCP_PORT]
     ):
         options |= {port.ip: ip, name: number}
         options |= {port.host_as: variables["advertise_host"]} if variables["advertise_host"] else {}
@@ -158,18 +162,20 @@ def _locate_certificates(variables: HostVariables) -> str:
     return join(variables["config_dir"], "certs")
 
 
-def tls(variables: HostVariables) -> dict[str, str] | None:
+def plan_tls(variables: HostVariables) -> dict[str, str] | None:
     """Return the TLS settings with which the cluster of this machine is queried; None for plain HTTP."""
     has_tls = server_traits.traits(variables["version"]).tls and variables["tls"] != "insecure"
     return {"ca": f"{variables['certificates'].rstrip('/')}/ca"} if has_tls else None
 
 
-def certificates(variables: HostVariables, nodes: t.Sequence[PlannedServer], dns: Dns | None) -> Certificates | None:
+def plan_certificates(
+    variables: HostVariables, nodes: t.Sequence[PlannedServer], dns: Dns | None
+) -> Certificates | None:
     """Plan the certificates of a machine; None if its nodes use none, or those of the operator's options."""
     directory = _locate_certificates(variables)
     if not any("CertificateFile" in node.derived and "CertificateFile" not in node.free for node in nodes):
         return None
-    names = [node.advertised(port).host for node in nodes for port in addresses.between_nodes(node.options)]
+    names = [node.advertised(port).host for node in nodes for port in addresses.list_internal_ports(node.options)]
     if dns and not all(map(is_ip, names)):
         # Those that find the node by its record in DNS ask it by address, and from some version on take this name too.
         by_name = server_traits.traits(variables["version"]).cluster_dns_in_certificates
@@ -177,4 +183,11 @@ def certificates(variables: HostVariables, nodes: t.Sequence[PlannedServer], dns
     return {"source": variables["certificates"], "directory": directory, "names": list(dict.fromkeys(names))}
 
 
-__all__ = ["PlannedServer", "certificates", "node_options", "planned_servers", "tls", "variables_of"]
+__all__ = [
+    "PlannedServer",
+    "build_node_options",
+    "list_planned_servers",
+    "map_options_to_variables",
+    "plan_certificates",
+    "plan_tls",
+]

@@ -8,20 +8,20 @@ import ntpath
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import join
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import planned_servers
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import list_planned_servers
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import MachinePlan, ServicePlan
 
 
-def files(machine: MachinePlan, suffix: str = "", directory: str = "") -> list[dict[str, t.Any]]:
+def build_config_entries(machine: MachinePlan, suffix: str = "", directory: str = "") -> list[dict[str, t.Any]]:
     """Return the entries of es_config for one machine.
 
     ``suffix``: staged copies next to the files in use. ``directory``: all of them there. Both leave out the watchdog
     file, whose path is an option of the manager.
     """
     entries: list[dict[str, t.Any]] = []
-    for server, service in planned_servers({"": machine}):
+    for server, service in list_planned_servers({"": machine}):
         path = f"{directory}/{ntpath.basename(service['config'])}" if directory else service["config"]
         entries.append({"path": path + suffix, "kind": server.kind, "options": service["options"]})
     if machine["manager"] and not (suffix or directory):
@@ -29,7 +29,7 @@ def files(machine: MachinePlan, suffix: str = "", directory: str = "") -> list[d
     return entries
 
 
-def services(machine: MachinePlan) -> list[dict[str, t.Any]]:
+def build_service_entries(machine: MachinePlan) -> list[dict[str, t.Any]]:
     """Return the entries of es_service for one machine: its manager, which starts the nodes, or each node.
 
     ``files`` are the configuration files that a service and what it starts read.
@@ -57,4 +57,4 @@ def _build_entry(
     }
 
 
-__all__ = ["files", "services"]
+__all__ = ["build_config_entries", "build_service_entries"]

@@ -11,9 +11,13 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan, roles, voters
-from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import two_masters_possible
-from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import grouped
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
+    Plan,
+    list_voting_nodes,
+    map_node_roles,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import allows_split_brain
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import group_by_statement
 
 Problems = t.Iterator[Problem]
 
@@ -29,7 +33,7 @@ class SeenNode(t.TypedDict):
 Nodes = t.Mapping[str, SeenNode]  # by their names in gossip, of the machines that were checked
 
 
-def change_problems(plan: Plan, nodes: Nodes) -> Problems:
+def check_size_is_kept(plan: Plan, nodes: Nodes) -> Problems:
     """Refuse to write files with another ClusterSize than running nodes have: a crash would start one with it."""
     sizes = {name: node["cluster_size"] for name, node in nodes.items() if node["running"] and node["cluster_size"]}
     other = {name: size for name, size in sizes.items() if size != plan["cluster_size"]}
@@ -42,14 +46,14 @@ def change_problems(plan: Plan, nodes: Nodes) -> Problems:
         yield Problem("cluster-size-changes", text, hint)
 
 
-def start_problems(plan: Plan, nodes: Nodes, answering: t.Container[str]) -> Problems:
+def check_start_sizes(plan: Plan, nodes: Nodes, answering: t.Container[str]) -> Problems:
     """Refuse a start of planned nodes that could cause a split brain. ``answering``: the servers that answered."""
     planned = plan["cluster_size"]
-    nodes = {name: node for name, node in nodes.items() if roles(plan).get(name, "voting") == "voting"}
+    nodes = {name: node for name, node in nodes.items() if map_node_roles(plan).get(name, "voting") == "voting"}
     running = {name: node["cluster_size"] or planned for name, node in nodes.items() if node["running"]}
     new = [name for name, node in nodes.items() if not node["running"] and node["cluster_size"] != planned]
     starts = f"{' and '.join(new)} would start with ClusterSize {planned}"
-    unknown = [name for name in voters(plan) if name not in nodes and name in answering]
+    unknown = [name for name in list_voting_nodes(plan) if name not in nodes and name in answering]
     if not new:  # the others ran with these sizes before
         return
     if unknown:
@@ -59,7 +63,7 @@ def start_problems(plan: Plan, nodes: Nodes, answering: t.Container[str]) -> Pro
             "leaders become possible",
             "Run the playbook again without --limit, so that every machine is checked. Nothing was changed",
         )
-    elif two_masters_possible([*running.values(), *(planned for node in nodes.values() if not node["running"])]):
+    elif allows_split_brain([*running.values(), *(planned for node in nodes.values() if not node["running"])]):
         yield Problem(
             "two-masters",
             f"{starts} next to {_describe_sizes(running)}: after a network partition both parts could elect a leader "
@@ -69,10 +73,10 @@ def start_problems(plan: Plan, nodes: Nodes, answering: t.Container[str]) -> Pro
 
 
 def _describe_sizes(running: t.Mapping[str, int]) -> str:
-    names = grouped((size, name) for name, size in running.items())
+    names = group_by_statement((size, name) for name, size in running.items())
     return " and ".join(
         f"{', '.join(nodes)}, which run with ClusterSize {size}" for size, nodes in sorted(names.items())
     )
 
 
-__all__ = ["change_problems", "start_problems"]
+__all__ = ["check_size_is_kept", "check_start_sizes"]

@@ -13,11 +13,14 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, isolated, layers, writing
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.suspicious_values import client_doubt, doubts
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.suspicious_values import (
+    check_client_prefixes,
+    describe_suspicious_values,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import licence
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import PlannedServer, planned_servers
-from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import grouped
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import PlannedServer, list_planned_servers
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import group_by_statement
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan, ServicePlan
@@ -50,20 +53,20 @@ def check(plan: Plan, known: t.Sequence[Problem], inventory: t.Sequence[HostVari
     unread = {host for problem in known if problem.code == "environment-value" for host in problem.where.split(", ")}
     scavenged = {variables.host for variables in inventory if variables["scavenge_schedule"]}
     problems: list[Problem] = []
-    for server, service in planned_servers(plan["hosts"]):
+    for server, service in list_planned_servers(plan["hosts"]):
         if server.label in places or server.host in unread:
             continue
         try:
-            effective = planned(plan["version"], service, server.kind)
+            effective = compute_effective_options(plan["version"], service, server.kind)
         except ConfigError as error:
             variable = ENVIRONMENT if error.where.startswith("environment") else server.variable
             text = f"{error.where}: {error.problem}"
             problems.append(Problem("no-start", text, f"{error.hint}, in {variable}", server.label))
             continue
         problems += _check_overrides(effective, server, service["environment"])
-        notes = doubts(effective)
+        notes = describe_suspicious_values(effective)
         if effective.options.traits.managers:
-            notes += filter(None, [client_doubt(server.options) if server.kind == "database" else ""])
+            notes += filter(None, [check_client_prefixes(server.options) if server.kind == "database" else ""])
         else:
             problems += _check_plugins(service, server.label, notes, is_scavenged=server.host in scavenged)
             if len(plan["endpoints"]) > 1:
@@ -86,8 +89,10 @@ def _note_options(effective: layers.Effective) -> t.Iterator[str]:
 
 def _note_shared_client_addresses(plan: Plan) -> None:
     """Note nodes that advertise one address: a client that is redirected to the leader may reach a follower again."""
-    nodes = [server for server, _service in planned_servers(plan["hosts"]) if server.kind == "database"]
-    for address, sharing in grouped((addresses.for_clients(node.options), node) for node in nodes).items():
+    nodes = [server for server, _service in list_planned_servers(plan["hosts"]) if server.kind == "database"]
+    for address, sharing in group_by_statement(
+        (addresses.find_client_address(node.options), node) for node in nodes
+    ).items():
         if len(sharing) == 1:
             continue
         for node in sharing:
@@ -97,7 +102,7 @@ def _note_shared_client_addresses(plan: Plan) -> None:
             )
 
 
-def planned(version: str, service: ServicePlan, kind: str = "database") -> layers.Effective:
+def compute_effective_options(version: str, service: ServicePlan, kind: str = "database") -> layers.Effective:
     """Return the effective options of a planned server of any version; raise ConfigError if it would not start."""
     options = option_set(kind, version)
     return layers.effective(
@@ -151,13 +156,13 @@ def _check_disable_tls(effective: layers.Effective, label: str) -> t.Iterator[Pr
         yield Problem("wrong-option", text, hint, label)
 
 
-def acting(variables: HostVariables, node: PlannedServer) -> t.Iterator[Problem]:
+def check_clone_isolation(variables: HostVariables, node: PlannedServer) -> t.Iterator[Problem]:
     """Refuse plugins that are enabled in a clone, where they would act on the source cluster's systems."""
     if not variables["clone_of"]:
         return
     environment = {re.sub("_", "", name).lower(): value for name, value in variables["environment"].items()}
-    for section in isolated.quiet(variables["version"]):
-        given = [licence.setting(node.options, f"{section}.Enabled")]
+    for section in isolated.build_quiet_options(variables["version"]):
+        given = [licence.get_nested_setting(node.options, f"{section}.Enabled")]
         given += [value for name, value in environment.items() if name.endswith(f"{section.lower()}enabled")]
         if any(str(value).lower() != "false" for value in given):
             yield Problem(
@@ -174,8 +179,8 @@ def _check_plugins(service: ServicePlan, label: str, notes: list[str], *, is_sca
     options = service["options"]
     is_licensed = licence.has_key(service)
     for section, names in _SWITCHES.items():
-        given = licence.setting(options, section)
-        values = [licence.setting(options, f"{section}.{name}") for name in names]
+        given = licence.get_nested_setting(options, section)
+        values = [licence.get_nested_setting(options, f"{section}.{name}") for name in names]
         is_on = any(str(value or False).lower() != "false" for value in values)
         if is_on and not is_licensed and section not in _WITHOUT_LICENCE:
             text = f"{section} needs a licence, and none is set: the node would start, and then exit"
@@ -191,4 +196,4 @@ def _check_plugins(service: ServicePlan, label: str, notes: list[str], *, is_sca
             notes.append(f"{section} does nothing without {' or '.join(names)}; it has {found}")
 
 
-__all__ = ["acting", "check", "planned"]
+__all__ = ["check", "check_clone_isolation", "compute_effective_options"]

@@ -13,13 +13,13 @@ from dataclasses import dataclass
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits, versions
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret import is_secret_variable, parted
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret import is_secret_variable, split_secrets
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.values import plain
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ProblemFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import packaged, starts
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import variables_of
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import map_options_to_variables
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import MachinePlan, NodePlan, Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import grouped
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import group_by_statement
 
 Facts = t.Mapping[str, t.Any]
 
@@ -183,7 +183,7 @@ def _check_running_node(
     plan: Plan, where: str, planned: MachinePlan, node: NodePlan, server: Facts, *, accepted: bool
 ) -> t.Iterator[Problem]:
     """Yield what the take-over would change in a running node. ``accepted``: options and environment may change."""
-    version = packaged.version(server)
+    version = packaged.get_server_version(server)
     if version != plan["version"]:
         text = f"it runs {version}, and eventstore_version is {plan['version']}"
         hint = f"Set eventstore_version: {version}. Upgrade after take_over has finished"
@@ -191,7 +191,7 @@ def _check_running_node(
         return
     yield from _check_service(where, planned, node, server)
     accept = f"or accept all such changes: -e take_over_changes={plan['cluster_name']}"
-    options, planned_secrets = parted(_compute_planned_options(node, version), None)
+    options, planned_secrets = split_secrets(_compute_planned_options(node, version), None)
     for difference in _find_differences(node, options, server, version):
         if not accepted or difference.variable not in (OPTIONS, ENVIRONMENT):
             yield _report_difference(where, difference, accept)
@@ -235,8 +235,8 @@ def _report_difference(where: str, difference: Difference, accept: str) -> Probl
 
 def _check_secrets(where: str, server: Facts, planned_secrets: t.Collection[str], accept: str) -> t.Iterator[Problem]:
     """Refuse secret options that only the running node has, or only the plan."""
-    version = packaged.version(server)
-    running_secrets = set(packaged.secrets(server, version))
+    version = packaged.get_server_version(server)
+    running_secrets = set(packaged.list_secret_names(server, version))
     for name in sorted(running_secrets.symmetric_difference(planned_secrets)):
         # Secrets that can only be environment variables are the first passwords of a new database.
         if not name.startswith(server_traits.traits(version).prefixes):
@@ -257,7 +257,7 @@ def _check_variables(where: str, node: NodePlan, server: Facts, accept: str) -> 
 def _compute_planned_options(node: NodePlan, version: str) -> dict[str, t.Any]:
     """Return the plugin sections, and all options that a file can hold, with which the planned node would run."""
     options: dict[str, t.Any] = {name: value for name, value in node["options"].items() if isinstance(value, dict)}
-    for name, setting in starts.planned(version, node).items():
+    for name, setting in starts.compute_effective_options(version, node).items():
         if name != "Config" and not setting.option.environment_only:
             options[name] = plain(setting.value)
     return options
@@ -269,7 +269,7 @@ def _find_differences(
     """Yield the options and environment variables that differ between the running node and the plan."""
     known = option_set("database", version)
     # If one of these differs, it would be another node.
-    variables = {name: f"eventstore_{variable}" for name, variable in variables_of(node["options"]).items()}
+    variables = {name: f"eventstore_{variable}" for name, variable in map_options_to_variables(node["options"]).items()}
     variables |= {"Insecure": "eventstore_tls", "ClusterSize": ""}
     for name in {**wanted, **server["options"]}:
         option = known.find(name)
@@ -281,8 +281,8 @@ def _find_differences(
             continue
         if packaged.differ(name, running, planned, server):
             yield Difference(name, running, planned, variables.get(name, OPTIONS))
-    now = packaged.parted_environment(server["environment"], version)[0]
-    then = packaged.parted_environment(node["environment"], version)[0]
+    now = packaged.split_environment(server["environment"], version)[0]
+    then = packaged.split_environment(node["environment"], version)[0]
     # A variable of the runtime that only the plan has is none of the node's options: the operator has added it.
     for name in sorted({*now, *(name for name in then if name.startswith(known.traits.prefixes))}):
         if now.get(name) != then.get(name) and not is_secret_variable(name):
@@ -341,7 +341,7 @@ def _put_mixed_versions_first(machines: t.Mapping[str, Facts], problems: list[Pr
     running = {}
     for host, facts in machines.items():
         for server in filter(packaged.is_others, facts["servers"]):
-            running[f"{host}/{server['name']}"] = packaged.version(server)
+            running[f"{host}/{server['name']}"] = packaged.get_server_version(server)
     if len(set(running.values())) < 2:
         return problems
     text = f"the nodes run several versions: {', '.join(f'{name} {version}' for name, version in running.items())}"
@@ -352,7 +352,9 @@ def _put_mixed_versions_first(machines: t.Mapping[str, Facts], problems: list[Pr
 
 def _check_shared_databases(host: str, facts: Facts, change: MachineChange | None) -> t.Iterator[Problem]:
     """Refuse services that have, or would have, the database of another service."""
-    running = grouped((server["data"], str(server["unit"])) for server in facts["servers"] if server.get("data"))
+    running = group_by_statement(
+        (server["data"], str(server["unit"])) for server in facts["servers"] if server.get("data")
+    )
     for directory, units in running.items():
         if len(units) > 1:
             text = f"{' and '.join(units)} run with one database, {directory}"

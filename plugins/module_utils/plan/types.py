@@ -173,23 +173,23 @@ class RunningServer(t.TypedDict):
     watchdog: list[str]
 
 
-def servers(machine: MachinePlan) -> list[ServicePlan]:
+def list_machine_servers(machine: MachinePlan) -> list[ServicePlan]:
     """Return the nodes of a machine, and its manager last."""
     return [*machine["nodes"], *([machine["manager"]] if machine["manager"] else [])]
 
 
-def roles(plan: Plan) -> dict[str, str]:
+def map_node_roles(plan: Plan) -> dict[str, str]:
     """Map the name of each node in the plan's endpoints to its role."""
     nodes = ((host, node) for host, machine in plan["hosts"].items() for node in machine["nodes"])
     return {f"{host}/{node['name']}": node["role"] for host, node in nodes}
 
 
-def voters(plan: Plan) -> list[str]:
+def list_voting_nodes(plan: Plan) -> list[str]:
     """Return the names of the nodes that elect and acknowledge."""
-    return [name for name, role in roles(plan).items() if role == "voting"]
+    return [name for name, role in map_node_roles(plan).items() if role == "voting"]
 
 
-def units(machine: MachinePlan) -> list[ServicePlan]:
+def list_machine_units(machine: MachinePlan) -> list[ServicePlan]:
     """Return the services that the provider starts: the manager, or without one the nodes."""
     return [machine["manager"]] if machine["manager"] else [*machine["nodes"]]
 
@@ -207,8 +207,8 @@ __all__ = [
     "RunningServer",
     "ServicePlan",
     "Software",
-    "roles",
-    "servers",
-    "units",
-    "voters",
+    "list_machine_servers",
+    "list_machine_units",
+    "list_voting_nodes",
+    "map_node_roles",
 ]

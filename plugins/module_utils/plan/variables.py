@@ -21,9 +21,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.checks i
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret import has_credentials
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint, is_ip, is_name
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.paths import path_problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.paths import explain_bad_path
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import requested_version as versions
-from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import grouped
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import group_by_statement
 
 try:
     import yaml
@@ -67,7 +67,7 @@ def _require_pattern(pattern: str, expected: str) -> Check:
 
 
 def _check_path(value: str, windows: bool) -> str:
-    return path_problem(value, windows=windows)
+    return explain_bad_path(value, windows=windows)
 
 
 def _check_archive(value: str, windows: bool) -> str:
@@ -123,7 +123,7 @@ def _check_hooks(value: dict[str, t.Any], _windows: bool) -> str:
     wrong = [str(name) for name, given in value.items() if not isinstance(given, types.get(name, ()))]
     known = "before, patch and after (lists), canary (true), support (a string)"
     for name in wrong:
-        meant = "" if name in types else keys.nearest(name, types)
+        meant = "" if name in types else keys.find_nearest_key(name, types)
         if meant:
             return f"has the unknown key {name}: write {meant}"
     return f"has {', '.join(wrong)}, but these are known: {known}" if wrong else ""
@@ -173,7 +173,7 @@ _CHECKS: dict[str, Check] = {
         r"(?!(?i:manager|watchdog)$)[A-Za-z0-9][A-Za-z0-9._-]{0,39}", "a file name other than manager or watchdog"
     ),
     "nameservers": _check_nameservers,
-    "run_dir": lambda value, _windows: path_problem(value, windows=False),
+    "run_dir": lambda value, _windows: explain_bad_path(value, windows=False),
     "turn": _check_hooks,
 }
 _MARKUP = re.compile(r"\b[A-Z]\((?:[\w.]+#\w+:)?((?:\\.|[^)\\])*)\)")
@@ -208,7 +208,7 @@ _PYTHON_TYPES: dict[str, tuple[type, str]] = {
 }
 
 
-def nearest(name: str, names: t.Iterable[str]) -> str:
+def find_nearest_variable(name: str, names: t.Iterable[str]) -> str:
     """Return the one of ``names`` that is most like ``name``; "" if none is near."""
     # The prefix all have in common would make everything near.
     by_rest = {known.replace(PREFIX, "", 1): known for known in names}
@@ -326,7 +326,7 @@ def _read_nodes(items: t.Any, windows: bool, problems: list[Problem]) -> list[di
 def _check_names(prefix: str, given: t.Iterable[str], known: t.Collection[str]) -> t.Iterator[Problem]:
     for name in given:
         if name not in known:
-            meant = nearest(str(name), known)
+            meant = find_nearest_variable(str(name), known)
             hint = f"Write {meant}" if meant else "Rename your own variables to another prefix"
             yield Problem("unknown-variable", f"{prefix}{name} is not a variable of this collection", hint)
 
@@ -371,7 +371,7 @@ def _check_type(spec: Spec, value: t.Any) -> str:
 
 def _advise(spec: Spec, value: t.Any, *, is_path: bool = False) -> str:
     if "choices" in spec:
-        meant = nearest(str(value), spec["choices"])
+        meant = find_nearest_variable(str(value), spec["choices"])
         return f"Write {meant or 'one of ' + ', '.join(spec['choices'])}"
     if is_path and isinstance(value, str):
         return "Write the absolute path, and on Windows without quotes or in single ones: 'd:\\es-data'"
@@ -380,10 +380,10 @@ def _advise(spec: Spec, value: t.Any, *, is_path: bool = False) -> str:
     return _MARKUP.sub(lambda match: match[1].replace("\\\\", "\\"), spec["description"])
 
 
-def differences(inventory: t.Sequence[HostVariables]) -> t.Iterator[Problem]:
+def check_cluster_wide_variables(inventory: t.Sequence[HostVariables]) -> t.Iterator[Problem]:
     """Refuse cluster-wide variables that are not equal on all machines."""
     for name in (f"{PREFIX}{suffix}" for suffix in _CLUSTER_WIDE):
-        hosts_by_value = grouped((str(variables.values[name]), variables.host) for variables in inventory)
+        hosts_by_value = group_by_statement((str(variables.values[name]), variables.host) for variables in inventory)
         if len(hosts_by_value) > 1:
             shown = "; ".join(f"{value} on {', '.join(hosts)}" for value, hosts in hosts_by_value.items())
             text = f"{name} differs between the machines: {shown}"
@@ -399,7 +399,7 @@ __all__ = [
     "SECRETS",
     "VARIABLES",
     "HostVariables",
-    "differences",
-    "nearest",
+    "check_cluster_wide_variables",
+    "find_nearest_variable",
     "read_machine",
 ]

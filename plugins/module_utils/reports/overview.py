@@ -11,9 +11,9 @@ from datetime import datetime, timezone
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import problem_lines
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import format_problem_lines
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import REPLICA
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import size
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import format_byte_size
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import ADVICE
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.rules_quorum import QUORUM_UNKNOWN
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import (
@@ -22,9 +22,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types im
     ServerFacts,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep, tls
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan, roles
-from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import grouped
-from ansible_collections.eventstore.cluster.plugins.module_utils.tables import WIDTH, Cells, columns, without_domain
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan, map_node_roles
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import group_by_statement
+from ansible_collections.eventstore.cluster.plugins.module_utils.tables import (
+    WIDTH,
+    Cells,
+    align_columns,
+    strip_common_domain,
+)
 
 GOOD, BAD, DOUBTFUL, PLAIN = "good", "bad", "doubtful", "plain"
 
@@ -48,18 +53,18 @@ class Row:
 
     @property
     def tone(self) -> str:
-        states = [tone(server) for server in (self.node, self.manager) if server is not None]
+        states = [rate_server(server) for server in (self.node, self.manager) if server is not None]
         return next(worst for worst in (BAD, DOUBTFUL, GOOD) if worst in states)
 
 
-def tone(server: ServerFacts) -> str:
+def rate_server(server: ServerFacts) -> str:
     """Rate a server: bad if it does not answer; doubtful if it was not asked, or is a node that is not in sync."""
     if not server["answers"]:
         return BAD if server["asked"] or not server["is_alive"] else DOUBTFUL
     return GOOD if server.get("in_sync", True) or server.get("state") == REPLICA else DOUBTFUL
 
 
-def state(server: ServerFacts) -> str:
+def describe_server_state(server: ServerFacts) -> str:
     """Return the state that the server reports; for a server that was not asked, whether others see it alive."""
     if server["answers"]:
         return str(server.get("state", "up"))
@@ -68,7 +73,7 @@ def state(server: ServerFacts) -> str:
     return "seen alive" if server["is_alive"] else "seen dead"
 
 
-def lag(node: MemberFacts) -> int | None:
+def get_lag_bytes(node: MemberFacts) -> int | None:
     """Return the bytes that a node is behind the leader; None if unknown, as for a node that does not answer."""
     return node["lag_bytes"] if node["answers"] else None
 
@@ -78,11 +83,11 @@ def is_hidden(gossip: ClusterFacts) -> bool:
     return QUORUM_UNKNOWN in (problem["code"] for problem in gossip.get("problems", ()))
 
 
-def verdict(gossip: ClusterFacts) -> str:
+def format_quorum_verdict(gossip: ClusterFacts) -> str:
     return "has quorum" if gossip["has_quorum"] else "QUORUM UNKNOWN" if is_hidden(gossip) else "NO QUORUM"
 
 
-def counts(gossip: ClusterFacts) -> str:
+def format_node_counts(gossip: ClusterFacts) -> str:
     """Describe how many nodes are in sync, how many are needed and how many may be lost."""
     if is_hidden(gossip):
         is_unreached = any(sweep.is_unreached(view["error"], view["text"]) for view in gossip.get("views", ()))
@@ -93,9 +98,9 @@ def counts(gossip: ClusterFacts) -> str:
     return f"{in_sync} of {gossip['cluster_size']} nodes in sync, {gossip['quorum_size']} needed{spare}"
 
 
-def rows(gossip: ClusterFacts) -> list[Row]:
+def build_overview_rows(gossip: ClusterFacts) -> list[Row]:
     """Return the rows, machine by machine in the order of the facts."""
-    nodes = grouped((_name_machine(member), member) for member in gossip["members"])
+    nodes = group_by_statement((_name_machine(member), member) for member in gossip["members"])
     managers = {_name_machine(manager): manager for manager in gossip["managers"]}
     found: list[Row] = []
     for machine in dict.fromkeys([*nodes, *managers]):
@@ -109,31 +114,37 @@ def _name_machine(server: ServerFacts) -> str:
     return str(server["host"] or Endpoint.parse(server["address"], names=True).host)
 
 
-def table(gossip: ClusterFacts, plan: Plan, *, brief: bool = False) -> list[Line]:
+def format_cluster_table(gossip: ClusterFacts, plan: Plan, *, brief: bool = False) -> list[Line]:
     """Format the facts ``es_gossip`` of a planned cluster for a terminal of ``WIDTH`` columns.
 
     ``brief``: without the commands for further checks.
     """
-    first = Line(f"{plan['cluster_name']} {verdict(gossip)}, {counts(gossip)}", GOOD if gossip["has_quorum"] else BAD)
-    shown = rows(gossip)
+    first = Line(
+        f"{plan['cluster_name']} {format_quorum_verdict(gossip)}, {format_node_counts(gossip)}",
+        GOOD if gossip["has_quorum"] else BAD,
+    )
+    shown = build_overview_rows(gossip)
     address = "address" if server_traits.traits(plan["version"]).one_http_port else "external"
     head = ("machine", "role", "state", address, "lag", "free", "version", "manager")
-    known = roles(plan)
+    known = map_node_roles(plan)
     cells = [_format_cells(row, {} if set(known.values()) == {"voting"} else known) for row in shown]
     wanted = [name not in ("role", "free", "manager") or any(column) for name, *column in zip(head, *cells)]
-    texts = columns([tuple(itertools.compress(line, wanted)) for line in (head, *cells)], WIDTH)
+    texts = align_columns([tuple(itertools.compress(line, wanted)) for line in (head, *cells)], WIDTH)
     tones = [PLAIN, *(PLAIN if row.tone == GOOD else row.tone for row in shown)]
     return [
         first,
         *map(Line, texts, tones),
         *_format_problems(gossip),
-        *map(Line, next_lines(gossip, plan, brief=brief)),
+        *map(Line, suggest_further_checks(gossip, plan, brief=brief)),
     ]
 
 
-def sentence(gossip: ClusterFacts, done: str) -> list[Line]:
+def format_cluster_sentence(gossip: ClusterFacts, done: str) -> list[Line]:
     """Format the state without the table, for a play that changed nothing in a healthy cluster; ``done`` opens it."""
-    return [*_format_problems(gossip), Line(f"{done}; it {verdict(gossip)}, {counts(gossip)}", GOOD)]
+    return [
+        *_format_problems(gossip),
+        Line(f"{done}; it {format_quorum_verdict(gossip)}, {format_node_counts(gossip)}", GOOD),
+    ]
 
 
 def is_new(gossip: ClusterFacts, running: t.Mapping[str, bool]) -> bool:
@@ -150,20 +161,29 @@ def is_new(gossip: ClusterFacts, running: t.Mapping[str, bool]) -> bool:
 def _format_problems(gossip: ClusterFacts) -> list[Line]:
     """Return one line for each problem, with all places that have it; advice is only doubtful."""
     codes = {f"- {problem['code']}": DOUBTFUL if problem["code"] in ADVICE else BAD for problem in gossip["problems"]}
-    return [Line(line, codes[line.partition(":")[0]]) for line in problem_lines(gossip["problems"])]
+    return [Line(line, codes[line.partition(":")[0]]) for line in format_problem_lines(gossip["problems"])]
 
 
 def _format_cells(row: Row, roles: t.Mapping[str, str]) -> Cells:
     node, manager = row.node, row.manager
-    manager_cell = f"{state(manager)} {_shorten_address(manager['address'], node)}" if manager else ""
+    manager_cell = f"{describe_server_state(manager)} {_shorten_address(manager['address'], node)}" if manager else ""
     if node is None:
         return (row.machine, "", "", "", "", "", "", manager_cell)
-    behind = lag(node)
-    shown = "" if behind is None else size(behind)
+    behind = get_lag_bytes(node)
+    shown = "" if behind is None else format_byte_size(behind)
     role = roles.get(node["name"], "")
     free = node["free_bytes"]
-    room = "" if free is None else size(free)
-    return (row.machine, role, state(node), node["address"], shown, room, node["es_version"], manager_cell)
+    room = "" if free is None else format_byte_size(free)
+    return (
+        row.machine,
+        role,
+        describe_server_state(node),
+        node["address"],
+        shown,
+        room,
+        node["es_version"],
+        manager_cell,
+    )
 
 
 def _shorten_address(address: str, node: MemberFacts | None) -> str:
@@ -173,7 +193,7 @@ def _shorten_address(address: str, node: MemberFacts | None) -> str:
     return f":{own.port}" if same else address
 
 
-def certificate_table(results: t.Mapping[str, t.Mapping[str, t.Any]], now: float) -> list[str]:
+def format_certificate_table(results: t.Mapping[str, t.Mapping[str, t.Any]], now: float) -> list[str]:
     """Format each machine's certificate and the nodes that accept it. ``results``: of es_certificates, state tried."""
     cells = [("machine", "days left", "certificate", "accepted by")]
     refusals = []
@@ -188,19 +208,19 @@ def certificate_table(results: t.Mapping[str, t.Mapping[str, t.Any]], now: float
         cells.append((machine, days, ", ".join(shown["names"]), accepting or ("none" if answers else "-")))
         refusals += [f"- {name} and {machine}: {name} {why}" for name, why in answers.items() if why]
         refusals += [f"- {machine}: {result['fault']}"] if result.get("fault") else []
-    firsts = without_domain([line[0] for line in cells])
-    return [*columns([(first, *line[1:]) for first, line in zip(firsts, cells)]), *refusals]
+    firsts = strip_common_domain([line[0] for line in cells])
+    return [*align_columns([(first, *line[1:]) for first, line in zip(firsts, cells)]), *refusals]
 
 
-def next_lines(gossip: ClusterFacts, plan: Plan, *, brief: bool = False) -> list[str]:
+def suggest_further_checks(gossip: ClusterFacts, plan: Plan, *, brief: bool = False) -> list[str]:
     """Return lines for further checks: a command that queries a server, the logs, and what was not asked."""
     unseen = [("disks, projections", "not asked without eventstore_admin_password")] if gossip.get("needs_user") else []
     if brief:
-        return columns(unseen) if unseen else []
+        return align_columns(unseen) if unseen else []
     known = gossip["managers"] if plan["mode"] == "managers" else []
     answering = next((server for server in [*known, *gossip["members"]] if server["answers"]), None)
     asked = _format_curl(plan, answering["address"]) if answering else "no server answers; see the logs"
-    return columns([("state of the cluster", asked), *_list_log_directories(plan), *unseen])
+    return align_columns([("state of the cluster", asked), *_list_log_directories(plan), *unseen])
 
 
 def _format_curl(plan: Plan, address: str) -> str:
@@ -221,7 +241,7 @@ def _list_log_directories(plan: Plan) -> list[Cells]:
         paths = [machine["manager"]["options"]["Log"]] if machine["manager"] else []
         paths += [node["log"] or "the server's default directory" for node in machine["nodes"]]
         directories.append((" ".join(dict.fromkeys(_mask_host(path, host) for path in paths)), host))
-    places = grouped(directories)
+    places = group_by_statement(directories)
     return [(f"logs on {', '.join(hosts)}" if len(places) > 1 else "logs", paths) for paths, hosts in places.items()]
 
 
@@ -237,17 +257,17 @@ __all__ = [
     "PLAIN",
     "Line",
     "Row",
-    "certificate_table",
-    "counts",
+    "build_overview_rows",
+    "describe_server_state",
+    "format_byte_size",
+    "format_certificate_table",
+    "format_cluster_sentence",
+    "format_cluster_table",
+    "format_node_counts",
+    "format_quorum_verdict",
+    "get_lag_bytes",
     "is_hidden",
     "is_new",
-    "lag",
-    "next_lines",
-    "rows",
-    "sentence",
-    "size",
-    "state",
-    "table",
-    "tone",
-    "verdict",
+    "rate_server",
+    "suggest_further_checks",
 ]

@@ -19,10 +19,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import EPOCH, TRUNCATE, WRITER, find_log_end
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan, roles, voters
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
+    Plan,
+    list_voting_nodes,
+    map_node_roles,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import quorum
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports.overview import is_hidden
-from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.joining import refuse_empty
+from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.joining import check_empty_nodes
 
 # Machine -> node -> file -> its content in base64.
 Checkpoints = t.Mapping[str, t.Mapping[str, t.Mapping[str, str]]]
@@ -64,19 +68,19 @@ class Survey:
         return [position for position in self.ranked if not position.has_data]
 
 
-def new_nodes(gossip: t.Mapping[str, t.Any], plan: Plan, looks: Looks) -> Problem | None:
+def check_new_nodes(gossip: t.Mapping[str, t.Any], plan: Plan, looks: Looks) -> Problem | None:
     """Return why the new nodes of a plan must not be started; None if they may be."""
-    nodes = identity.seen(looks)
-    has_data = {name: nodes[name].get("has_data") if name in nodes else None for name in roles(plan)}
-    voting = voters(plan)
+    nodes = identity.index_seen_nodes(looks)
+    has_data = {name: nodes[name].get("has_data") if name in nodes else None for name in map_node_roles(plan)}
+    voting = list_voting_nodes(plan)
     empty = [name for name in voting if has_data[name] is False and not nodes[name]["running"]]
     with_data = [name for name in voting if has_data[name]]
     if not empty or gossip["has_quorum"] or len(with_data) >= plan["quorum_size"]:  # these elect first
         return None
-    return refuse_empty(empty, has_data, plan["cluster_name"])
+    return check_empty_nodes(empty, has_data, plan["cluster_name"])
 
 
-def recover(gossip: ClusterFacts, plan: Plan, checkpoints: Checkpoints) -> dict[str, t.Any]:
+def plan_recovery(gossip: ClusterFacts, plan: Plan, checkpoints: Checkpoints) -> dict[str, t.Any]:
     """Plan a recovery from the ``checkpoints`` of all machines that could be reached.
 
     The result has ``lines`` that explain it, the machines to start before there is quorum (``order``) and after it
@@ -114,7 +118,7 @@ def recover(gossip: ClusterFacts, plan: Plan, checkpoints: Checkpoints) -> dict[
 
 
 def _survey_nodes(plan: Plan, checkpoints: Checkpoints) -> Survey:
-    voting = voters(plan)
+    voting = list_voting_nodes(plan)
     positions: list[Position] = []
     for host, nodes in checkpoints.items():
         positions += [_read_position(host, node, files) for node, files in nodes.items()]
@@ -175,7 +179,7 @@ def _advise(plan: Plan, full: t.Sequence[Position], missing: t.Sequence[str], si
         return back if missing else f"Restore a backup on all machines. To start a new cluster, run {site}"
     # As many nodes as a majority has: each election needs all of them, so it is won by the one that has most.
     hosts = _list_hosts(full)
-    for host in [name.partition("/")[0] for name in voters(plan)]:
+    for host in [name.partition("/")[0] for name in list_voting_nodes(plan)]:
         if host not in hosts and _count_voters(plan, hosts) < quorum(size):
             hosts.append(host)
     if _count_voters(plan, hosts) != quorum(size):
@@ -188,7 +192,7 @@ def _advise(plan: Plan, full: t.Sequence[Position], missing: t.Sequence[str], si
 
 
 def _count_voters(plan: Plan, hosts: t.Collection[str]) -> int:
-    return sum(name.partition("/")[0] in hosts for name in voters(plan))
+    return sum(name.partition("/")[0] in hosts for name in list_voting_nodes(plan))
 
 
-__all__ = ["new_nodes", "recover"]
+__all__ = ["check_new_nodes", "plan_recovery"]

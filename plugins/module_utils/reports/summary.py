@@ -7,11 +7,14 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
-from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import reboots, version_problems
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, problem_lines
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan, voters
-from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import grouped
-from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns import REGISTERED, turns
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import (
+    check_running_versions,
+    warn_of_close_reboots,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, format_problem_lines
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan, list_voting_nodes
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import group_by_statement
+from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns import REGISTERED, format_restart_table
 
 Facts = t.Mapping[str, t.Any]
 
@@ -25,7 +28,7 @@ class Summary(t.TypedDict):
     failure: str
 
 
-def summary(
+def summarise_play(
     gossip: Facts,
     plan: Plan,
     hosts: t.Sequence[str],
@@ -44,12 +47,14 @@ def summary(
     """
     looks = {host: hostvars[host].get("preflight_look", {}) for host in hosts}
     results = {host: hostvars[host].get(REGISTERED) or {} for host in hosts}
-    advice = reboots({host: result.get("unattended_reboot", "") for host, result in results.items()})
-    lines = note_lines({host: [*look.get("notes", []), *advice.get(host, [])] for host, look in looks.items()})
+    advice = warn_of_close_reboots({host: result.get("unattended_reboot", "") for host, result in results.items()})
+    lines = format_machine_notes(
+        {host: [*look.get("notes", []), *advice.get(host, [])] for host, look in looks.items()}
+    )
     lines += _list_pending_restarts(results)
-    lines += turns({host: {REGISTERED: result} for host, result in results.items()}, gossip["watched"])
+    lines += format_restart_table({host: {REGISTERED: result} for host, result in results.items()}, gossip["watched"])
     if done:
-        outcome_lines = outcome(plan, done, hosts, left, check=check)
+        outcome_lines = format_play_outcome(plan, done, hosts, left, check=check)
         if not_met and not gossip["has_quorum"]:
             # Files were written and services started, and yet nothing works: report only what is missing.
             outcome_lines = [line for line in outcome_lines if line.startswith("NOT ")]
@@ -61,7 +66,7 @@ def summary(
         why = not_met.splitlines()[0]
         failure = f"{plan['cluster_name']}: {why}. The problems and their remedies are listed above."
     elif version and not check:
-        failure = "\n".join(problem_lines(version_problems(gossip, plan, started=True)))
+        failure = "\n".join(format_problem_lines(check_running_versions(gossip, plan, started=True)))
     return {"lines": lines, "failure": failure}
 
 
@@ -82,13 +87,15 @@ def _name_absent_nodes(gossip: Facts, hosts: t.Container[str]) -> list[str]:
     return [f"NOT joined: {', '.join(absent)}. The problems and their remedies are listed above."] if absent else []
 
 
-def note_lines(notes: t.Mapping[str, t.Sequence[str]]) -> list[str]:
+def format_machine_notes(notes: t.Mapping[str, t.Sequence[str]]) -> list[str]:
     """Format advice about machines, each line once with the machines that it is about."""
-    hosts = grouped((line, host) for host, lines in notes.items() for line in lines)
+    hosts = group_by_statement((line, host) for host, lines in notes.items() for line in lines)
     return [f"- {', '.join(names)}: {line.rstrip('.')}." for line, names in hosts.items()]
 
 
-def outcome(plan: Plan, done: str, hosts: t.Sequence[str], left: t.Sequence[str], *, check: bool) -> list[str]:
+def format_play_outcome(
+    plan: Plan, done: str, hosts: t.Sequence[str], left: t.Sequence[str], *, check: bool
+) -> list[str]:
     """Say on which machines a playbook has done its work (``done``: deployed). ``left``: the hosts without failure."""
     name, machines = plan["cluster_name"], [host for host in plan["hosts"] if not plan["hosts"][host]["leaving"]]
     missing = [host for host in machines if host in hosts and host not in left]
@@ -106,7 +113,7 @@ def outcome(plan: Plan, done: str, hosts: t.Sequence[str], left: t.Sequence[str]
     return lines
 
 
-def two_databases(nodes: t.Mapping[str, t.Mapping[str, t.Any]], plan: Plan) -> Problem | None:
+def report_two_databases(nodes: t.Mapping[str, t.Mapping[str, t.Any]], plan: Plan) -> Problem | None:
     """Report two databases with one cluster's name, and how to keep either. ``nodes``: as es_preflight saw them."""
     groups = _group_by_database(nodes)
     if len(groups) < 2:
@@ -114,7 +121,7 @@ def two_databases(nodes: t.Mapping[str, t.Mapping[str, t.Any]], plan: Plan) -> P
     shown = []
     for description, names in groups.items():
         logs = ", ".join(f"{name} (log up to {nodes[name]['log_end']})" for name in names)
-        history = identity.history_in(description)
+        history = identity.extract_history(description)
         is_restored = history not in (identity.ORIGINAL, identity.ANY_HISTORY)
         shown.append(f"{logs}, with the history of the restore {history}" if is_restored else logs)
     return Problem(
@@ -131,13 +138,13 @@ def _group_by_database(nodes: t.Mapping[str, t.Mapping[str, t.Any]]) -> dict[str
     described = {name: found for name, node in nodes.items() if isinstance(found := identity.describe(node), str)}
 
     def count_unknown(name: str) -> int:
-        return described[name].startswith("/") + (identity.history_in(described[name]) == identity.ANY_HISTORY)
+        return described[name].startswith("/") + (identity.extract_history(described[name]) == identity.ANY_HISTORY)
 
     group_of: dict[str, str] = {}
     for name in sorted(described, key=count_unknown):
         fitting = (group for group in group_of.values() if not identity.are_different(group, described[name]))
         group_of[name] = next(fitting, described[name])
-    return grouped((group_of[name], name) for name in described)
+    return group_by_statement((group_of[name], name) for name in described)
 
 
 def _advise_to_keep(names: t.Sequence[str], groups: dict[str, list[str]], plan: Plan) -> str:
@@ -145,7 +152,7 @@ def _advise_to_keep(names: t.Sequence[str], groups: dict[str, list[str]], plan: 
         dict.fromkeys(name.partition("/")[0] for group in groups.values() if group is not names for name in group)
     )
     keep, cluster = f"To keep that of {', '.join(names)}", plan["cluster_name"]
-    if len({*names} & {*voters(plan)}) >= plan["quorum_size"]:
+    if len({*names} & {*list_voting_nodes(plan)}) >= plan["quorum_size"]:
         return f"{keep}: playbook eventstore.cluster.start with -e start_empty={others}, which moves the others aside"
     return (
         f"{keep}: playbook eventstore.cluster.remove with --limit {others} -e stop_cluster={cluster} "
@@ -153,4 +160,4 @@ def _advise_to_keep(names: t.Sequence[str], groups: dict[str, list[str]], plan: 
     )
 
 
-__all__ = ["Summary", "note_lines", "outcome", "summary", "two_databases"]
+__all__ = ["Summary", "format_machine_notes", "format_play_outcome", "report_two_databases", "summarise_play"]

@@ -29,7 +29,7 @@ class Admission:
 
     def name_nodes(self, places: t.Sequence[data.Place]) -> conditions.Stop:
         """Name these nodes of the service by the addresses that the others know."""
-        known = (addresses.known_as(place.effective.by_name) for place in places if place.effective)
+        known = (addresses.list_known_addresses(place.effective.by_name) for place in places if place.effective)
         return conditions.Stop(self._running.definition.name, tuple(map(frozenset, known)))
 
     # -- holds -------------------------------------------------------------------------------------------------------
@@ -113,7 +113,7 @@ class Admission:
     def _inherit(self, place: data.Place) -> str:
         """Find the history of the data that an empty node will copy from the others."""
         others = list(self._describe_nodes(place).others.values())
-        found = {identity.history_in(other) for other in others if isinstance(other, str)} - {identity.ANY_HISTORY}
+        found = {identity.extract_history(other) for other in others if isinstance(other, str)} - {identity.ANY_HISTORY}
         if len(found) == 1:
             return found.pop()
         is_new_cluster = self._cluster and self._cluster.data and all(other is False for other in others)
@@ -123,10 +123,10 @@ class Admission:
         """Give a node that is in sync the history of the others: it has copied their log, or truncated its own."""
         own, others = self._describe_nodes(place)
         mark = history.read_mark(directory)
-        seen = [identity.history_in(found) for found in own.values() if isinstance(found, str)]
+        seen = [identity.extract_history(found) for found in own.values() if isinstance(found, str)]
         if not self._cluster or not mark or seen != [mark.history]:
             return  # also where the machines were looked at before the mark has changed
-        theirs = [identity.history_in(found) if isinstance(found, str) else None for found in others.values()]
+        theirs = [identity.extract_history(found) if isinstance(found, str) else None for found in others.values()]
         known = set(theirs) - {None, identity.ANY_HISTORY}
         is_outvoted = len(theirs) > 1 and len(set(theirs)) == 1
         if len(known) != 1 or mark.history in known or not (is_outvoted or mark.history == identity.ANY_HISTORY):
@@ -138,7 +138,7 @@ class Admission:
     def _describe_nodes(self, place: data.Place) -> joining.KnownData:
         if not self._cluster:
             return joining.KnownData(own={}, others={})
-        return joining.known_data(self._cluster, self.name_nodes([place]))
+        return joining.split_known_data(self._cluster, self.name_nodes([place]))
 
     def _check_version(self, place: data.Place) -> Problem | None:
         mark, version = history.read_mark(place.db), self._running.options.version
@@ -156,7 +156,7 @@ class Admission:
         if not cluster or not found.log_end:
             return None
         description = f"{found.identity}/{history.read_history(place.config, place.db)}"
-        problem = joining.other_database(cluster, self.name_nodes([place]), description)
+        problem = joining.check_other_database(cluster, self.name_nodes([place]), description)
         others = self._describe_nodes(place).others
         is_alone = cluster.data and others and all(other is None for other in others.values())
         if problem or cluster.new or not is_alone or not history.is_exchanged(place.config, place.db):

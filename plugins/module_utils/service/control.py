@@ -14,7 +14,7 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret import concealed
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret import mask_command
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import (
@@ -77,7 +77,7 @@ class Control:
         self._admission = Admission(running, cluster, check_mode=check_mode)
         self._later: list[data.Place] = []
         self._starts: dict[tuple[str, ...], set[tuple[int, int | None]]] = {}
-        known = readiness.identity(running.effective) if cluster and running.effective else None
+        known = readiness.get_tls_identity(running.effective) if cluster and running.effective else None
         if cluster and known:
             cluster.introduce(known)
 
@@ -90,7 +90,7 @@ class Control:
             result = Outcome()
             active, main = self._provider.is_active(), self._provider.pid()
             pids = self.running.pids()
-            steps = states.steps(state, is_up=main is not None, runs=active or bool(pids))
+            steps = states.choose_steps(state, is_up=main is not None, runs=active or bool(pids))
             self._refuse_contradictions(main, pids)
             comes_back = state == "stopped" and bool(self._cluster and self._cluster.hold)
             if comes_back or state in ("started", "restarted"):
@@ -187,7 +187,7 @@ class Control:
             seen = self._starts.setdefault(tuple(command), set())
             seen.update((pid, procfs.start_time(pid)) for pid in procfs.find(command))
             if len(seen) >= STARTS:
-                return f"{' '.join(concealed(command))} was started {len(seen)} times and exited again"
+                return f"{' '.join(mask_command(command))} was started {len(seen)} times and exited again"
         return ""
 
     def _revive(self) -> str:
@@ -230,7 +230,7 @@ class Control:
         """Raise ServiceError if the service could not start. Without ``result`` it starts after work on its data."""
         definition = self._definition
         if self.running.effective:
-            readiness.contact(self.running.effective)  # which refuses a port of 0
+            readiness.make_contact(self.running.effective)  # which refuses a port of 0
         problems = self._provider.obstacles(check_mode=self._check_mode)
         problems += self._check_program()
         # What is not stopped before is in the way, but for nodes that outlived a manager: the next one adopts them.
@@ -239,9 +239,9 @@ class Control:
         problems += self._check_ports(nodes, own)
         problems += self._check_other_processes(own)
         for node in nodes:
-            problems += readiness.data_used_by_others(node.db, config=node.config, own=own)
+            problems += readiness.find_other_writers(node.db, config=node.config, own=own)
             if node.effective and not (result and self._check_mode):  # an earlier task may bring the files
-                problems += filter(None, [readiness.certificate_fault(node.effective)])
+                problems += filter(None, [readiness.check_certificate(node.effective)])
         problems += self._check_surplus(stops=stops)
         if result:
             problems += self._check_lost_data(result)
@@ -272,10 +272,10 @@ class Control:
         name, running = self._definition.name, self.running
         problems = []
         if self._definition.kind == "manager" and running.effective:
-            problems += readiness.obstacles(running.effective, name=name, config=running.config, own=own)
+            problems += readiness.find_port_obstacles(running.effective, name=name, config=running.config, own=own)
         for node in nodes:
             if node.effective:
-                problems += readiness.obstacles(node.effective, name=name, config=node.config, own=own)
+                problems += readiness.find_port_obstacles(node.effective, name=name, config=node.config, own=own)
         return problems
 
     def _check_other_processes(self, own: t.Container[int]) -> list[str]:
@@ -293,7 +293,7 @@ class Control:
             return []
         from ansible_collections.eventstore.cluster.plugins.module_utils.config import keyed
 
-        problems = keyed.other_options(self.running.options, os.path.dirname(self._definition.program))
+        problems = keyed.check_json_options(self.running.options, os.path.dirname(self._definition.program))
         return [f"{problem.where}: {problem.text}. {problem.hint}" for problem in problems]
 
     def _refuse_new(self) -> None:
@@ -327,9 +327,9 @@ class Control:
             return []
         if "ReadOnlyReplica" in effective and effective.value("ReadOnlyReplica"):
             return []
-        own, size = addresses.known_as(effective.by_name), effective.value("ClusterSize")
+        own, size = addresses.list_known_addresses(effective.by_name), effective.value("ClusterSize")
         before = (self.running.nodes().cluster_size or size) if stops else 0
-        return [] if before == size else list(filter(None, [joining.surplus(self._cluster, own, size, before)]))
+        return [] if before == size else list(filter(None, [joining.explain_surplus(self._cluster, own, size, before)]))
 
     def install(self, result: Outcome, *, present: bool | None, enabled: bool | None) -> None:
         self._provider.install(result, present=present, enabled=enabled, check_mode=self._check_mode)
@@ -337,7 +337,7 @@ class Control:
     def _find_stopped(self) -> list[data.Place]:
         """Find the nodes of the service that have no database open."""
         pids = self.running.pids()
-        return [place for place in self.running.places() if not data.used_for(place.config, pids)]
+        return [place for place in self.running.places() if not data.find_open_databases(place.config, pids)]
 
     def _find_strays(self) -> t.Iterator[tuple[data.Place, Problem]]:
         """Yield the nodes that would join with other data; with start_empty also those that run."""
@@ -431,7 +431,11 @@ class Control:
             return
 
         def observe() -> dict[str, str]:
-            return {} if self.running.nodes_listen() else {"": "", **exit_reasons.of_manager(self._provider.output())}
+            return (
+                {}
+                if self.running.nodes_listen()
+                else {"": "", **exit_reasons.read_manager_output(self._provider.output())}
+            )
 
         waited = wait_until(observe, lambda seen: not seen or len(seen) > len(commands), timeout_s=NODES_TIMEOUT_S)
         problems = [f"node {name} {what}" for name, what in waited.last.items() if name]
@@ -461,7 +465,7 @@ class Control:
         output = self._provider.output()
         end = exit_reasons.read(output)
         problem = f"{problem}: {end.reason}" if end.reason else problem
-        last = "\n".join(exit_reasons.last_words(output, OUTPUT_LINES))
+        last = "\n".join(exit_reasons.select_last_lines(output, OUTPUT_LINES))
         hint = f"Its last output:\n{last}" if last else "It printed nothing"
         if CORRUPT.search(output):
             return self._explain_damage(problem, f". {hint}")
@@ -581,7 +585,10 @@ class Control:
         return [
             (place, loss)
             for place in self.running.places()
-            for loss in (*data.losses(place, data.used_for(place.config, pids)), *packaged.forgotten(place))
+            for loss in (
+                *data.losses(place, data.find_open_databases(place.config, pids)),
+                *packaged.find_forgotten_data(place),
+            )
         ]
 
     def _check_lost_data(self, result: Outcome) -> list[str]:
@@ -621,7 +628,7 @@ class Control:
             pids = self.running.pids()
             waits = False
             for place in self.running.places():
-                used = data.used_for(place.config, pids)
+                used = data.find_open_databases(place.config, pids)
                 for directory in used:
                     self._admission.record(place, directory)
                 waits |= not used and not place.in_memory

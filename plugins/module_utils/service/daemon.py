@@ -115,7 +115,7 @@ class ProcessProvider(Provider):
     def obstacles(self, *, check_mode: bool) -> list[str]:
         user, group = self._definition.user, self._definition.group
         if os.geteuid() != 0:
-            own = (accounts.user_name(os.geteuid()), accounts.group_name(os.getegid()))
+            own = (accounts.get_user_name(os.geteuid()), accounts.get_group_name(os.getegid()))
             return [
                 f"only root can start it as {what} {asked}, but this is {mine}"
                 for what, asked, mine in zip(("user", "group"), (user, group), own)
@@ -248,7 +248,7 @@ def _set_up() -> None:
 
 def _choose_user_and_environment(definition: Definition) -> dict[str, t.Any]:
     """Return the user and the environment of a daemon, which inherits only PATH from the session."""
-    account = pwd.getpwnam(definition.user) if definition.user else accounts.own()
+    account = pwd.getpwnam(definition.user) if definition.user else accounts.get_own_account()
     environment = {
         "PATH": os.environ.get("PATH", os.defpath),
         "LANG": "C.UTF-8",

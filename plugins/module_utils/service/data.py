@@ -54,7 +54,7 @@ class Place:
         return os.path.basename(self.config).partition(".")[0]
 
 
-def place_of(effective: layers.Effective, config: str) -> Place:
+def make_place(effective: layers.Effective, config: str) -> Place:
     """Return the directories in which a node with these options looks for its data."""
     db = effective["Db"]
     is_replica = "ReadOnlyReplica" in effective and effective.value("ReadOnlyReplica")
@@ -69,14 +69,14 @@ def place_of(effective: layers.Effective, config: str) -> Place:
     )
 
 
-def directories(effective: layers.Effective, home: Path = Path()) -> tuple[Path, ...]:
+def list_directories(effective: layers.Effective, home: Path = Path()) -> tuple[Path, ...]:
     """Return the directories to which a node writes: data and index. ``home``: its working directory."""
-    node = place_of(effective, "")
+    node = make_place(effective, "")
     wanted = () if node.in_memory else (home / node.db, home / (effective.value("Index") or node.db))
     return tuple(dict.fromkeys(wanted))
 
 
-def place(
+def read_place(
     arguments: t.Sequence[str],
     environment: t.Mapping[str, str],
     current: t.Callable[[Path], Path] = lambda path: path,
@@ -86,11 +86,11 @@ def place(
     ``current(path)``: where the configuration that it will have at ``path`` is now.
     """
     try:
-        config = layers.config_file(option_set("database", VERSIONS[-1]), arguments)
+        config = layers.find_config_file(option_set("database", VERSIONS[-1]), arguments)
     except EventStoreError:
         return None
-    effective = process_tree.settings(arguments, str(current(Path(config))) if config else None, environment)
-    return place_of(effective, config or "") if effective else None
+    effective = process_tree.read_effective(arguments, str(current(Path(config))) if config else None, environment)
+    return make_place(effective, config or "") if effective else None
 
 
 # -- what is known of where the data were ------------------------------------------------------------------------------
@@ -98,8 +98,8 @@ def place(
 
 def used_by(pid: int) -> str | None:
     """Find the directory whose database a process or its descendants have open; None if none can be seen."""
-    for process in (pid, *procfs.descendants([pid])):
-        for _number, target in procfs.descriptors(process):
+    for process in (pid, *procfs.list_descendants([pid])):
+        for _number, target in procfs.list_descriptors(process):
             directory, name = os.path.split(target)
             if name == WRITER or CHUNK.fullmatch(name):
                 return directory
@@ -109,10 +109,10 @@ def used_by(pid: int) -> str | None:
 def is_scavenged(node: Place, pids: t.Iterable[int]) -> bool:
     """Tell whether a scavenge runs: there is a temporary chunk, which a start removes, or its list is open."""
     listing = os.path.join(node.index, "scavenging")
-    return any(Path(node.db).glob("*.scavenge.tmp")) or bool(procfs.writers(listing, pids))
+    return any(Path(node.db).glob("*.scavenge.tmp")) or bool(procfs.find_writers(listing, pids))
 
 
-def used_for(config: str, pids: t.Iterable[int]) -> list[str]:
+def find_open_databases(config: str, pids: t.Iterable[int]) -> list[str]:
     """Find the databases that are open in those of ``pids`` that were started with this configuration."""
     mine = (pid for pid in pids if any(config in word.split("=", 1) for word in procfs.command_line(pid)))
     return list(dict.fromkeys(filter(None, map(used_by, mine))))
@@ -127,7 +127,7 @@ def noted(config: str) -> str | None:
     return (read_if_exists(note_path(config)) or "").strip() or None
 
 
-def noted_beside(config: str) -> set[str]:
+def read_noted_beside(config: str) -> set[str]:
     """Return the noted data directories of all nodes whose configuration is in the same directory."""
     notes = Path(config).parent.glob(f"*{NOTE_SUFFIX}")
     return set(filter(None, (noted(str(path).removesuffix(NOTE_SUFFIX)) for path in notes)))
@@ -192,7 +192,7 @@ def require_own(config: str, db: str, index: str, *, refused: str) -> None:
 
     ``refused``: what the hint begins with, such as "Nothing was removed".
     """
-    in_use = place(["--config", config], {}) if os.path.exists(config) else None
+    in_use = read_place(["--config", config], {}) if os.path.exists(config) else None
     was = noted(config) or (in_use.db if in_use else None)
     if was is None:
         problem = "has files of a database, and no node of this cluster is known to have used it"
@@ -256,20 +256,20 @@ def _report_missing(node: Place, was: str) -> Problem:
 __all__ = [
     "Data",
     "Place",
-    "directories",
     "find",
+    "find_open_databases",
     "follow",
     "given_up",
     "has_data",
     "is_scavenged",
+    "list_directories",
     "losses",
+    "make_place",
     "note",
     "note_path",
     "noted",
-    "noted_beside",
-    "place",
-    "place_of",
+    "read_noted_beside",
+    "read_place",
     "require_own",
     "used_by",
-    "used_for",
 ]

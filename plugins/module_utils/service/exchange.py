@@ -25,7 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.definit
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import Running
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.upgrade import Change
 from ansible_collections.eventstore.cluster.plugins.module_utils.software import vendor
-from ansible_collections.eventstore.cluster.plugins.module_utils.versions import is_release, release
+from ansible_collections.eventstore.cluster.plugins.module_utils.versions import is_release, parse_release
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
@@ -69,7 +69,7 @@ class OthersProvider(systemd.SystemdProvider):
         else:
             self._systemctl("disable", self._id)
             self._bar.parent.mkdir(exist_ok=True)
-            held = " ".join(vendor.database_packages(programs.run))  # es_patch does it, when the node is back
+            held = " ".join(vendor.list_database_packages(programs.run))  # es_patch does it, when the node is back
             write(self._bar, f"{_BAR}{_HELD}{held}\n" if held else _BAR, 0o644)
             self._systemctl("daemon-reload")
         self._state = self._show()
@@ -249,7 +249,7 @@ def _is_same_path(one: str, other: str) -> bool:
 
 def _refuse_dependants(old: str, new: str) -> None:
     """Raise ServiceError if systemd would stop other units with the old service: they could not start again."""
-    names = foreign_unit.dependants(f"{old}.service")
+    names = foreign_unit.find_dependants(f"{old}.service")
     if names:
         raise ServiceError(
             f"systemd would stop {', '.join(names)} together with it, for good",
@@ -268,7 +268,7 @@ def _describe_last_run(running: Running) -> Run:
         noted = configured.directory if configured.directory and data.find(configured.directory) else None
         command: t.Sequence[str] = running.definition.argv
     else:
-        noted, command = data.noted(running.config), systemd.installed_command(running.definition.name)
+        noted, command = data.noted(running.config), systemd.read_installed_command(running.definition.name)
     directory = used or noted or ""
     # Where the configuration has been changed since, it does not tell where the index is.
     index = configured.index if _is_same_path(directory, configured.directory) else ""
@@ -287,7 +287,7 @@ def _describe_next_run(running: Running) -> Run:
 
 def _describe_configured(running: Running) -> Run:
     """Return the directories that the files of the service name."""
-    place = data.place_of(running.effective, running.config) if running.effective else None
+    place = data.make_place(running.effective, running.config) if running.effective else None
     if place is None or place.in_memory:
         return Run(running.definition.name, "", "", "")
     home = running.working_directory if isinstance(running, Others) else running.definition.directory
@@ -296,7 +296,7 @@ def _describe_configured(running: Running) -> Run:
 
 def _read_directory_version(program: str) -> str:
     name = os.path.basename(os.path.dirname(program))
-    return name if release(name) else ""
+    return name if parse_release(name) else ""
 
 
 def _ask_version(program: str) -> str:
@@ -307,7 +307,7 @@ def _ask_version(program: str) -> str:
     return found[1] if found else ""
 
 
-def bring(own: Running, replaces: str, state: str, **given: t.Any) -> tuple[Running, Outcome]:
+def exchange_services(own: Running, replaces: str, state: str, **given: t.Any) -> tuple[Running, Outcome]:
     """Let the service run the node of ``replaces`` (``started``), or give it back (``stopped``).
 
     ``given``: as Control takes it. Gives the service that runs the node now, too.
@@ -325,4 +325,4 @@ def bring(own: Running, replaces: str, state: str, **given: t.Any) -> tuple[Runn
     return new, exchange.bring_to("restarted")
 
 
-__all__ = ["Exchange", "bring"]
+__all__ = ["Exchange", "exchange_services"]

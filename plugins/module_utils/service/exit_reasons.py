@@ -71,7 +71,7 @@ def read(output: str) -> End:
     return End("; ".join(reasons or filter(None, map(_SIGNALLED.get, status))))
 
 
-def last_words(output: str, count: int) -> list[str]:
+def select_last_lines(output: str, count: int) -> list[str]:
     """Return the last lines that may say what is wrong: errors and warnings, with the message of an exception.
 
     If the node names no levels, or had no complaint, return its last lines. At each start a node prints hundreds of
@@ -89,7 +89,7 @@ def last_words(output: str, count: int) -> list[str]:
     return (complaints or others)[-count:]
 
 
-def of_manager(output: str) -> dict[str, str]:
+def read_manager_output(output: str) -> dict[str, str]:
     """Map each node that is not started, or keeps exiting, to the last message of its manager about it."""
     last_messages: dict[str, str] = {}
     quick: dict[str, int] = {}
@@ -117,4 +117,4 @@ def _find_errors(lines: t.Sequence[str]) -> t.Iterator[str]:
                 yield following.strip()
 
 
-__all__ = ["End", "last_words", "of_manager", "read"]
+__all__ = ["End", "read", "read_manager_output", "select_last_lines"]

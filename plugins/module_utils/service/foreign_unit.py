@@ -44,7 +44,7 @@ _OF_SYSTEMD = re.compile(
 )
 
 
-def drop_ins(unit: str) -> list[Path]:
+def list_drop_ins(unit: str) -> list[Path]:
     """List the drop-ins of a unit, except those for all services. systemd names none for a masked unit."""
     named = [Path(word) for word in systemd.show(unit, "DropInPaths")["DropInPaths"].split()]
     paths = {*named, *(systemd.UNITS / f"{unit}.d").glob("*.conf")}
@@ -64,9 +64,9 @@ def read_lines(paths: t.Iterable[Path]) -> dict[str, list[str]]:
     return found
 
 
-def settings(unit: str, fragment: str, pid: int | None) -> list[str]:
+def read_settings(unit: str, fragment: str, pid: int | None) -> list[str]:
     """Return the settings that the node would lose in another unit, as lines of a drop-in."""
-    added = read_lines(path for path in drop_ins(unit) if not _is_ours(path))
+    added = read_lines(path for path in list_drop_ins(unit) if not _is_ours(path))
     lines = {name: values for name, values in read_lines([Path(fragment)]).items() if not _USUAL.fullmatch(name)}
     for name, values in added.items():
         lines.setdefault(name, []).extend(values)
@@ -106,7 +106,7 @@ def _read_open_files_limit(pid: int) -> str:
     return ""
 
 
-def variables(unit: str, pid: int) -> dict[str, str]:
+def read_variables(unit: str, pid: int) -> dict[str, str]:
     """Return the variables that the node has from its unit, from a file of variables or from a start script."""
     of_all = _parse_assignments(programs.said("systemctl", "show-environment"))
     with contextlib.suppress(KeyError, OSError):
@@ -127,16 +127,16 @@ def _parse_assignments(text: str) -> dict[str, str]:
     return dict(word.partition("=")[::2] for word in words)
 
 
-def dependants(unit: str) -> list[str]:
+def find_dependants(unit: str) -> list[str]:
     """Return the units that cannot run without this one."""
     return sorted({other for units in systemd.show(unit, *_DEPENDANTS).values() for other in units.split()})
 
 
-def followers(unit: str) -> list[str]:
+def find_followers(unit: str) -> list[str]:
     """Return the services, timers and the like that start this unit or wait for it, and can run without it."""
     state = systemd.show(unit, "WantedBy", "Before", "TriggeredBy")
     found = {other for units in state.values() for other in units.split() if not other.endswith(".target")}
-    return sorted(found.difference(dependants(unit)))
+    return sorted(found.difference(find_dependants(unit)))
 
 
-__all__ = ["dependants", "drop_ins", "followers", "read_lines", "settings", "variables"]
+__all__ = ["find_dependants", "find_followers", "list_drop_ins", "read_lines", "read_settings", "read_variables"]

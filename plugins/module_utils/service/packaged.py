@@ -63,7 +63,7 @@ class Service:
     @property
     def directives(self) -> tuple[str, ...]:
         """The other settings that the node has from its unit."""
-        return tuple(foreign_unit.settings(self.unit, self.fragment or os.devnull, self.pid))
+        return tuple(foreign_unit.read_settings(self.unit, self.fragment or os.devnull, self.pid))
 
     @property
     def program(self) -> str:
@@ -74,15 +74,17 @@ class Service:
     def config(self) -> str:
         """The file that the node reads; empty if there is none."""
         if self.pid:
-            return process_tree.config_file(self.pid) or ""
-        chosen = process_tree.chosen_file(self.command)
+            return process_tree.find_config_file(self.pid) or ""
+        chosen = process_tree.parse_config_argument(self.command)
         places = process_tree.DEFAULT_FILES.get(os.path.basename(self.command[0]) if self.command else "", [])
         return os.path.join(self.working_directory, chosen) if chosen else next(filter(os.path.isfile, places), "")
 
     @functools.cached_property
     def effective(self) -> Effective | None:
         """The options with which its next start would run the node; None if they cannot be read."""
-        return process_tree.settings(self.command[1:], self.config or None, self.environment, program=self.program)
+        return process_tree.read_effective(
+            self.command[1:], self.config or None, self.environment, program=self.program
+        )
 
     @property
     def directory(self) -> str:
@@ -102,7 +104,7 @@ class Service:
         return next(filter(None, map(package_of, (self.fragment, self.config))), "")
 
 
-def services() -> list[Service]:
+def list_services() -> list[Service]:
     """Find all foreign services of this machine, running or not."""
     if not systemd.BOOTED.is_dir():
         return []
@@ -111,7 +113,9 @@ def services() -> list[Service]:
     made = (
         path.name for path in sorted(systemd.UNITS.glob("*.service")) if _find_command(foreign_unit.read_lines([path]))
     )
-    found = (service(unit, running.get(unit)) for unit in dict.fromkeys([*_EXECUTABLES, *running, *barred, *made]))
+    found = (
+        describe_service(unit, running.get(unit)) for unit in dict.fromkeys([*_EXECUTABLES, *running, *barred, *made])
+    )
     return list(filter(None, found))
 
 
@@ -130,18 +134,18 @@ def nodes() -> t.Iterator[int]:
 def find(unit: str) -> Service | None:
     """Return the service of a unit; None if this collection wrote it, or if it has never been here."""
     running = (pid for pid in nodes() if procfs.unit(pid) == unit)
-    return service(unit, next(running, None))
+    return describe_service(unit, next(running, None))
 
 
-def service(unit: str, pid: int | None = None) -> Service | None:
+def describe_service(unit: str, pid: int | None = None) -> Service | None:
     """Describe a unit, as ``find`` does. A masked or removed one still has its configuration and its data."""
-    if systemd.installed_command(unit.removesuffix(".service")):
+    if systemd.read_installed_command(unit.removesuffix(".service")):
         return None
     state = systemd.show(unit, "LoadState", "FragmentPath", "UnitFileState")
     is_masked = state["LoadState"] == "masked"
     hidden = (f"{folder}/{unit}" for folder in _HIDDEN if os.path.isfile(f"{folder}/{unit}"))
     fragment = next(hidden, "") if is_masked else state["FragmentPath"]
-    lines = foreign_unit.read_lines([Path(fragment or os.devnull), *foreign_unit.drop_ins(unit)])
+    lines = foreign_unit.read_lines([Path(fragment or os.devnull), *foreign_unit.list_drop_ins(unit)])
     words = procfs.command_line(pid) if pid else _find_command(lines) or [_EXECUTABLES.get(unit, "")]
     program = next((at for at, word in enumerate(words[:2]) if os.path.basename(word) in process_tree.DEFAULT_FILES), 0)
     environment = procfs.environment(pid) if pid else _read_environment(lines)
@@ -225,12 +229,12 @@ def package_of(path: str) -> str:
 # -- what a plan must not do beside them -------------------------------------------------------------------------------
 
 
-def forgotten(place: data.Place, known: t.Iterable[Service] | None = None) -> list[Problem]:
+def find_forgotten_data(place: data.Place, known: t.Iterable[Service] | None = None) -> list[Problem]:
     """Report the databases of stopped foreign services beside which this node would begin a new one."""
     if place.in_memory or data.noted(place.config) or data.find(place.db):
         return []
-    stopped = [other for other in (services() if known is None else known) if other.pid is None]
-    kept = data.noted_beside(place.config)  # by nodes that were taken over
+    stopped = [other for other in (list_services() if known is None else known) if other.pid is None]
+    kept = data.read_noted_beside(place.config)  # by nodes that were taken over
     problems = []
     for other in stopped:
         if not other.directory or os.path.realpath(other.directory) in kept:
@@ -253,11 +257,11 @@ __all__ = [
     "BARRED",
     "TAKE_OVER",
     "Service",
+    "describe_service",
     "find",
-    "forgotten",
+    "find_forgotten_data",
     "is_node",
+    "list_services",
     "nodes",
     "package_of",
-    "service",
-    "services",
 ]

@@ -24,17 +24,17 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.package
 WHERE = ("Db", "Index", "MemDb")
 
 
-def place(node: NodePlan) -> data.Place:
+def locate_data(node: NodePlan) -> data.Place:
     """Return the directories in which a database node of the plan looks for its data."""
     options = option_set("database", VERSIONS[-1])
     given = {name: node["options"][name] for name in WHERE if name in node["options"]}
     text = document.to_text(given) if given else None
-    return data.place_of(
-        layers.effective(options, file=text, environment=where_of(node["environment"])), node["config"]
+    return data.make_place(
+        layers.effective(options, file=text, environment=select_data_variables(node["environment"])), node["config"]
     )
 
 
-def where_of(environment: t.Mapping[str, str]) -> dict[str, str]:
+def select_data_variables(environment: t.Mapping[str, str]) -> dict[str, str]:
     """Return the variables of a node's environment that say where its data are; the rest can hold secrets."""
     names = {option.environment_name for option in option_set("database", VERSIONS[-1]) if option.name in WHERE}
     found = {name: value for name, value in environment.items() if name in names}
@@ -42,7 +42,7 @@ def where_of(environment: t.Mapping[str, str]) -> dict[str, str]:
     return {**found, **{referred[text]: environment[referred[text]] for text in found.values() if text in referred}}
 
 
-def index_left_behind(node: data.Place, before: data.Place) -> list[Problem]:
+def check_index_left_behind(node: data.Place, before: data.Place) -> list[Problem]:
     """Report an index that stays in the former directory: the node would rebuild it from the whole log."""
     old, new = (read_if_exists(Path(where.index, INDEX_MAP)) for where in (before, node))
     if old is None or old == new:
@@ -62,9 +62,9 @@ def index_left_behind(node: data.Place, before: data.Place) -> list[Problem]:
 ENABLED = ("enabled", "enabled-runtime")
 
 
-def of_nodes(machine: MachinePlan) -> dict[str, str]:
+def find_foreign_services(machine: MachinePlan) -> dict[str, str]:
     """Map each planned node to the name of the foreign service that runs it, or that has run it before."""
-    services = packaged.services() if machine["nodes"] else []
+    services = packaged.list_services() if machine["nodes"] else []
     names = {}
     for service in services:
         for node in machine["nodes"]:
@@ -73,17 +73,17 @@ def of_nodes(machine: MachinePlan) -> dict[str, str]:
     return names
 
 
-def service_of(pid: int) -> Service | None:
+def find_service(pid: int) -> Service | None:
     """Return the service whose node this process is; None if it has none, or one of this collection."""
     unit = procfs.unit(pid) if systemd.BOOTED.is_dir() and packaged.is_node(pid) else ""
-    return packaged.service(unit, pid) if unit else None
+    return packaged.describe_service(unit, pid) if unit else None
 
 
-def holder(pid: int) -> tuple[str, str] | None:
+def explain_port_holder(pid: int) -> tuple[str, str] | None:
     """Return text and hint for a port that a foreign node holds; None if the process is no node."""
     if not packaged.is_node(pid):
         return None
-    service = service_of(pid)
+    service = find_service(pid)
     directory = (service.directory if service else data.used_by(pid)) or "an unknown directory"
     warning = "Do not stop the node: a new, empty database would begin in its place"
     if service:
@@ -98,19 +98,21 @@ def holder(pid: int) -> tuple[str, str] | None:
     )
 
 
-def problems(machine: MachinePlan) -> t.Iterator[Problem]:
+def find_service_conflicts(machine: MachinePlan) -> t.Iterator[Problem]:
     """Yield the conflicts between the planned nodes and the stopped foreign services of this machine."""
-    known = packaged.services() if machine["nodes"] else []
+    known = packaged.list_services() if machine["nodes"] else []
     for service in known:
         if service.pid is not None:
             continue
         for node in machine["nodes"]:
-            yield from packaged.forgotten(place(node), [service]) or _check_second_service(service, node, known)
+            yield from packaged.find_forgotten_data(locate_data(node), [service]) or _check_second_service(
+                service, node, known
+            )
 
 
-def seconds(nodes: t.Sequence[NodePlan]) -> list[Problem]:
+def find_second_services(nodes: t.Sequence[NodePlan]) -> list[Problem]:
     """Report services that would start a planned node a second time at boot. Needs no permission to read data."""
-    known = packaged.services()
+    known = packaged.list_services()
     stopped = [service for service in known if service.pid is None]
     return [problem for service in stopped for node in nodes for problem in _check_second_service(service, node, known)]
 
@@ -148,7 +150,9 @@ def _check_second_service(service: Service, node: NodePlan, known: t.Sequence[Se
 
 def _is_same(service: Service, node: NodePlan) -> bool:
     """Tell whether the service would run a node in the place of the planned one."""
-    return os.path.realpath(service.directory) == os.path.realpath(place(node).db) or _has_same_port(service, node)
+    return os.path.realpath(service.directory) == os.path.realpath(locate_data(node).db) or _has_same_port(
+        service, node
+    )
 
 
 def _has_same_port(service: Service, node: NodePlan) -> bool:
@@ -156,7 +160,7 @@ def _has_same_port(service: Service, node: NodePlan) -> bool:
     if effective is None:
         return False
     with contextlib.suppress(EventStoreError, KeyError):
-        held = [Endpoint(ip, number) for _port, ip, number in addresses.listeners(effective.by_name)]
+        held = [Endpoint(ip, number) for _port, ip, number in addresses.list_listeners(effective.by_name)]
         return any(procfs.overlap(one, Endpoint.parse(other)) for one in held for other in node["listen"])
     return False
 
@@ -164,12 +168,12 @@ def _has_same_port(service: Service, node: NodePlan) -> bool:
 __all__ = [
     "ENABLED",
     "WHERE",
-    "holder",
-    "index_left_behind",
-    "of_nodes",
-    "place",
-    "problems",
-    "seconds",
-    "service_of",
-    "where_of",
+    "check_index_left_behind",
+    "explain_port_holder",
+    "find_foreign_services",
+    "find_second_services",
+    "find_service",
+    "find_service_conflicts",
+    "locate_data",
+    "select_data_variables",
 ]

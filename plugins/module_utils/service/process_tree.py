@@ -71,7 +71,7 @@ def is_manager(pid: int) -> bool:
     )
 
 
-def only_looks(pid: int) -> bool:
+def is_manager_check(pid: int) -> bool:
     """Tell whether a process runs the built-in manager with a command that starts no node, such as ``check``."""
     return not _LOOKS.isdisjoint(procfs.command_line(pid)[2:3]) and is_manager(pid)
 
@@ -84,7 +84,7 @@ def _is_manager_archive(path: str) -> bool:
         return False
 
 
-def nodes(family: t.Iterable[Process]) -> list[Process]:
+def select_nodes(family: t.Iterable[Process]) -> list[Process]:
     """Select the processes that are database nodes. Several can be one node, see ``addresses_of``.
 
     What listens is one, and what has a node's options, unless that is a wrapper of such a process. What neither belongs
@@ -112,7 +112,7 @@ def _list_ancestors(pid: int, others: t.Mapping[int, Process]) -> list[int]:
     return found
 
 
-def addresses_of(nodes: t.Iterable[Process]) -> list[frozenset[Endpoint]]:
+def group_addresses(nodes: t.Iterable[Process]) -> list[frozenset[Endpoint]]:
     """Return the addresses of each node: processes with one in common are one node."""
     found: list[frozenset[Endpoint]] = []
     for node in nodes:
@@ -121,21 +121,21 @@ def addresses_of(nodes: t.Iterable[Process]) -> list[frozenset[Endpoint]]:
     return found
 
 
-def cluster_size_of(pid: int) -> int | None:
+def read_cluster_size(pid: int) -> int | None:
     """Return the ClusterSize with which a node was started; None if unknown, as when its file changed since."""
-    path, started = config_file(pid) or _find_default_file(pid), procfs.started_at(pid)
+    path, started = find_config_file(pid) or _find_default_file(pid), procfs.started_at(pid)
     if started is None or not procfs.is_visible(pid):
         return None
     source = Path(path) if path else None
     if source and procfs.is_later(source, started):
-        source = backup_before(source, started)
+        source = find_backup_before(source, started)
         if source is None:
             return None
-    effective = effective_of(pid, source=source)
+    effective = read_process_options(pid, source=source)
     return effective.value("ClusterSize") if effective else None
 
 
-def backup_before(path: Path, started: float) -> Path | None:
+def find_backup_before(path: Path, started: float) -> Path | None:
     """Find the backup that has the content of a file as it was when a process was started.
 
     es_config makes it; it has the time of the file that it was made from. One that was made before the start is of a
@@ -149,19 +149,19 @@ def backup_before(path: Path, started: float) -> Path | None:
 def _read_advertised(pid: int) -> frozenset[Endpoint]:
     """Return the addresses in the options of a process. One without options, such as a shell, gets no defaults."""
     named = any(map(_VARIABLE.match, procfs.environment(pid)))
-    effective = effective_of(pid) if config_file(pid) or named else None
+    effective = read_process_options(pid) if find_config_file(pid) or named else None
     if effective is None:
         return frozenset()
-    return addresses.known_as({name: setting.value for name, setting in effective.items()})
+    return addresses.list_known_addresses({name: setting.value for name, setting in effective.items()})
 
 
-def effective_of(pid: int, kind: str = "database", source: Path | None = None) -> Effective | None:
+def read_process_options(pid: int, kind: str = "database", source: Path | None = None) -> Effective | None:
     """Return the effective options of a process, with its own file or with ``source``; None if unknown."""
-    path = str(source) if source else config_file(pid)
-    return settings(_read_arguments(pid), path, procfs.environment(pid), kind)
+    path = str(source) if source else find_config_file(pid)
+    return read_effective(_read_arguments(pid), path, procfs.environment(pid), kind)
 
 
-def settings(
+def read_effective(
     arguments: t.Sequence[str],
     path: str | None,
     environment: t.Mapping[str, str],
@@ -223,17 +223,18 @@ _VARIABLE = re.compile(f"(?:{'|'.join(server_traits.traits(server_traits.SAMPLES
 
 
 _LAST, _BEFORE = (
-    server_traits.traits(server_traits.newest(family)) for family in (server_traits.KURRENT, server_traits.ESDB)
+    server_traits.traits(server_traits.find_newest_sample(family))
+    for family in (server_traits.KURRENT, server_traits.ESDB)
 )
 # Program of a node -> what it reads where nothing else is chosen, as by the vendor's packages: the first that exists.
 DEFAULT_FILES = {_BEFORE.executable: [_BEFORE.config], _LAST.executable: [_LAST.config, _BEFORE.config]}
 
 
-def config_file(pid: int) -> str | None:
+def find_config_file(pid: int) -> str | None:
     """Return the file that the command line of any process chooses; for a node also its default file."""
     words = procfs.command_line(pid)
     is_node = any(os.path.basename(word) in DEFAULT_FILES for word in words[:2])
-    path = chosen_file(words) or (_find_default_file(pid) if is_node else None)
+    path = parse_config_argument(words) or (_find_default_file(pid) if is_node else None)
     return os.path.realpath(os.path.join(procfs.directory(pid), path)) if path else None
 
 
@@ -246,27 +247,27 @@ def _find_default_file(pid: int) -> str | None:
     return chosen or next(filter(os.path.isfile, places), None)
 
 
-def chosen_file(command: t.Sequence[str]) -> str | None:
+def parse_config_argument(command: t.Sequence[str]) -> str | None:
     """Return the configuration file that a command line chooses, as it stands there."""
     words = _skip_program(command)
     if not any("config" in word.lower() for word in words):  # most processes of a machine
         return None
     try:
-        return layers.config_file(option_set("database", VERSIONS[-1]), words)
+        return layers.find_config_file(option_set("database", VERSIONS[-1]), words)
     except EventStoreError:
         return None
 
 
-def with_config(paths: t.Iterable[str]) -> list[int]:
+def find_with_config(paths: t.Iterable[str]) -> list[int]:
     """Find the processes that were started with one of these files, except those that only print help or options."""
     wanted = {os.path.realpath(path) for path in paths}
-    own = {os.getpid(), *procfs.ancestors(os.getpid())}
-    found = (pid for pid in procfs.all_pids() if pid not in own and config_file(pid) in wanted)
+    own = {os.getpid(), *procfs.list_ancestors(os.getpid())}
+    found = (pid for pid in procfs.all_pids() if pid not in own and find_config_file(pid) in wanted)
     return sorted(
         pid
         for pid in found
         if not _ASKS.intersection(map(str.lower, _read_arguments(pid)))
-        and not only_looks(pid)
+        and not is_manager_check(pid)
         and not procfs.is_of_container(pid)
     )
 
@@ -284,16 +285,16 @@ def _skip_program(command: t.Sequence[str]) -> list[str]:
 
 __all__ = [
     "Process",
-    "addresses_of",
-    "backup_before",
-    "chosen_file",
-    "cluster_size_of",
-    "config_file",
-    "effective_of",
+    "find_backup_before",
+    "find_config_file",
+    "find_with_config",
+    "group_addresses",
     "inspect",
     "is_manager",
-    "nodes",
-    "only_looks",
-    "settings",
-    "with_config",
+    "is_manager_check",
+    "parse_config_argument",
+    "read_cluster_size",
+    "read_effective",
+    "read_process_options",
+    "select_nodes",
 ]

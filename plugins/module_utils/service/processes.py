@@ -58,9 +58,9 @@ class Running:
         roots += self.previous.pids() if self.previous else []
         for command in self.node_commands:
             roots += procfs.find(command)
-        known = dict.fromkeys([*roots, *procfs.descendants(roots)])
+        known = dict.fromkeys([*roots, *procfs.list_descendants(roots)])
         outlived = self._find_orphans(known)
-        return list(dict.fromkeys([*known, *outlived, *procfs.descendants(outlived)]) if outlived else known)
+        return list(dict.fromkeys([*known, *outlived, *procfs.list_descendants(outlived)]) if outlived else known)
 
     def _find_orphans(self, known: t.Container[int]) -> list[int]:
         """Find other processes with a file of the service that listen, or that have started a listener.
@@ -70,31 +70,33 @@ class Running:
         found = [pid for pid in self.find_with_same_files() if pid not in known]
         if not found:  # as usual: the sockets of a busy machine are a long list
             return []
-        listeners = {pid for pid, _endpoint in procfs.listening({*found, *procfs.descendants(found)})}
-        above = {over for pid in listeners for over in procfs.ancestors(pid)}
+        listeners = {pid for pid, _endpoint in procfs.listening({*found, *procfs.list_descendants(found)})}
+        above = {over for pid in listeners for over in procfs.list_ancestors(pid)}
         return [pid for pid in found if pid in listeners | above]
 
     def find_with_same_files(self) -> list[int]:
         """Return the processes that were started with a configuration file of the service or of its nodes."""
-        return process_tree.with_config(filter(None, [self.config, *map(process_tree.chosen_file, self.node_commands)]))
+        return process_tree.find_with_config(
+            filter(None, [self.config, *map(process_tree.parse_config_argument, self.node_commands)])
+        )
 
     def nodes_listen(self) -> bool:
         """Tell whether each node of a manager listens, or a process that its wrapper has started."""
         # First the nodes: what a manager has just forked holds the manager's ports, until it becomes a node.
         nodes = [procfs.find(command) for command in self.node_commands]
         held = {pid for pid, _endpoint in procfs.listening(self.pids())}
-        return all(held & {*found, *procfs.descendants(found)} for found in nodes)
+        return all(held & {*found, *procfs.list_descendants(found)} for found in nodes)
 
     def nodes(self) -> Stop:
         """Return the database nodes that a stop takes down: as they run, not as the task says."""
-        nodes = process_tree.nodes(process_tree.inspect(self.pids()))
-        sizes = {process_tree.cluster_size_of(node.pid) for node in nodes}
+        nodes = process_tree.select_nodes(process_tree.inspect(self.pids()))
+        sizes = {process_tree.read_cluster_size(node.pid) for node in nodes}
         size = None if None in sizes else max(filter(None, sizes), default=None)
-        return Stop(self.definition.name, tuple(process_tree.addresses_of(nodes)), size)
+        return Stop(self.definition.name, tuple(process_tree.group_addresses(nodes)), size)
 
     def inspect(self, effective: Effective | None = None) -> readiness.Readiness:
         """Check whether the service, or its node with these options, answers where it is to listen."""
-        contact = readiness.contact(effective or t.cast("Effective", self.effective))
+        contact = readiness.make_contact(effective or t.cast("Effective", self.effective))
         return readiness.inspect(contact, name=self.definition.name, own=self.pids())
 
     # -- files -----------------------------------------------------------------------------------------------------
@@ -161,9 +163,9 @@ class Running:
         for path in self._list_files(pid):
             if since is None or not procfs.is_later(path, since):
                 continue
-            before = process_tree.backup_before(path, since)
-            was = process_tree.effective_of(pid, kind, before) if before else None
-            now = process_tree.effective_of(pid, kind)
+            before = process_tree.find_backup_before(path, since)
+            was = process_tree.read_process_options(pid, kind, before) if before else None
+            now = process_tree.read_process_options(pid, kind)
             if was is None or now is None:
                 yield path, None
                 continue
@@ -174,7 +176,7 @@ class Running:
         """Return the configuration files of a process: from its command line, and the watchdog file of the manager."""
         paths: list[str | None] = []
         with contextlib.suppress(EventStoreError):
-            paths.append(layers.config_file(self.options, procfs.command_line(pid)))
+            paths.append(layers.find_config_file(self.options, procfs.command_line(pid)))
         if pid == self.provider.pid() and self.effective and "WatchdogConfig" in self.effective:
             paths.append(self.effective.value("WatchdogConfig"))
         return [Path(path) for path in paths if path and path.startswith("/")]
@@ -206,8 +208,10 @@ class Running:
     def list_planned_nodes(self) -> list[data.Place]:
         """Return the nodes that a start brings up, and where they look for their data."""
         if self.definition.kind == "database":
-            return [data.place_of(self.effective, self.config)] if self.effective else []
-        found = (data.place(command[1:], self.definition.environment, self._current) for command in self.node_commands)
+            return [data.make_place(self.effective, self.config)] if self.effective else []
+        found = (
+            data.read_place(command[1:], self.definition.environment, self._current) for command in self.node_commands
+        )
         return [place for place in found if place]
 
     def places(self) -> list[data.Place]:

@@ -24,7 +24,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import C
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import members
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep, tls
-from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json, printable
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable, parse_json
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
@@ -73,7 +73,7 @@ class Readiness:
     outdated: str = ""
 
 
-def listeners(effective: Effective) -> list[Listener]:
+def list_listeners(effective: Effective) -> list[Listener]:
     """List the ports on which a service with these options listens. A port of 0 is off."""
     # A single node opens nothing for other nodes (measured on 3.4.0, 23.10.6 and 24.10.4).
     alone = "ClusterSize" in effective and effective.value("ClusterSize") == 1
@@ -81,15 +81,15 @@ def listeners(effective: Effective) -> list[Listener]:
     closed = ("IntTcpPort", "ExtTcpPort") if tls_only else ()
     return [
         Listener(Endpoint(ip, number), addresses.LISTENERS[port], port)
-        for port, ip, number in addresses.listeners(effective.by_name)
+        for port, ip, number in addresses.list_listeners(effective.by_name)
         if port not in closed and not (alone and port.startswith(("Int", "Replication")))
     ]
 
 
-def contact(effective: Effective) -> Contact:
+def make_contact(effective: Effective) -> Contact:
     """Return the address at which a service is checked; raise ConfigError if it has no HTTP port."""
-    port = addresses.http_ports(effective.by_name)[-1]
-    found = [listener.endpoint for listener in listeners(effective) if listener.port_option == port]
+    port = addresses.list_http_ports(effective.by_name)[-1]
+    found = [listener.endpoint for listener in list_listeners(effective) if listener.port_option == port]
     if not found:
         raise ConfigError(f"{port} is 0", hint="Set a port: the readiness of the service is checked there")
     traits = effective.options.traits
@@ -98,9 +98,9 @@ def contact(effective: Effective) -> Contact:
     return Contact(effective.options.kind, found[0], traits.one_http_port, file)
 
 
-def obstacles(effective: Effective, *, name: str, config: str, own: t.Container[int]) -> list[str]:
+def find_port_obstacles(effective: Effective, *, name: str, config: str, own: t.Container[int]) -> list[str]:
     """Report all reasons why a service could not listen. ``own``: the processes that will free their ports."""
-    wanted = listeners(effective)
+    wanted = list_listeners(effective)
     problems = [
         f"{one.port_option} and {other.port_option} are both {other.endpoint}; set another port for one of them in "
         f"{config}"
@@ -122,7 +122,7 @@ def obstacles(effective: Effective, *, name: str, config: str, own: t.Container[
             taken.append(listener)
         elif error and endpoint.host not in absent:
             problems.append(f"{endpoint} ({listener.port_option}) cannot be used to listen: {os.strerror(error)}")
-    for listener, pid in zip(taken, procfs.holders([blocked.endpoint for blocked in taken])):
+    for listener, pid in zip(taken, procfs.find_holders([blocked.endpoint for blocked in taken])):
         if pid is None or pid not in own:
             problems.append(
                 f"{listener.endpoint} is held by {procfs.describe(pid)}, not by {name}; "
@@ -131,11 +131,11 @@ def obstacles(effective: Effective, *, name: str, config: str, own: t.Container[
     return problems
 
 
-def data_used_by_others(directory: str, *, config: str, own: t.Container[int]) -> list[str]:
+def find_other_writers(directory: str, *, config: str, own: t.Container[int]) -> list[str]:
     """Report other writers of a database: a second node destroys it, and the server does not refuse one."""
     if not directory.startswith("/"):
         return []  # below whichever directory the server runs in
-    found = procfs.writers(directory, (pid for pid in procfs.all_pids() if pid not in own))
+    found = procfs.find_writers(directory, (pid for pid in procfs.all_pids() if pid not in own))
     return [
         f"{procfs.describe(pid)} has {files[0]} open, which is below Db of {config}; stop the process"
         for pid, files in found.items()
@@ -147,7 +147,7 @@ def inspect(contact: Contact, *, name: str, own: t.Sequence[int]) -> Readiness:
     endpoint = contact.endpoint
     held = [pid for pid, theirs in procfs.listening(own) if procfs.overlap(theirs, endpoint)]
     if not held and all(procfs.is_visible(pid) for pid in own):
-        pid = procfs.holder(endpoint)
+        pid = procfs.find_holder(endpoint)
         if pid is None:
             return Readiness(f"nothing is listening on {endpoint}")
         return Readiness(f"{endpoint} is held by {procfs.describe(pid)}, not by {name}")
@@ -166,7 +166,7 @@ def ask(contact: Contact) -> dict[str, t.Any]:
     (measured on 26.1.0).
     """
     # The server that answers is known by its process, and nothing secret is asked, so its certificate is not checked.
-    access = None if contact.certificate is None else sweep.Access(tls.looking())
+    access = None if contact.certificate is None else sweep.Access(tls.build_unverified_context())
     path, (host, port) = "/gossip" if contact.kind == "manager" else "/info", contact.endpoint
     asked = Endpoint({"0.0.0.0": "127.0.0.1", "::": "::1"}.get(host, host), port)  # what listens on all, on loopback
     url = f"http{'s' if access else ''}://{asked}{path}"
@@ -177,7 +177,7 @@ def ask(contact: Contact) -> dict[str, t.Any]:
     facts = _parse_facts(contact, url, result.body)
     if contact.is_modern and facts["state"] in _COMES_OR_GOES:
         raise GossipError(f"the node is {facts['state']}", where=url)
-    return {**facts, "certificate": tls.thumbprint(result.certificate)} if result.certificate else facts
+    return {**facts, "certificate": tls.compute_thumbprint(result.certificate)} if result.certificate else facts
 
 
 def _parse_facts(contact: Contact, url: str, body: bytes) -> dict[str, t.Any]:
@@ -188,22 +188,22 @@ def _parse_facts(contact: Contact, url: str, body: bytes) -> dict[str, t.Any]:
         data = parse_json(body)
         return {
             "url": url,
-            "version": printable(str(data["esVersion"]), 40),
-            "state": printable(str(data["state"]), 40),
+            "version": make_printable(str(data["esVersion"]), 40),
+            "state": make_printable(str(data["state"]), 40),
         }
     except (ValueError, KeyError, TypeError):
         start = body[:80].decode("utf-8", "replace")
         raise GossipError(f"expected the esVersion and state of a database node, got {start!r}", where=url) from None
 
 
-def certificate_fault(effective: Effective) -> str:
+def check_certificate(effective: Effective) -> str:
     """Explain why a node cannot start with its certificates; "" if it can, or if they are not PEM."""
-    found = identity(effective)
+    found = get_tls_identity(effective)
     authorities = str(effective.value("TrustedRootCertificatesPath") or "") if found else ""
-    return loading.fault(*found[:2], authorities, found[2]) if found and authorities else ""
+    return loading.find_load_fault(*found[:2], authorities, found[2]) if found and authorities else ""
 
 
-def identity(effective: Effective) -> Identity | None:
+def get_tls_identity(effective: Effective) -> Identity | None:
     """Return the certificate, key and password of a node; None without TLS, or if they are not PEM files."""
     if not effective.options.traits.tls or effective.value("Insecure"):
         return None
@@ -224,8 +224,8 @@ def _compare_certificate(contact: Contact, answer: t.Mapping[str, t.Any]) -> str
 def _read_thumbprint(path: str) -> str:
     """Return the thumbprint of the first certificate in a file; empty for PKCS#12, which only OpenSSL reads."""
     with contextlib.suppress(GossipError):
-        first, end, _others = tls.authorities(path).partition(ssl.PEM_FOOTER)
-        return tls.thumbprint(ssl.PEM_cert_to_DER_cert(first + end))
+        first, end, _others = tls.read_ca_certificates(path).partition(ssl.PEM_FOOTER)
+        return tls.compute_thumbprint(ssl.PEM_cert_to_DER_cert(first + end))
     return ""
 
 
@@ -234,11 +234,11 @@ __all__ = [
     "Listener",
     "Readiness",
     "ask",
-    "certificate_fault",
-    "contact",
-    "data_used_by_others",
-    "identity",
+    "check_certificate",
+    "find_other_writers",
+    "find_port_obstacles",
+    "get_tls_identity",
     "inspect",
-    "listeners",
-    "obstacles",
+    "list_listeners",
+    "make_contact",
 ]

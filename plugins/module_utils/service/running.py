@@ -18,7 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import (
     watchdog,
     whatif,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret import is_secret_variable, parted
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret import is_secret_variable, split_secrets
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     ConfigError,
     EventStoreError,
@@ -58,10 +58,10 @@ def servers(ip: str, elsewhere: list[str] | None = None) -> list[RunningServer]:
     """
     by_path: dict[str, RunningServer] = {}
     for pid in sorted(procfs.all_pids()):
-        others = planned.service_of(pid)
-        path = process_tree.config_file(pid) or (others.unit if others else "")
+        others = planned.find_service(pid)
+        path = process_tree.find_config_file(pid) or (others.unit if others else "")
         # A server may be several processes, of which the first was started by the service or by the manager.
-        if not path or path in by_path or procfs.is_of_container(pid) or process_tree.only_looks(pid):
+        if not path or path in by_path or procfs.is_of_container(pid) or process_tree.is_manager_check(pid):
             continue
         effective = _read_start_options(pid, others) if others else None
         options = _gather_options(pid, path, others, effective)
@@ -69,7 +69,7 @@ def servers(ip: str, elsewhere: list[str] | None = None) -> list[RunningServer]:
             with contextlib.suppress(FileNotFoundError):  # the process has just exited
                 by_path[path] = _describe_server(pid, path, options, others, effective)
         elif elsewhere is not None:
-            address = options.get(next(iter(addresses.ports(options).values())).ip) or options.get("NodeIp")
+            address = options.get(next(iter(addresses.find_port_options(options).values())).ip) or options.get("NodeIp")
             if address or others:
                 elsewhere.append(str(address or ""))
     return sorted(by_path.values(), key=lambda server: (server["kind"] == "manager", server["config"]))
@@ -86,7 +86,7 @@ def _gather_options(
     directory = data.used_by(pid)
     if directory:
         options = {"Db": directory, **options}
-    on_command_line = None if others else process_tree.effective_of(pid)
+    on_command_line = None if others else process_tree.read_process_options(pid)
     if on_command_line:
         options = {**options, **_select_options(on_command_line, [layers.COMMAND_LINE])}
     return options
@@ -94,8 +94,8 @@ def _gather_options(
 
 def _collect_addresses(options: t.Mapping[str, t.Any]) -> set[t.Any]:
     """Return the addresses and names of a server inside the cluster."""
-    ports = addresses.ports(options)
-    known = [ports[name] for name in addresses.between_nodes(options)]
+    ports = addresses.find_port_options(options)
+    known = [ports[name] for name in addresses.list_internal_ports(options)]
     return {options.get(name) for port in known for name in (port.ip, port.host_as)}
 
 
@@ -131,7 +131,7 @@ def _read_foreign_options(service: packaged.Service, effective: Effective | None
 def _read_start_options(pid: int, service: packaged.Service) -> Effective | None:
     """Return the options of a node that a service of others runs; None if they cannot be read."""
     known = service.effective
-    return printed(pid, [str(known.value("Log"))] if known else _LOGS) or known
+    return read_printed_options(pid, [str(known.value("Log"))] if known else _LOGS) or known
 
 
 def _select_options(effective: Effective, sources: t.Container[str]) -> dict[str, t.Any]:
@@ -148,9 +148,9 @@ def _read_if_present(path: str) -> str:
 def _describe_server(
     pid: int, path: str, options: dict[str, t.Any], others: packaged.Service | None, effective: Effective | None
 ) -> RunningServer:
-    prefixes = server_traits.traits(server_traits.newest(server_traits.KURRENT)).prefixes
+    prefixes = server_traits.traits(server_traits.find_newest_sample(server_traits.KURRENT)).prefixes
     variables = {name: text for name, text in procfs.environment(pid).items() if name.startswith(prefixes)}
-    shown, secrets = parted(options, instead=None)
+    shown, secrets = split_secrets(options, instead=None)
     hidden = [*filter(is_secret_variable, variables)]
     owner = os.stat(f"/proc/{pid}")
     server: RunningServer = {
@@ -160,16 +160,16 @@ def _describe_server(
         "options": shown,
         "environment": {name: text for name, text in variables.items() if name not in hidden},
         "secrets": [*secrets, *hidden],
-        "command": procfs.shown(pid),
+        "command": procfs.read_masked_command(pid),
         "unit": procfs.unit(pid),
-        "user": accounts.user_name(owner.st_uid),
-        "group": accounts.group_name(owner.st_gid),
+        "user": accounts.get_user_name(owner.st_uid),
+        "group": accounts.get_group_name(owner.st_gid),
         "watchdog": _list_watchdog_configs(options.get("WatchdogConfig")),
     }
     if not others or not effective:
         return server
     unprefixed = {
-        name: text for name, text in foreign_unit.variables(others.unit, pid).items() if name not in variables
+        name: text for name, text in foreign_unit.read_variables(others.unit, pid).items() if name not in variables
     }
     withheld = sorted(filter(is_secret_variable, unprefixed))
     server["environment"] |= {name: text for name, text in unprefixed.items() if name not in withheld}
@@ -182,7 +182,7 @@ def _describe_server(
 
 def _describe_foreign_service(pid: int, service: packaged.Service, effective: Effective) -> dict[str, t.Any]:
     """Return the further facts that an inventory needs about the node of a foreign service."""
-    contact = readiness.contact(effective)
+    contact = readiness.make_contact(effective)
     checked = wait_until(
         lambda: readiness.inspect(contact, name=service.unit, own=[pid]),
         lambda ready: bool(ready.answer) or procfs.start_time(pid) is None,
@@ -197,7 +197,7 @@ def _describe_foreign_service(pid: int, service: packaged.Service, effective: Ef
     trusted = str(effective.value("TrustedRootCertificatesPath") or "") if is_tls else ""
     authorities = ""
     with contextlib.suppress(EventStoreError, OSError):  # they may be in the system's own store
-        authorities = tls.authorities(trusted) if trusted else ""
+        authorities = tls.read_ca_certificates(trusted) if trusted else ""
     return {
         "service": service.title,
         "version": str(checked.answer["version"]),
@@ -206,14 +206,16 @@ def _describe_foreign_service(pid: int, service: packaged.Service, effective: Ef
         "folder": os.path.dirname(service.program),
         "changed": _find_changed_files(os.path.dirname(service.program), service.package),
         "directives": list(service.directives),
-        "dependants": foreign_unit.dependants(service.unit),
-        "followers": foreign_unit.followers(service.unit),
+        "dependants": foreign_unit.find_dependants(service.unit),
+        "followers": foreign_unit.find_followers(service.unit),
     }
 
 
-def stopped() -> list[str]:
+def report_stopped_services() -> list[str]:
     """Return the services that start a node with data at the next boot, and do not run it now; nor does another one."""
-    enabled = [service for service in packaged.services() if service.pid is None and service.state in planned.ENABLED]
+    enabled = [
+        service for service in packaged.list_services() if service.pid is None and service.state in planned.ENABLED
+    ]
     used = {*map(data.used_by, packaged.nodes())}
     return [
         f"{service.title} does not run its node, which has its data in {service.directory}"
@@ -255,7 +257,7 @@ def _list_watchdog_configs(path: str | None) -> list[str]:
 _BEFORE_S, _WITHIN_S = 2, 120
 
 
-def printed(pid: int, logs: t.Iterable[str] = ()) -> Effective | None:
+def read_printed_options(pid: int, logs: t.Iterable[str] = ()) -> Effective | None:
     """Read the options that a process printed at its start; None if that output is gone.
 
     Files say what the next start would read, and the version decides what they mean: only the node itself knows both.
@@ -298,4 +300,4 @@ def _search_log_file(path: Path, pid: int) -> str:
 _LOGS = sorted({traits.log for traits in map(server_traits.traits, server_traits.SAMPLES)})
 
 
-__all__ = ["printed", "servers", "stopped"]
+__all__ = ["read_printed_options", "report_stopped_services", "servers"]

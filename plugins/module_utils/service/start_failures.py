@@ -14,16 +14,16 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.daemon 
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import Definition
 
 
-def reasons(machine: InspectedMachine, down: t.Collection[str]) -> dict[str, str]:
+def read_reasons(machine: InspectedMachine, down: t.Collection[str]) -> dict[str, str]:
     """Map each node to the reason why it does not run. ``down``: the nodes that have no process now."""
     if machine["manager"]:  # which also knows of nodes that exit again and again
-        return exit_reasons.of_manager(_read_output(machine, machine["manager"], "manager"))
+        return exit_reasons.read_manager_output(_read_output(machine, machine["manager"], "manager"))
     stopped = [node for node in machine["nodes"] if node["name"] in down]
     exits = {node["name"]: exit_reasons.read(_read_output(machine, node, "database")) for node in stopped}
     return {name: f"exited: {end.reason}" for name, end in exits.items() if end.reason}
 
 
-def problems(nodes: t.Mapping[str, t.Mapping[str, t.Any]]) -> list[Problem]:
+def explain_stopped_nodes(nodes: t.Mapping[str, t.Mapping[str, t.Any]]) -> list[Problem]:
     """Say of each node that does not run why, where that is known. ``nodes``: as es_preflight has seen them."""
     found = holds.find_problems(nodes)
     for name, node in nodes.items():
@@ -41,4 +41,4 @@ def _read_output(machine: InspectedMachine, service: ServicePlan, kind: str) -> 
         return ""
 
 
-__all__ = ["problems", "reasons"]
+__all__ = ["explain_stopped_nodes", "read_reasons"]

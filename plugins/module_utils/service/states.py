@@ -24,7 +24,7 @@ class Steps(t.NamedTuple):
     starts: bool
 
 
-def steps(state: str, *, is_up: bool, runs: bool) -> Steps:
+def choose_steps(state: str, *, is_up: bool, runs: bool) -> Steps:
     """Work out the steps that bring a service to ``state``.
 
     ``is_up``: the service itself runs; ``runs``: any of its processes runs, or is about to.
@@ -55,4 +55,4 @@ class Outcome:
         self.after += f"{what}:\n{after}" if after else ""
 
 
-__all__ = ["PRESENT", "STOPS", "Outcome", "Steps", "steps"]
+__all__ = ["PRESENT", "STOPS", "Outcome", "Steps", "choose_steps"]

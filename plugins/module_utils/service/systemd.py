@@ -137,11 +137,11 @@ def _render_start(definition: Definition) -> list[str]:
         check = boot.make_check(definition.config)
         if definition.is_dotnet:  # what SuccessExitStatus= names is a success of this command, too (systemd 252)
             check = [word.replace("exit 1", "exit 78") for word in check]
-        lines.append(f"ExecStartPre={exec_start(check)}")
+        lines.append(f"ExecStartPre={quote_command(check)}")
     # A server that truncated its database exits 0 and wants to come back, so always.
     # One from 20.6 on takes seconds of the processor for each start, and exits without end on a wrong option.
     pause_s = 5 if definition.is_dotnet else 1
-    return [*lines, f"ExecStart={exec_start(definition.argv)}", "Restart=always", f"RestartSec={pause_s}"]
+    return [*lines, f"ExecStart={quote_command(definition.argv)}", "Restart=always", f"RestartSec={pause_s}"]
 
 
 def _find_writable(definition: Definition) -> list[str]:
@@ -166,7 +166,7 @@ def _quote_all(paths: t.Iterable[str]) -> str:
     return " ".join(map(_quote, paths))
 
 
-def exec_start(argv: t.Sequence[str]) -> str:
+def quote_command(argv: t.Sequence[str]) -> str:
     """Quote a command line for systemd: words, quotes, specifiers (%) and variables ($). systemd.service(5)."""
     problem = find_path_problem(argv[0])
     if problem:
@@ -187,13 +187,13 @@ def _quote(argument: str) -> str:
     return '"' + argument.replace("\\", "\\\\").replace('"', '\\"') + '"'
 
 
-def environment_file(environment: t.Mapping[str, str]) -> str:
+def render_environment(environment: t.Mapping[str, str]) -> str:
     """Return the variables as systemd reads them back. systemd.exec(5), EnvironmentFile=."""
     escaped = ((name, _ESCAPED.sub(r"\\\g<0>", value)) for name, value in sorted(environment.items()))
     return MARK + "".join(f'{name}="{value}"\n' for name, value in escaped)
 
 
-def installed_command(name: str) -> list[str]:
+def read_installed_command(name: str) -> list[str]:
     """Return the command line that a unit or a drop-in of ours starts; empty if there is none."""
     for path in (UNITS / f"{name}.service.d" / DROP_IN, UNITS / f"{name}.service"):
         text = read_if_exists(path) or ""
@@ -351,7 +351,7 @@ class SystemdProvider(Provider):
         text = variables = None
         if present:
             path = self._environment if self._definition.environment else None
-            variables = environment_file(self._definition.environment) if path else None
+            variables = render_environment(self._definition.environment) if path else None
             text = unit(self._definition, path, is_drop_in=self._of_package)
         wanted = [(self._environment, variables, 0o600), (self._drop_in, text if self._of_package else None, 0o644)]
         if not self._of_package:
@@ -399,10 +399,10 @@ __all__ = [
     "BOOTED",
     "UNITS",
     "SystemdProvider",
-    "environment_file",
-    "exec_start",
     "find_path_problem",
-    "installed_command",
+    "quote_command",
+    "read_installed_command",
+    "render_environment",
     "runs",
     "show",
     "unit",

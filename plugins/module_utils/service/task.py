@@ -159,7 +159,7 @@ def _read_effective(
             if state in NEED_CONFIG and not module.check_mode:
                 raise ConfigError("the configuration file is missing", where=path, hint="Nothing was started")
             return None
-        module.hide(document.secrets(text))
+        module.hide(document.find_file_secrets(text))
         items = document.read(text, where=path, keyed=options.keyed).items
         unknown = [item.key for item in items if not options.find(item.key)]
         for name in unknown:  # a patch release may have it; if not, the server says so
@@ -199,12 +199,12 @@ def _make_running(
     )
 
 
-def cluster_of(params: t.Mapping[str, t.Any], *more: t.Any) -> StopPolicy | None:
+def make_stop_policy(params: t.Mapping[str, t.Any], *more: t.Any) -> StopPolicy | None:
     """Read the option ``cluster`` if the task stops or starts nodes, else None. ``more`` goes to StopPolicy."""
     given = params["cluster"]
     if given is None or params["state"] not in (*STOPS, "started"):
         return None
-    owner = given["owner"] or f"{accounts.user_name(os.geteuid())}@{socket.gethostname()}:{os.getpid()}"
+    owner = given["owner"] or f"{accounts.get_user_name(os.geteuid())}@{socket.gethostname()}:{os.getpid()}"
     stall = max(given["stall"], params["timeout"])
     return StopPolicy({**given, "owner": owner, "stall": stall}, *more)
 
@@ -224,15 +224,15 @@ def _make_upgrade(module: DiscreetModule, given: t.Mapping[str, t.Any], **contro
 def run(module: DiscreetModule) -> dict[str, t.Any]:
     params = module.params
     state, config, enabled = params["state"], params["config"], params["enabled"]
-    if config and state in PRESENT and journal.unfinished(config):
+    if config and state in PRESENT and journal.read_unfinished(config):
         module.warn(
-            f"A run was killed while it wrote {', '.join(journal.unfinished(config))}: these files may not match. "
+            f"A run was killed while it wrote {', '.join(journal.read_unfinished(config))}: these files may not match. "
             "Write them again with playbook eventstore.cluster.site"
         )
     if enabled is None and state in PRESENT and systemd.runs(params["provider"]):
         enabled = True
     given = {
-        "cluster": cluster_of(params, signal.alarm),
+        "cluster": make_stop_policy(params, signal.alarm),
         "check_mode": module.check_mode,
         "enabled": enabled,
         "start_empty": params["start_empty"],
@@ -249,7 +249,7 @@ def run(module: DiscreetModule) -> dict[str, t.Any]:
                 hint="Use it with kind: database, state: started or stopped, executable and config, on a machine that "
                 "runs systemd",
             )
-        running, result = exchange.bring(_make_running(module, params), params["replaces"], state, **given)
+        running, result = exchange.exchange_services(_make_running(module, params), params["replaces"], state, **given)
     else:
         upgrade = params["upgrade"]
         control = (
@@ -273,7 +273,7 @@ def _report(module: AnsibleModule, running: Running, result: Outcome) -> dict[st
         "processes": [
             {
                 "pid": member,
-                "command": procfs.shown(member),
+                "command": procfs.read_masked_command(member),
                 "listening": [str(endpoint) for owner, endpoint in held if owner == member],
             }
             for member in pids
@@ -292,4 +292,4 @@ def _report(module: AnsibleModule, running: Running, result: Outcome) -> dict[st
     return outcome
 
 
-__all__ = ["ARGUMENTS", "RULES", "cluster_of", "run"]
+__all__ = ["ARGUMENTS", "RULES", "make_stop_policy", "run"]

@@ -250,7 +250,7 @@ class Upgrade(Change):
 
 def stays_stopped(start: str, end: str, permitted: Permission, *, revive: bool) -> tuple[bool, str]:
     """Tell whether a node that failed in ``end`` must not run ``start`` again, and what to tell the operator."""
-    lost = server_traits.lost_on_return(start, end)
+    lost = server_traits.describe_rollback_loss(start, end)
     if not revive or not lost:
         return not revive, ""
     master = permitted.find_leader_version()

@@ -28,7 +28,7 @@ from urllib.parse import urlsplit
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret import has_credentials
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import DistributionError
 from ansible_collections.eventstore.cluster.plugins.module_utils.software import package as deb
-from ansible_collections.eventstore.cluster.plugins.module_utils.versions import release
+from ansible_collections.eventstore.cluster.plugins.module_utils.versions import parse_release
 
 MAX_BYTES = 4 * 1024**3
 MAX_ENTRIES = 100_000
@@ -88,7 +88,7 @@ class Archive:
         raw = list(itertools.islice(entries, MAX_ENTRIES + 1))
         if len(raw) > MAX_ENTRIES:
             raise DistributionError(f"has more than {MAX_ENTRIES} entries", where=path, hint=REFUSED)
-        below = deb.content(entry.path for entry in raw) if package else _find_top(raw)
+        below = deb.find_server_directory(entry.path for entry in raw) if package else _find_top(raw)
         self.top = package or "".join(below)
         self.entries = _strip_top(below, raw)
         self.size = sum(entry.size for entry in self.entries)
@@ -122,7 +122,7 @@ class Archive:
 
         ``version`` may be any name, and says nothing then; of a hotfix the directory may name what it is one of.
         """
-        wanted, found = release(version), release(self.top.rpartition("-v")[2])
+        wanted, found = parse_release(version), parse_release(self.top.rpartition("-v")[2])
         if wanted and found and wanted[:3] != found[:3]:
             raise DistributionError(
                 f"is the archive of another version: expected {version}, found {self.top}",
@@ -232,7 +232,7 @@ def check_url(address: str) -> None:
         )
 
 
-def checksum(path: str) -> str:
+def compute_checksum(path: str) -> str:
     """Return the checksum of the file as ``sha256:HEX``."""
     digest = hashlib.sha256()
     try:
@@ -248,7 +248,7 @@ def checksum(path: str) -> str:
 
 def check_checksum(path: str, expected: str) -> None:
     """Compare the archive with ``sha256:HEX``, as an operator writes it."""
-    found = checksum(path)
+    found = compute_checksum(path)
     if found != expected:
         raise DistributionError(
             f"checksum mismatch: expected {expected}, got {found}",
@@ -328,4 +328,4 @@ def _make_refusal(where: str, name: str, problem: str) -> DistributionError:
     return DistributionError(f"{name!r} {problem}", where=where, hint=REFUSED)
 
 
-__all__ = ["MAX_BYTES", "Archive", "Entry", "check_checksum", "check_url", "checksum", "open_archive"]
+__all__ = ["MAX_BYTES", "Archive", "Entry", "check_checksum", "check_url", "compute_checksum", "open_archive"]

@@ -101,7 +101,7 @@ def unpack(software: archive.Archive, home: Path, executable: str, checksum: str
     _provide(home, executable, checksum, software.size, software.unpack)
 
 
-def to_copy(source: Path, executable: str) -> list[Path]:
+def list_files_to_copy(source: Path, executable: str) -> list[Path]:
     """Return the files of the software that is installed in a directory; DistributionError if it is not there.
 
     Data are none of it: without the option Db, a node can have them below its program. A program in a directory of all
@@ -120,7 +120,7 @@ def to_copy(source: Path, executable: str) -> list[Path]:
     return sorted(found)
 
 
-def inside(source: Path, path: Path) -> Path:
+def locate_copy(source: Path, path: Path) -> Path:
     """Return the path below ``home`` of a file that is copied from ``source``."""
     return path.relative_to(source) if source in path.parents else Path(path.name)
 
@@ -130,7 +130,7 @@ def copy(source: Path, files: t.Sequence[Path], home: Path, executable: str) -> 
 
     def provide(temporary: Path) -> None:
         for path in files:
-            target = temporary / inside(source, path)
+            target = temporary / locate_copy(source, path)
             target.parent.mkdir(parents=True, exist_ok=True)
             shutil.copy2(path, target)
         temporary.chmod(0o755)
@@ -171,16 +171,16 @@ def remove(home: Path) -> None:
 def clear(parent: Path) -> None:
     """Remove what interrupted runs left behind."""
     with _lock(parent):
-        for path in leftovers(parent):
+        for path in list_leftovers(parent):
             gate.remove_without_database(path)
 
 
-def leftovers(parent: Path) -> list[Path]:
+def list_leftovers(parent: Path) -> list[Path]:
     """List the temporary directories that interrupted runs left behind."""
     return sorted(parent.glob(f"{TEMPORARY}*"))
 
 
-def versions(parent: Path) -> list[Path]:
+def list_versions(parent: Path) -> list[Path]:
     """Return the versions that this collection unpacked, the oldest first."""
     markers = [path for path in parent.glob(f"*/{MARKER}") if not path.parent.name.startswith(TEMPORARY)]
     found = [path.parent for path in sorted(markers, key=lambda path: (path.stat().st_mtime_ns, path))]
@@ -192,19 +192,19 @@ def _is_operators(home: Path) -> bool:
     return home.is_symlink() or str(home.parent.resolve() / home.name) in locations.read_mount_points()
 
 
-def oldest(found: t.Sequence[T], home: T, keep: int) -> list[T]:
+def choose_oldest(found: t.Sequence[T], home: T, keep: int) -> list[T]:
     """Choose the oldest versions to remove so that ``keep`` remain, ``home`` among them; 0 keeps all."""
     others = [version for version in found if version != home]
     return others[: max(0, len(others) + 1 - keep)] if keep else []
 
 
-def superfluous(home: Path, keep: int) -> list[Path]:
+def find_superfluous(home: Path, keep: int) -> list[Path]:
     """Return the ``oldest`` versions that no process uses, and in which no one keeps a database."""
     found = []
-    for path in oldest(versions(home.parent), home, keep):
+    for path in choose_oldest(list_versions(home.parent), home, keep):
         with contextlib.suppress(DistributionError):
             gate.require_no_database(path)
-            found += [] if users(path) else [path]
+            found += [] if find_users(path) else [path]
     return found
 
 
@@ -215,12 +215,12 @@ def is_removable(home: Path, *, check_mode: bool = False) -> bool:
     """
     if _read_checksum(home) is None or _is_operators(home):
         return False
-    gate.refuse_users(str(home), [] if check_mode else users(home))
+    gate.refuse_users(str(home), [] if check_mode else find_users(home))
     gate.require_no_database(home)
     return True
 
 
-def users(directory: Path) -> list[int]:
+def find_users(directory: Path) -> list[int]:
     """Find the processes whose program, working directory or an argument is in a directory."""
     places = {str(directory), str(directory.resolve())}
 
@@ -236,7 +236,11 @@ def users(directory: Path) -> list[int]:
 
 def is_installed(program: Path, checksum: str) -> bool:
     """Tell whether a program that is one file is there, whole, and everybody's to execute."""
-    return program.is_file() and program.stat().st_mode & 0o777 == 0o755 and archive.checksum(str(program)) == checksum
+    return (
+        program.is_file()
+        and program.stat().st_mode & 0o777 == 0o755
+        and archive.compute_checksum(str(program)) == checksum
+    )
 
 
 def install(source: Path, program: Path) -> None:
@@ -271,22 +275,22 @@ def _read_checksum(home: Path) -> str | None:
 
 __all__ = [
     "check_request",
+    "choose_oldest",
     "clear",
     "copy",
-    "inside",
+    "find_superfluous",
+    "find_users",
     "install",
     "is_complete",
     "is_installed",
     "is_removable",
     "is_whole",
-    "leftovers",
-    "oldest",
+    "list_files_to_copy",
+    "list_leftovers",
+    "list_versions",
+    "locate_copy",
     "read_marker",
     "remove",
     "require_room",
-    "superfluous",
-    "to_copy",
     "unpack",
-    "users",
-    "versions",
 ]

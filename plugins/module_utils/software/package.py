@@ -57,7 +57,7 @@ def open_package(path: str) -> tuple[tarfile.TarFile, str]:
     return _open_tar(members, "data"), f"{fields.get('Package', '')}-v{version}"
 
 
-def content(paths: t.Iterable[tuple[str, ...]]) -> tuple[str, ...]:
+def find_server_directory(paths: t.Iterable[tuple[str, ...]]) -> tuple[str, ...]:
     """Return the directory of the server among the paths of files: of those in usr/share, the one with the most."""
     below = [path[:3] for path in paths if path[:2] == _CONTENT and len(path) > 3]
     return max(sorted(set(below)), key=below.count, default=_CONTENT)
@@ -92,4 +92,4 @@ def _read_lines(archive: tarfile.TarFile, info: tarfile.TarInfo) -> list[str]:
     return file.read(64 * 1024).decode("utf-8").splitlines() if file else []
 
 
-__all__ = ["MAGIC", "content", "is_package", "open_package"]
+__all__ = ["MAGIC", "find_server_directory", "is_package", "open_package"]

@@ -11,7 +11,10 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import DistributionError
-from ansible_collections.eventstore.cluster.plugins.module_utils.software.repositories import is_locked, when_unlocked
+from ansible_collections.eventstore.cluster.plugins.module_utils.software.repositories import (
+    is_locked,
+    run_when_unlocked,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.software.vendor import DATABASE, Run, program
 
 # There only where needrestart is installed. It restarts services after updates, and does not ask the cluster.
@@ -48,7 +51,7 @@ class Updates:
     kept_back: list[str] = field(default_factory=list)
 
 
-def look(run: Run) -> Updates:
+def find_updates(run: Run) -> Updates:
     """Fetch the package lists, and read the updates; raise DistributionError if a source or the lock is unavailable."""
     by = program()
     if by == "apt-get":
@@ -67,14 +70,14 @@ def look(run: Run) -> Updates:
 def _fetch_lists(run: Run) -> None:
     """Update the package lists. Without Error-Mode, which apt before 2.1.16 ignores, a dead source only warns."""
     command = ["apt-get", "--quiet", "--option=APT::Update::Error-Mode=any", "update"]
-    status, output, errors = when_unlocked(command, run)
+    status, output, errors = run_when_unlocked(command, run)
     if status or "Failed to fetch" in errors:
         raise _explain_failure("apt-get update", output, errors)
 
 
 def _await_lock(run: Run) -> None:
     """Wait for another update, such as the daily one, while the node still runs. Other faults are for ``install``."""
-    status, output, errors = when_unlocked(["apt-get", "--quiet", "check"], run)
+    status, output, errors = run_when_unlocked(["apt-get", "--quiet", "check"], run)
     if status and is_locked(errors):
         raise _explain_failure("apt-get check", output, errors)
 
@@ -119,7 +122,7 @@ def install(run: Run) -> None:
         )
 
 
-def pinned_release() -> str:
+def explain_pinned_release() -> str:
     """Explain why this machine sees no updates although there are some; empty if it sees them."""
     text = OS_RELEASE.read_text("utf-8", "replace") if OS_RELEASE.is_file() else ""
     if not re.search(r'(?m)^ID="?amzn"?$', text) or program() != "dnf" or RELEASEVER.exists():
@@ -130,7 +133,7 @@ def pinned_release() -> str:
     )
 
 
-def unprotected(services: t.Iterable[str]) -> dict[Path, str]:
+def find_unprotected(services: t.Iterable[str]) -> dict[Path, str]:
     """Return the files with which needrestart leaves these services alone, where they are missing."""
     if not NEEDRESTART.is_dir():
         return {}
@@ -146,7 +149,7 @@ def _list_dnf_excludes() -> list[str]:
 
 
 def _run_checked(command: t.Sequence[str], run: Run) -> str:
-    status, output, errors = when_unlocked([*command], run)
+    status, output, errors = run_when_unlocked([*command], run)
     if status:
         raise _explain_failure(f"{command[0]} {command[-1]}", output, errors)
     return output
@@ -158,4 +161,4 @@ def _explain_failure(command: str, output: str, errors: str) -> DistributionErro
     )
 
 
-__all__ = ["Updates", "hold", "install", "look", "pinned_release", "unprotected"]
+__all__ = ["Updates", "explain_pinned_release", "find_unprotected", "find_updates", "hold", "install"]

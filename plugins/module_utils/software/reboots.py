@@ -27,7 +27,7 @@ _OF_DISTRIBUTION = frozenset({"deb", "bpo", "el", "fc", "amzn"})
 _YES = ("true", "yes", "1", "on", "enable")
 
 
-def reasons(run: Run) -> list[str]:
+def find_reboot_reasons(run: Run) -> list[str]:
     """Explain why the system asks for a reboot; empty if it does not."""
     found = []
     if REBOOT_REQUIRED.exists():
@@ -41,7 +41,7 @@ def reasons(run: Run) -> list[str]:
     return found
 
 
-def not_booted() -> str:
+def find_skipped_kernel() -> str:
     """Return a newer kernel that the last boot has passed over, as the next one would; empty if there is none."""
     kernel = _find_waiting_kernel()
     return kernel if kernel and _was_there_at_boot(kernel) else ""
@@ -72,7 +72,7 @@ def _read_boot_time() -> float:
 
 
 def _find_waiting_kernel() -> str:
-    return newer_kernel(os.uname().release, [path.name for path in KERNELS.glob("vmlinuz-*")])
+    return find_newer_kernel(os.uname().release, [path.name for path in KERNELS.glob("vmlinuz-*")])
 
 
 def _was_there_at_boot(release: str) -> bool:
@@ -83,7 +83,7 @@ def _was_there_at_boot(release: str) -> bool:
     return all(path.lstat().st_ctime < _read_boot_time() for path in KERNELS.iterdir() if release in path.name)
 
 
-def newer_kernel(runs: str, images: t.Iterable[str]) -> str:
+def find_newer_kernel(runs: str, images: t.Iterable[str]) -> str:
     """Return the newest kernel of the same kind, such as cloud-amd64, if it is newer than ``runs``; else ""."""
     releases = [image.partition("-")[2] for image in images]
     newer = [
@@ -103,7 +103,7 @@ def _make_sort_key(release: str) -> list[tuple[int, str]]:
     return [(int(part), "") if part.isdigit() else (-1, part) for part in re.findall(r"[a-z]+|\d+", release)]
 
 
-def unattended(run: Run) -> str:
+def read_unattended_reboot(run: Run) -> str:
     """Return the time at which automatic updates reboot the machine, ``now`` if right after them; empty if never."""
     if program() == "dnf":
         return "now" if _dnf_reboots(run) else ""
@@ -128,4 +128,4 @@ def _dnf_reboots(run: Run) -> bool:
     return any(run(["systemctl", "--quiet", "is-enabled", timer])[0] == 0 for timer in timers)
 
 
-__all__ = ["newer_kernel", "not_booted", "reasons", "unattended"]
+__all__ = ["find_newer_kernel", "find_reboot_reasons", "find_skipped_kernel", "read_unattended_reboot"]

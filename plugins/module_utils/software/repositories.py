@@ -29,11 +29,11 @@ def fetch(package: str, folder: str, run: Run) -> str:
     if not by:
         steps = []
     for step in steps:
-        status, output, errors = when_unlocked([by, *step], run, cwd=folder)
+        status, output, errors = run_when_unlocked([by, *step], run, cwd=folder)
         files = glob.glob(os.path.join(glob.escape(folder), pattern))
         if status == 0 and not files and by == "dnf":  # it is installed, and there is nothing to do
             again = ["reinstall" if word == "install" else word for word in step]
-            status, output, errors = when_unlocked([by, *again], run, cwd=folder)
+            status, output, errors = run_when_unlocked([by, *again], run, cwd=folder)
             files = glob.glob(os.path.join(glob.escape(folder), pattern))
         if status == 0 and files:
             return _convert(files[0], run)
@@ -47,7 +47,7 @@ def fetch(package: str, folder: str, run: Run) -> str:
     )
 
 
-def when_unlocked(command: list[str], run: Run, **options: str) -> tuple[int, str, str]:
+def run_when_unlocked(command: list[str], run: Run, **options: str) -> tuple[int, str, str]:
     """Run a command, and repeat it while another process, such as a daily update, has apt's lock. dnf waits itself.
 
     Apt's option DPkg::Lock::Timeout does not count for the lock of the lists (tried with 2.6.1).
@@ -89,4 +89,4 @@ def _convert(path: str, run: Run) -> str:
     return archive
 
 
-__all__ = ["fetch", "is_locked", "when_unlocked"]
+__all__ = ["fetch", "is_locked", "run_when_unlocked"]

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret import without_credentials
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret import strip_credentials
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import DistributionError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files.directories import give, is_given, is_kept, keep
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts
@@ -21,7 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.software.archiv
     MAX_BYTES,
     check_checksum,
     check_url,
-    checksum,
+    compute_checksum,
     open_archive,
 )
 
@@ -85,10 +85,10 @@ def run(module: AnsibleModule) -> dict[str, t.Any]:
 def _run(module: AnsibleModule) -> dict[str, t.Any]:
     params, is_check = module.params, module.check_mode
     home = _check_options(params)
-    owner = accounts.numbers(params["owner"], params["group"], check_mode=is_check)
+    owner = accounts.resolve_ids(params["owner"], params["group"], check_mode=is_check)
     changes = _Changes(directories=_find_wrong_directories(params, owner), programs=_find_wrong_programs(params))
-    before = installed.versions(home.parent)
-    changes.leftovers = installed.leftovers(home.parent)
+    before = installed.list_versions(home.parent)
+    changes.leftovers = installed.list_leftovers(home.parent)
     if changes.leftovers and not is_check:
         installed.clear(home.parent)
     if not params["remote_src"]:
@@ -113,7 +113,7 @@ def _provide_version(module: AnsibleModule, home: Path, changes: _Changes) -> No
             changes.needs.append("archive")
             changes.entries = []
     if source:
-        changes.removed = installed.superfluous(home, params["keep_versions"])
+        changes.removed = installed.find_superfluous(home, params["keep_versions"])
 
 
 def _apply(changes: _Changes, params: dict[str, t.Any], owner: tuple[int, int]) -> None:
@@ -183,7 +183,7 @@ def _find_wrong_programs(params: dict[str, t.Any]) -> list[dict[str, str]]:
             raise DistributionError(f"programs has {program['dest']!r}", hint="Write absolute paths")
         if path.is_dir():
             raise DistributionError("exists, but is not a file", where=str(path), hint="Move it away")
-        program["checksum"] = program["checksum"] or checksum(program["src"])
+        program["checksum"] = program["checksum"] or compute_checksum(program["src"])
         if not installed.is_installed(path, program["checksum"]):
             wrong.append(program)
     return wrong
@@ -194,17 +194,17 @@ def _install_version(module: AnsibleModule, home: Path) -> list[str]:
     params = module.params
     if params["copy_of"]:
         source = Path(params["copy_of"])
-        files = installed.to_copy(source, params["executable"])
+        files = installed.list_files_to_copy(source, params["executable"])
         if not module.check_mode:
             installed.copy(source, files, home, params["executable"])
-        return sorted({installed.inside(source, path).parts[0] for path in files})
+        return sorted({installed.locate_copy(source, path).parts[0] for path in files})
     if not params["src"] and module.check_mode:
         return []
     if params["package"]:
         path = repositories.fetch(params["package"], tempfile.mkdtemp(dir=module.tmpdir), module.run_command)
     else:
         path = params["src"] or _download(module)
-    digest = params["checksum"] or checksum(path)
+    digest = params["checksum"] or compute_checksum(path)
     check_checksum(path, digest)
     with open_archive(path, package=(params["package"] or "").replace("=", "-v")) as archive:
         archive.require(params["executable"])
@@ -224,7 +224,7 @@ def _download(module: AnsibleModule) -> str:
     if info["status"] != 200:
         raise DistributionError(
             f"expected status 200, got {info['status']}: {info['msg']}",
-            where=without_credentials(url),
+            where=strip_credentials(url),
             hint="Nothing was unpacked. Fix the url, or copy the archive to the controller and use src",
         )
     path = os.path.join(module.tmpdir, "archive")
@@ -233,7 +233,7 @@ def _download(module: AnsibleModule) -> str:
             file.write(block)
             if file.tell() > MAX_BYTES:
                 raise DistributionError(
-                    f"sends more than {MAX_BYTES} bytes", where=without_credentials(url), hint="Nothing was unpacked"
+                    f"sends more than {MAX_BYTES} bytes", where=strip_credentials(url), hint="Nothing was unpacked"
                 )
     return path
 

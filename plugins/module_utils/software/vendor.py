@@ -17,7 +17,7 @@ def program() -> str:
     return next((name for name in ("apt-get", "dnf") if shutil.which(name)), "")
 
 
-def database_packages(run: Run) -> list[str]:
+def list_database_packages(run: Run) -> list[str]:
     """List the installed packages of the database that are not on hold; none without apt."""
     if program() != "apt-get":
         return []
@@ -26,4 +26,4 @@ def database_packages(run: Run) -> list[str]:
     return [line.split()[1] for line in output.splitlines() if line.startswith("ii")]
 
 
-__all__ = ["DATABASE", "Run", "database_packages", "program"]
+__all__ = ["DATABASE", "Run", "list_database_packages", "program"]

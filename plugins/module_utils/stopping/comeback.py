@@ -11,7 +11,7 @@ import time
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.watch import Watch, lines
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.watch import Watch, describe_watched
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import conditions
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
@@ -53,7 +53,7 @@ class Comeback:
         def look() -> list[str]:
             nonlocal state
             cluster = self._look()
-            state = conditions.fingerprint(cluster)
+            state = conditions.make_fingerprint(cluster)
             now = time.monotonic()
             lacks = conditions.missing(cluster, self._stop)
             self._note_back(cluster, now, is_back=not lacks)
@@ -77,7 +77,7 @@ class Comeback:
         if waited.last:
             failure = Problem(
                 "not-back",
-                f"it was restarted, but {stuck}: {'; '.join([*waited.last, *lines(watched)])}",
+                f"it was restarted, but {stuck}: {'; '.join([*waited.last, *describe_watched(watched)])}",
                 "It was left as it is. Read its log before another node is stopped",
                 f"{self._stop.service} of {cluster_name}",
             )
@@ -90,7 +90,7 @@ class Comeback:
         }
 
     def _note_back(self, cluster: ClusterView, now: float, *, is_back: bool) -> None:
-        lags = [cluster.lag_bytes(node) or 0 for node in conditions.nodes_stopped_by(cluster, self._stop)]
+        lags = [cluster.lag_bytes(node) or 0 for node in conditions.find_stopped_nodes(cluster, self._stop)]
         self._most_behind = max([self._most_behind, *lags])
         if not is_back:
             self._back_s = None

@@ -19,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view imp
     ClusterView,
     ServerView,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import common_nodes, quorum
+from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import count_common_nodes, quorum
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
@@ -50,9 +50,9 @@ class Case:
     def __init__(self, history: t.Sequence[ClusterView], stop: Stop, sizes: ByNode = _UNKNOWN) -> None:
         self.stop = stop
         # A node that goes and does not count has no say: a stuck one could not be restarted otherwise.
-        self.history = [_ignore_views_of(cluster, nodes_stopped_by(cluster, stop)) for cluster in history]
+        self.history = [_ignore_views_of(cluster, find_stopped_nodes(cluster, stop)) for cluster in history]
         self.cluster = self.history[-1]
-        self.stopped = nodes_stopped_by(history[-1], stop)
+        self.stopped = find_stopped_nodes(history[-1], stop)
         gone = {node.key for node in self.stopped}
         self.left = [node for node in self.cluster.in_sync if node.key not in gone]
         self.needed = self._count_needed(sizes)
@@ -65,7 +65,7 @@ class Case:
         return max(own, default=self.cluster.quorum_size)
 
 
-def refusals(
+def find_refusals(
     history: t.Sequence[ClusterView], stop: Stop, sizes: ByNode = _UNKNOWN, *, whole: bool = False
 ) -> list[Problem]:
     """Return the reasons against the stop; empty if the cluster keeps a majority without the service's nodes.
@@ -84,14 +84,14 @@ def _votes(node: ServerView) -> bool:
     return not node.member or node.member.is_voting
 
 
-def nodes_stopped_by(cluster: ClusterView, stop: Stop) -> list[ServerView]:
+def find_stopped_nodes(cluster: ClusterView, stop: Stop) -> list[ServerView]:
     """Return the members of the cluster that the stop takes down."""
     return [node for node in cluster.nodes if any(node.addresses & addresses for addresses in stop.nodes)]
 
 
 def missing(cluster: ClusterView, stop: Stop) -> list[str]:
     """Report the nodes of a restarted service that are not caught up yet; empty when all are back."""
-    back = nodes_stopped_by(cluster, stop)
+    back = find_stopped_nodes(cluster, stop)
     lacks = [
         f"{node.name} is {(node.answers and node.state) or 'silent'}{_describe_lag(cluster, node)}"
         for node in back
@@ -103,7 +103,7 @@ def missing(cluster: ClusterView, stop: Stop) -> list[str]:
     return lacks
 
 
-def surplus(
+def check_surplus(
     cluster: ClusterView,
     own: t.AbstractSet[Endpoint],
     cluster_size: int,
@@ -119,9 +119,9 @@ def surplus(
     """
     others = [node for node in cluster.nodes if node.is_alive and _votes(node) and not node.addresses & own]
     theirs = [sizes.get(node.key, before or cluster_size) for node in others]
-    common = common_nodes([*theirs, cluster_size])
+    common = count_common_nodes([*theirs, cluster_size])
     # A state that is unsafe already has to be left by such restarts.
-    if common > 0 or common >= common_nodes([*theirs, *([before] if before else [])]):
+    if common > 0 or common >= count_common_nodes([*theirs, *([before] if before else [])]):
         return None
     shown = ", ".join(f"{node.name} with {size}" for node, size in zip(others, theirs))
     return Problem(
@@ -133,7 +133,7 @@ def surplus(
     )
 
 
-def fingerprint(cluster: ClusterView) -> str:
+def make_fingerprint(cluster: ClusterView) -> str:
     """Summarize what an election, a start or a stop changes: leader, epoch, and the nodes that are in sync.
 
     The others hear of a node up to a second later (gossip interval); that they have is its own condition.
@@ -249,7 +249,7 @@ def _those_left_are_caught_up(case: Case) -> t.Iterator[Problem]:
 
 
 def _nothing_has_just_changed(case: Case) -> t.Iterator[Problem]:
-    if len({fingerprint(cluster) for cluster in case.history}) > 1:
+    if len({make_fingerprint(cluster) for cluster in case.history}) > 1:
         yield Problem(NOT_SETTLED, "a node was restarted or a leader elected within the settle time", _WAIT)
 
 
@@ -299,9 +299,9 @@ __all__ = [
     "REPLICA_CONDITIONS",
     "Case",
     "Stop",
-    "fingerprint",
+    "check_surplus",
+    "find_refusals",
+    "find_stopped_nodes",
+    "make_fingerprint",
     "missing",
-    "nodes_stopped_by",
-    "refusals",
-    "surplus",
 ]

@@ -57,7 +57,7 @@ class Exclusive:
 
     def require_spare(self, target: view.Target) -> None:
         """Raise ServiceError unless the cluster would keep its quorum if this node failed now."""
-        cluster = election.awaited(self._policy.sweep)
+        cluster = election.await_election_end(self._policy.sweep)
         if cluster.single:
             return
         addresses = frozenset({target.address, target.internal or target.address})

@@ -60,7 +60,7 @@ class Switchover(t.NamedTuple):
     refusal: str = ""
 
 
-def awaited(
+def await_switchover(
     look: t.Callable[[], ClusterView], host: str, leaving: t.Collection[str], *, wait_s: float, whole: bool = False
 ) -> Switchover:
     """Wait until the conditions of a stop hold, if a node of ``host`` leads or may be elected meanwhile.
@@ -81,13 +81,13 @@ def awaited(
         successors = [node.key for node in staying if node in cluster.in_sync]
         if len(successors if leaving else staying) < cluster.quorum_size:  # no one will write, whoever leads
             return Switchover(cluster), True
-        problems = [problem.text for problem in conditions.refusals([cluster], stop, whole=whole)]
+        problems = [problem.text for problem in conditions.find_refusals([cluster], stop, whole=whole)]
         return Switchover(cluster, successors, "; ".join(problems)), not problems
 
     return wait_until(now, lambda found: found[1], timeout_s=wait_s).last[0]
 
 
-def refusal(cluster: ClusterView, to: t.Collection[Endpoint]) -> Problem | None:
+def check_switchover(cluster: ClusterView, to: t.Collection[Endpoint]) -> Problem | None:
     """Return the problem that prevents a switchover: it needs one agreed leader, and a node to succeed it."""
     if not cluster.is_modern:
         text = "nodes up to 5.x cannot resign"
@@ -107,7 +107,7 @@ def refusal(cluster: ClusterView, to: t.Collection[Endpoint]) -> Problem | None:
 def hand_over(look: t.Callable[[], ClusterView], post: Post, to: t.Collection[Endpoint] = ()) -> Result:
     """Make one of the nodes ``to`` the leader, by default any other one; ServiceError where that fails."""
     cluster = look()
-    problem = refusal(cluster, to)
+    problem = check_switchover(cluster, to)
     if problem:
         raise ServiceError.of(problem)
     master = _get_leader(cluster)
@@ -191,7 +191,7 @@ __all__ = [
     "Post",
     "Result",
     "Switchover",
-    "awaited",
+    "await_switchover",
+    "check_switchover",
     "hand_over",
-    "refusal",
 ]

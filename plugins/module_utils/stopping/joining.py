@@ -30,7 +30,7 @@ class KnownData(t.NamedTuple):
     others: dict[str, t.Any]
 
 
-def surplus(policy: StopPolicy, own: t.AbstractSet[Endpoint], cluster_size: int, before: int = 0) -> str:
+def explain_surplus(policy: StopPolicy, own: t.AbstractSet[Endpoint], cluster_size: int, before: int = 0) -> str:
     """Explain why a voting node must not start next to those that run; empty if it may, or if the operator says so.
 
     ``before``: the ClusterSize with which it runs until then.
@@ -38,11 +38,11 @@ def surplus(policy: StopPolicy, own: t.AbstractSet[Endpoint], cluster_size: int,
     if policy.override or not policy.targets:
         return ""
     cluster = policy.sweep(max(policy.size, cluster_size))
-    problem = conditions.surplus(cluster, own, cluster_size, before=before, sizes=policy.sizes(cluster))
+    problem = conditions.check_surplus(cluster, own, cluster_size, before=before, sizes=policy.sizes(cluster))
     return f"{problem.text}. {problem.hint}" if problem else ""
 
 
-def known_data(policy: StopPolicy, stop: conditions.Stop) -> KnownData:
+def split_known_data(policy: StopPolicy, stop: conditions.Stop) -> KnownData:
     """Split what is known of the nodes' data into the nodes of ``stop`` and all others."""
     own = {address for addresses in stop.nodes for address in addresses}
     known = KnownData(own={}, others={})
@@ -54,9 +54,9 @@ def known_data(policy: StopPolicy, stop: conditions.Stop) -> KnownData:
     return known
 
 
-def other_database(policy: StopPolicy, stop: conditions.Stop, database: str) -> Problem | None:
+def check_other_database(policy: StopPolicy, stop: conditions.Stop, database: str) -> Problem | None:
     """Return the problem if the others have another database: the node would delete its own to join them."""
-    own, known = known_data(policy, stop)
+    own, known = split_known_data(policy, stop)
     others = [name for name, has in known.items() if isinstance(has, str) and identity.are_different(has, database)]
     if not others or policy.new:
         return None
@@ -71,11 +71,11 @@ def other_database(policy: StopPolicy, stop: conditions.Stop, database: str) -> 
 
 def refuse_new(policy: StopPolicy, stop: conditions.Stop, *, check_mode: bool, alone: bool = True) -> None:
     """Raise ServiceError if these nodes, without data, could outvote others. ``alone``: the service has no others."""
-    new, has_data = known_data(policy, stop)
+    new, has_data = split_known_data(policy, stop)
     # Where no one has looked at the machines, the first start of a cluster cannot be told from one after a loss.
     if policy.new or not has_data or not policy.data:
         return
-    problem = refuse_empty(list(new) or [stop.service], has_data, policy.name)
+    problem = check_empty_nodes(list(new) or [stop.service], has_data, policy.name)
     # The machines of a play start at the same time, and a large database takes minutes to open.
     will_elect = sum(map(bool, has_data.values())) >= quorum(max(policy.size, 1))
     if problem is None or (check_mode and will_elect):
@@ -98,8 +98,8 @@ def refuse_to_empty(policy: StopPolicy | None, stop: conditions.Stop) -> None:
         text = "start_empty is set and cluster is not, so the quorum of the other nodes cannot be checked"
         hint, where = "Set cluster with name, endpoints and cluster_size", f"{stop.service} was not started"
         raise ServiceError.of(Problem(EMPTY, text, hint, where))
-    cluster = election.awaited(lambda: policy.sweep(max(policy.size, stop.cluster_size or 0, 1)))
-    gone = {node.key for node in conditions.nodes_stopped_by(cluster, stop)}
+    cluster = election.await_election_end(lambda: policy.sweep(max(policy.size, stop.cluster_size or 0, 1)))
+    gone = {node.key for node in conditions.find_stopped_nodes(cluster, stop)}
     left = [node.name for node in cluster.in_sync if node.key not in gone]
     if cluster.master is None or len(left) < cluster.quorum_size:
         problem = Problem(
@@ -112,7 +112,7 @@ def refuse_to_empty(policy: StopPolicy | None, stop: conditions.Stop) -> None:
         raise ServiceError.of(problem)
 
 
-def refuse_empty(empty: t.Sequence[str], has_data: HasData, cluster: str) -> Problem | None:
+def check_empty_nodes(empty: t.Sequence[str], has_data: HasData, cluster: str) -> Problem | None:
     """Return the problem with empty nodes that start while the others have no quorum; None for a new cluster."""
     full = [name for name, has in has_data.items() if has]
     unknown = [name for name, has in has_data.items() if has is None]
@@ -139,10 +139,10 @@ __all__ = [
     "EMPTY",
     "HasData",
     "KnownData",
-    "known_data",
-    "other_database",
-    "refuse_empty",
+    "check_empty_nodes",
+    "check_other_database",
+    "explain_surplus",
     "refuse_new",
     "refuse_to_empty",
-    "surplus",
+    "split_known_data",
 ]

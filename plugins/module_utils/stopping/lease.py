@@ -17,7 +17,7 @@ from dataclasses import dataclass, field
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, Problem, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import client
-from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json, printable
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable, parse_json
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
@@ -161,7 +161,7 @@ def _post(manager: Endpoint, request: Request) -> tuple[int, Lease]:
         return answer.status, Lease()
     if answer.status not in (200, 409):
         # A manager says in words why it refuses, which address and which option.
-        reason = printable(answer.body.decode("utf-8", "replace").strip(), 500)
+        reason = make_printable(answer.body.decode("utf-8", "replace").strip(), 500)
         raise GossipError(reason or f"expected a lease, got status {answer.status}", where=where)
     try:
         data = parse_json(answer.body)

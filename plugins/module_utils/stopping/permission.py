@@ -190,7 +190,7 @@ class Asked(Permission):
     def _claim_stop(self) -> bool:
         """Claim the stop, and ask the nodes once more: False if it has to be decided again."""
         cluster, self._asked_at = self._cluster, now()
-        away = conditions.nodes_stopped_by(cluster, self._stop)
+        away = conditions.find_stopped_nodes(cluster, self._stop)
         others = [node.target.address for node in cluster.nodes if node.target and node.answers and node not in away]
         waited = wait_until(lambda: self._claim.attempt(others), lambda rivals: not rivals, timeout_s=self._wait_s)
         if not waited.ok:
@@ -252,7 +252,7 @@ class Asked(Permission):
         return cluster
 
     def _explain_refusal(self, cluster: ClusterView, problems: list[Problem]) -> ServiceError:
-        names = ", ".join(node.name for node in conditions.nodes_stopped_by(cluster, self._stop))
+        names = ", ".join(node.name for node in conditions.find_stopped_nodes(cluster, self._stop))
         reasons = "; ".join(problem.text for problem in problems)
         name = self._policy.name
         return ServiceError(

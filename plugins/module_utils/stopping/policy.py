@@ -46,9 +46,9 @@ class StopPolicy:
         self.owner: str = given.get("owner") or ""
         self.hold: str = given.get("hold") or ""
         self.release_hold = bool(given.get("release_hold"))
-        self._sweeper = query.sweeper(given.get("tls"))
+        self._sweeper = query.build_sweeper(given.get("tls"))
         self.tls = self._sweeper.tls
-        self._as_node = query.sweeper(given.get("tls")).tls
+        self._as_node = query.build_sweeper(given.get("tls")).tls
         self._sizes: dict[str, int | None] = {}  # with which each process runs
         times: dict[str, float] = {option: given.get(option, 0.0) for option in ("settle", "wait", "stall", "calm")}
         self.settle_s, self.wait_s, self.stall_s, self.calm_s = times.values()
@@ -85,14 +85,16 @@ class StopPolicy:
                 requests = [Request(target.address, OPTIONS, target.server_name) for _instance, target in new]
                 answers = sweeper.sweep(requests, timeout_s=SWEEP_TIMEOUT_S)
             self._sizes.update(
-                (instance, size_in(answer.body)) for (instance, _target), answer in zip(new, answers) if answer.status
+                (instance, parse_cluster_size(answer.body))
+                for (instance, _target), answer in zip(new, answers)
+                if answer.status
             )
         found = {node.key: self._sizes.get(instance) for node, instance, _target in nodes}
         return {key: size for key, size in found.items() if size}
 
     def refusals(self, history: t.Sequence[view.ClusterView], stop: conditions.Stop) -> list[Problem]:
-        """Call ``conditions.refusals`` with the ClusterSize of each node."""
-        return conditions.refusals(history, stop, self.sizes(history[-1]), whole=self.whole)
+        """Call ``conditions.find_refusals`` with the ClusterSize of each node."""
+        return conditions.find_refusals(history, stop, self.sizes(history[-1]), whole=self.whole)
 
     def make_lease_client(self, refused: str = "not stopped") -> LeaseClient | None:
         """Make a client for the lease; None without managers. ``refused``: what a refusal begins with."""
@@ -100,7 +102,7 @@ class StopPolicy:
         return LeaseClient(managers, self.owner, cluster=self.name, refused=refused) if managers else None
 
 
-def size_in(body: bytes) -> int | None:
+def parse_cluster_size(body: bytes) -> int | None:
     """Return the ClusterSize in an answer of ``GET /info/options``."""
     with contextlib.suppress(FormatError, ValueError, TypeError, KeyError, AttributeError):
         return next(
@@ -109,4 +111,4 @@ def size_in(body: bytes) -> int | None:
     return None
 
 
-__all__ = ["SWEEP_TIMEOUT_S", "Identity", "StopPolicy", "size_in"]
+__all__ = ["SWEEP_TIMEOUT_S", "Identity", "StopPolicy", "parse_cluster_size"]

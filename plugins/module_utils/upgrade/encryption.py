@@ -12,7 +12,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.identity import seen
+from ansible_collections.eventstore.cluster.plugins.module_utils.identity import index_seen_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.matrix import STOP_ALL
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import Version
@@ -31,7 +31,7 @@ _NOTES = {
 }
 
 
-def as_it_runs(plan: Plan, looks: Looks) -> dict[str, str]:
+def find_running_protocol(plan: Plan, looks: Looks) -> dict[str, str]:
     """Return the ``version`` or ``tls`` of the running nodes if they must be queried differently than planned.
 
     Once a machine has started as planned no node that speaks otherwise may run, so the plan holds.
@@ -45,7 +45,7 @@ def as_it_runs(plan: Plan, looks: Looks) -> dict[str, str]:
     return {"tls": before.pop()} if before and _get_planned_mode(plan) not in before else {}
 
 
-def changing(plan: Plan, looks: Looks) -> list[str]:
+def list_nodes_changing_tls(plan: Plan, looks: Looks) -> list[str]:
     """Return the nodes that last ran with TLS and are to run without, or the other way round."""
     return [
         name
@@ -54,10 +54,10 @@ def changing(plan: Plan, looks: Looks) -> list[str]:
     ]
 
 
-def problems(plan: Plan, looks: Looks) -> t.Iterator[Problem]:
+def check_tls_change(plan: Plan, looks: Looks) -> t.Iterator[Problem]:
     """Refuse to write a change of TLS while nodes run: a crash would start one of them alone in the other mode."""
-    nodes = seen(looks)
-    names = [name for name in changing(plan, looks) if nodes[name]["running"]]
+    nodes = index_seen_nodes(looks)
+    names = [name for name in list_nodes_changing_tls(plan, looks) if nodes[name]["running"]]
     if names:
         yield Problem(
             "tls-changes",
@@ -68,9 +68,9 @@ def problems(plan: Plan, looks: Looks) -> t.Iterator[Problem]:
         )
 
 
-def hop(plan: Plan, looks: Looks) -> dict[str, t.Any]:
-    """Return the full stop that changes TLS, in the form of the hops of ``report.upgrade``; empty if none is needed."""
-    names = changing(plan, looks)
+def plan_tls_hop(plan: Plan, looks: Looks) -> dict[str, t.Any]:
+    """Return the full stop that changes TLS, as a hop of ``report.plan_upgrade_route``; empty if none is needed."""
+    names = list_nodes_changing_tls(plan, looks)
     if not names:
         return {}
     return {
@@ -107,4 +107,4 @@ def _has_tls(version: str) -> bool:
     return server_traits.traits(version).tls
 
 
-__all__ = ["as_it_runs", "changing", "hop", "problems"]
+__all__ = ["check_tls_change", "find_running_protocol", "list_nodes_changing_tls", "plan_tls_hop"]

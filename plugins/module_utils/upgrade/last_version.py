@@ -14,29 +14,29 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import P
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
     InspectedMachine,
     MachinePlan,
-    servers,
-    units,
+    list_machine_servers,
+    list_machine_units,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.daemon import Record
-from ansible_collections.eventstore.cluster.plugins.module_utils.versions import OTHER_VERSION, Version, release
+from ansible_collections.eventstore.cluster.plugins.module_utils.versions import OTHER_VERSION, Version, parse_release
 
 NODE_EXECUTABLE = "--node-executable"
 
 
-def version_of(command: t.Sequence[str]) -> str:
+def parse_command_version(command: t.Sequence[str]) -> str:
     """Return the version whose directory holds the database node's program; "" if it is in none."""
     program = dict(zip(command, command[1:])).get(NODE_EXECUTABLE) or (command[0] if command else "")
-    return next(filter(release, reversed(PurePosixPath(program).parts[:-1])), "")
+    return next(filter(parse_release, reversed(PurePosixPath(program).parts[:-1])), "")
 
 
-def last_versions(machine: InspectedMachine) -> dict[str, str]:
+def read_last_versions(machine: InspectedMachine) -> dict[str, str]:
     """Map each service of a machine's plan to the version that it last ran, where that is known."""
     found = {}
-    for service in units(machine):
+    for service in list_machine_units(machine):
         commands = (_read_command(machine, name) for name in _list_service_names(machine, service["service"]))
         version = (
-            next(filter(None, map(version_of, commands)), "")
+            next(filter(None, map(parse_command_version, commands)), "")
             or _read_version_before_full_stop(machine)
             or _infer_from_software(machine)
         )
@@ -45,7 +45,7 @@ def last_versions(machine: InspectedMachine) -> dict[str, str]:
     return found
 
 
-def problems(found: t.Mapping[str, str], version: str) -> t.Iterator[Problem]:
+def compare_last_versions(found: t.Mapping[str, str], version: str) -> t.Iterator[Problem]:
     """Refuse services that last ran another version than the planned one. ``found``: service -> that version."""
     for service, last in found.items():
         if last != version:
@@ -66,21 +66,23 @@ def _list_service_names(machine: InspectedMachine, service: str) -> list[str]:
 
 def _read_command(machine: InspectedMachine, service: str) -> list[str]:
     if systemd.runs(machine["provider"]):
-        return systemd.installed_command(service)
+        return systemd.read_installed_command(service)
     record = Record.read(Path(machine["run_dir"]) / f"{service}.pid")
     return list(record.argv) if record else []
 
 
-def waiting(machine: MachinePlan) -> list[Path]:
+def list_staged_files(machine: MachinePlan) -> list[Path]:
     """Return the staged files of the planned version that differ from the files in use."""
     version = os.path.basename(machine["software"]["home"])
-    files = [(Path(f"{service['config']}.{version}"), Path(service["config"])) for service in servers(machine)]
+    files = [
+        (Path(f"{service['config']}.{version}"), Path(service["config"])) for service in list_machine_servers(machine)
+    ]
     return [
         path for path, used in files if path.is_file() and used.is_file() and path.read_bytes() != used.read_bytes()
     ]
 
 
-def full_stop_mark(machine: MachinePlan) -> Path:
+def locate_full_stop_mark(machine: MachinePlan) -> Path:
     """Return the file that exists from the start of a full stop of a healthy cluster until the new version runs."""
     first = machine["nodes"][0]["config"] if machine["nodes"] else f"{machine['config_dir']}/left"
     return Path(f"{first}.{ntpath.basename(machine['software']['home'])}.full-stop")
@@ -88,9 +90,9 @@ def full_stop_mark(machine: MachinePlan) -> Path:
 
 def _read_version_before_full_stop(machine: InspectedMachine) -> str:
     """Return the version before an interrupted full stop, which removes the managers of 5.x before a node starts."""
-    mark = full_stop_mark(machine)
+    mark = locate_full_stop_mark(machine)
     version = mark.read_text("utf-8").partition(" ")[0] if mark.is_file() else ""
-    return version if release(version) else ""
+    return version if parse_release(version) else ""
 
 
 def _infer_from_software(machine: MachinePlan) -> str:
@@ -106,7 +108,13 @@ def _infer_from_software(machine: MachinePlan) -> str:
     if not has_data or home.is_dir():
         return ""
     others = [path.name for path in home.parent.glob("*") if path.is_dir()]
-    return max(filter(release, others), key=Version.parse, default="")
+    return max(filter(parse_release, others), key=Version.parse, default="")
 
 
-__all__ = ["full_stop_mark", "last_versions", "problems", "version_of", "waiting"]
+__all__ = [
+    "compare_last_versions",
+    "list_staged_files",
+    "locate_full_stop_mark",
+    "parse_command_version",
+    "read_last_versions",
+]

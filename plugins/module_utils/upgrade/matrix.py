@@ -309,7 +309,7 @@ _STATIONS = ("4.1.1-hotfix1", *(row.newest for row in SERIES if row.is_station))
 WAYPOINTS: tuple[Version, ...] = tuple(sorted(map(Version.parse, _STATIONS)))
 
 
-def edge(start: Version, end: Version) -> Edge | None:
+def find_edge(start: Version, end: Version) -> Edge | None:
     """Return the edge that allows this step; a documented one wins over an inferred one."""
     if start in _UNKNOWN and start.series == end.series and start < end:
         return Edge(series(start.series), series(start.series), MASTER_LAST, inferred=_NO_PATCHES)
@@ -317,14 +317,14 @@ def edge(start: Version, end: Version) -> Edge | None:
     return min(found, key=lambda known: bool(known.inferred), default=None)
 
 
-def long_term(version: Version) -> Version | None:
+def find_long_term_release(version: Version) -> Version | None:
     """Return the newest long-term release before a version that is of no long-term series; else None."""
     if any(waypoint.series == version.series for waypoint in WAYPOINTS):
         return None
     return max(waypoint for waypoint in WAYPOINTS if waypoint < version)
 
 
-def crossings(start: Version, end: Version) -> t.Iterator[Crossing]:
+def find_crossings(start: Version, end: Version) -> t.Iterator[Crossing]:
     """Yield the crossings that a step between the two versions passes."""
     for crossing in CROSSINGS:
         if start < crossing.reached.first and end in crossing.reached:
@@ -347,8 +347,8 @@ __all__ = [
     "WAYPOINTS",
     "Crossing",
     "Edge",
-    "crossings",
-    "edge",
+    "find_crossings",
+    "find_edge",
+    "find_long_term_release",
     "is_known",
-    "long_term",
 ]

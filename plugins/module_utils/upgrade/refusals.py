@@ -9,13 +9,17 @@ from dataclasses import dataclass
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.certificates import checks
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import problem_lines
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import format_problem_lines
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import planned_servers
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import list_planned_servers
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import encryption, report
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.matrix import STOP_ALL
-from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.status import begun, left_out, stopped
+from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.status import (
+    is_full_stop_interrupted,
+    list_stopped_machines,
+    refuse_left_out_machines,
+)
 
 Facts = t.Mapping[str, t.Any]
 
@@ -43,23 +47,27 @@ class Reason(t.NamedTuple):
 def check(gossip: ClusterFacts, plan: Plan, looks: t.Mapping[str, Facts], asked: Asked) -> dict[str, t.Any]:
     """Return the next ``hop`` (empty if there is none), the route as ``lines``, and the ``refusal`` (or "")."""
     # In a full stop any node may be silent: an unhealthy cluster is refused, and all nodes are stopped anyway.
-    silent = looks if asked.stop_all else stopped(looks)
+    silent = looks if asked.stop_all else list_stopped_machines(looks)
     last = {host: looks[host].get("last_versions", {}) for host in silent}
-    way = report.upgrade(gossip, plan, plan["version"], stopped=last, start=asked.start, shortest=asked.shortest)
-    only_tls = {} if way["hops"] or way["problems"] else encryption.hop(plan, looks)
+    way = report.plan_upgrade_route(
+        gossip, plan, plan["version"], stopped=last, start=asked.start, shortest=asked.shortest
+    )
+    only_tls = {} if way["hops"] or way["problems"] else encryption.plan_tls_hop(plan, looks)
     if only_tls:
         first = f"{plan['cluster_name']} {'gets' if plan['tls'] else 'loses'} TLS, {report.MODES[STOP_ALL]}"
-        way = {"hops": [only_tls], "lines": [first, *report.hop_lines(only_tls, plan)], "problems": []}
+        way = {"hops": [only_tls], "lines": [first, *report.format_hop_lines(only_tls, plan)], "problems": []}
     return {
         "hop": next(iter(way["hops"]), {}),
         "lines": [line for line in way["lines"] if line != report.ONLY_PLANNED],
-        "refusal": refusal(gossip, plan, looks, asked, way),
+        "refusal": find_upgrade_refusal(gossip, plan, looks, asked, way),
     }
 
 
-def refusal(gossip: ClusterFacts, plan: Plan, looks: t.Mapping[str, Facts], asked: Asked, way: Facts) -> str:
+def find_upgrade_refusal(
+    gossip: ClusterFacts, plan: Plan, looks: t.Mapping[str, Facts], asked: Asked, way: Facts
+) -> str:
     """Return the first reason not to begin, or "". ``way``: the ``hops`` and the ``problems`` of the route."""
-    message = left_out(plan, looks) or "\n".join(problem_lines(way["problems"]))
+    message = refuse_left_out_machines(plan, looks) or "\n".join(format_problem_lines(way["problems"]))
     if message:
         return message
     reason = next(_find_reasons(gossip, plan, looks, asked, way["hops"]), None)
@@ -80,7 +88,7 @@ def _find_reasons(
     if hop["mode"] != STOP_ALL:
         yield from _check_certificates(gossip, plan)
         yield from _check_quorum(gossip, plan)
-    elif asked.stop_all and not begun(looks):
+    elif asked.stop_all and not is_full_stop_interrupted(looks):
         yield from _check_health(gossip, plan, hop)
     if not asked.check:
         yield from _check_playbook(plan, hop, asked)
@@ -103,7 +111,7 @@ def _check_single_change(plan: Plan, looks: t.Mapping[str, Facts], hops: t.Seque
             f"{plan['version']} is {len(hops)} hops away, and each hop needs a separate run",
             f"Set eventstore_version to {hop['to']} first, with its archive",
         )
-    names = encryption.changing(plan, looks)
+    names = encryption.list_nodes_changing_tls(plan, looks)
     if names and hop["from"] != hop["to"]:
         yield Reason(
             f"eventstore_tls would change with the version, for {', '.join(names)}",
@@ -130,7 +138,7 @@ def _check_health(gossip: ClusterFacts, plan: Plan, hop: Facts) -> t.Iterator[Re
 
 def _format_problems(gossip: ClusterFacts) -> str:
     """Return the problems of the cluster, each after a line break."""
-    return "\n".join(["", *problem_lines(gossip["problems"])])
+    return "\n".join(["", *format_problem_lines(gossip["problems"])])
 
 
 def _check_playbook(plan: Plan, hop: Facts, asked: Asked) -> t.Iterator[Reason]:
@@ -166,9 +174,9 @@ def _check_certificates(gossip: ClusterFacts, plan: Plan) -> t.Iterator[Reason]:
     if not server_traits.traits(plan["version"]).key_usages:
         return
     # No node of the previous version looks at usages, so what the new version's option permits is enough.
-    servers = {server.label: server for server, _node in planned_servers(plan["hosts"])}
+    servers = {server.label: server for server, _node in list_planned_servers(plan["hosts"])}
     missing = {
-        view["name"]: checks.missing_usages(
+        view["name"]: checks.find_missing_usages(
             view["certificate"]["usages"], server_only=bool(servers[view["name"]].options.get(checks.SERVER_ONLY))
         )
         for view in gossip["views"]
@@ -180,9 +188,9 @@ def _check_certificates(gossip: ClusterFacts, plan: Plan) -> t.Iterator[Reason]:
         yield Reason(
             f"nodes of {plan['version']} refuse other nodes whose certificate lacks a key usage, and these nodes serve "
             f"such a certificate now: {', '.join(found)}",
-            f"{checks.remedy_of_usages(plan['version'], lacking)}. For new certificates, run playbook "
+            f"{checks.advise_on_usages(plan['version'], lacking)}. For new certificates, run playbook "
             "eventstore.cluster.renew_certificates first",
         )
 
 
-__all__ = ["Asked", "check", "refusal"]
+__all__ = ["Asked", "check", "find_upgrade_refusal"]

@@ -12,18 +12,18 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     Problem,
     ProblemFacts,
     UpgradeError,
-    problem_lines,
+    format_problem_lines,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import ADVICE
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts, MemberFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import join
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import licence
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.requested_version import read
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import planned_servers
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import list_planned_servers
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import grouped
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import group_by_statement
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import configuration, matrix, routes
-from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.support import defects
+from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.support import find_known_defects
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import Version
 
 HopFacts = t.Mapping[str, t.Any]
@@ -37,7 +37,7 @@ MODES = {
 }
 
 
-def upgrade(
+def plan_upgrade_route(
     gossip: ClusterFacts,
     plan: Plan,
     target: str,
@@ -82,7 +82,7 @@ def _find_versions(
     for member in silent:
         versions[member["name"]] = _find_last_version(plan, member["name"], stopped[member["host"]])
     unknown = [member for member in silent if not versions[member["name"]]]
-    assumed = start or routes.oldest(filter(None, versions.values()))
+    assumed = start or routes.find_oldest_version(filter(None, versions.values()))
     if unknown and not start and assumed in ("", str(Version.parse(target, where="upgrade_to"))):
         return _report_unknown_version(unknown)
     return versions | {member["name"]: assumed for member in unknown}
@@ -142,7 +142,7 @@ def _describe_hop(hop: routes.Hop, plan: Plan) -> dict[str, t.Any]:
             if crossing.one_way
         ],
         "notes": [
-            *(f"{defect.text}. {defect.hint}" for defect in defects(hop.end)),
+            *(f"{defect.text}. {defect.hint}" for defect in find_known_defects(hop.end)),
             *(crossing.note for crossing in passed if crossing.note),
             *(["No upgrade guide names this hop; it is known only from what was measured"] * hop.edge.is_only_measured),
         ],
@@ -158,9 +158,9 @@ def _format_head(
     """Yield the lines about the whole route, and the reasons not to begin it now."""
     yield from _wrap(f"{plan['cluster_name']} from {route.hops[0].start} to {route.target} {_format_count(route.hops)}")
     running = ((route.running[member["name"]], f"{member['name']} ({member['state']})") for member in members)
-    for version, names in grouped(running).items():
+    for version, names in group_by_statement(running).items():
         yield from _wrap(f"{version} runs on {', '.join(names)}")
-    supported_longer = matrix.long_term(route.target)
+    supported_longer = matrix.find_long_term_release(route.target)
     if supported_longer:
         yield from _wrap(f"{route.target} gets fixes for months only; {supported_longer} is a long-term release")
     if plan["cluster_size"] > 1 and server_traits.has(str(route.target), "26.0.0"):
@@ -169,7 +169,7 @@ def _format_head(
         yield "An upgrade was interrupted; hop 1 finishes it"
     if not gossip["healthy"]:
         yield "NOT NOW: the cluster is not healthy. Fix this before the first hop:"
-        for line in problem_lines(problem for problem in gossip["problems"] if problem["code"] not in ADVICE):
+        for line in format_problem_lines(problem for problem in gossip["problems"] if problem["code"] not in ADVICE):
             yield from _wrap(line)
     if gossip["quorum_size"] == gossip["cluster_size"] and not all(hop.stops_all for hop in route.hops):
         size = gossip["cluster_size"]
@@ -187,11 +187,13 @@ def _format_body(route: routes.Route, hops: t.Sequence[HopFacts], plan: Plan) ->
         yield from ("", f"Hop {number} of {len(hops)}: {hop['from']} -> {hop['to']}, {MODES[hop['mode']]}")
         if len(hop["nodes"]) < len(route.running):
             yield from _wrap(f"  nodes     {', '.join(hop['nodes'])}; the others already run {hop['to']}", 12)
-        yield from hop_lines(hop, plan)
+        yield from format_hop_lines(hop, plan)
     if route.alternative:
         steps = [str(route.alternative[0].start), *(f"{hop.end}{_format_remark(hop)}" for hop in route.alternative)]
         yield from ("", *_wrap(f"Or {_format_count(route.alternative)}: {' -> '.join(steps)}"))
-    findings = configuration.findings(plan["hosts"], route.hops[0].start, [hop.end for hop in route.hops])
+    findings = configuration.check_upgrade_configuration(
+        plan["hosts"], route.hops[0].start, [hop.end for hop in route.hops]
+    )
     yield from ("", "Configuration:")
     for finding in findings or ["each of these versions knows every planned option"]:
         yield from _wrap(f"  {finding}", 4)
@@ -203,14 +205,14 @@ def _format_remark(hop: routes.Hop) -> str:
     return f" ({', '.join(remarks)})" if remarks else ""
 
 
-def hop_lines(hop: HopFacts, plan: Plan) -> t.Iterator[str]:
+def format_hop_lines(hop: HopFacts, plan: Plan) -> t.Iterator[str]:
     """Yield the lines that an operator has to read before a hop."""
     told = []
     for step in hop["before"]:
         told.append(("before", step))
         if step != matrix.BACK_UP_INDEX:
             continue
-        for server, node in planned_servers(plan["hosts"]):
+        for server, node in list_planned_servers(plan["hosts"]):
             if server.label in hop["nodes"]:
                 index = node["options"].get("Index") or join(node["options"]["Db"], "index")
                 told.append(("", f"{server.host}: {index}"))
@@ -229,4 +231,4 @@ def _wrap(text: str, indent: int = 2) -> list[str]:
     return textwrap.wrap(text, 72, subsequent_indent=" " * indent, break_long_words=False, break_on_hyphens=False)
 
 
-__all__ = ["MODES", "ONLY_PLANNED", "hop_lines", "upgrade"]
+__all__ = ["MODES", "ONLY_PLANNED", "format_hop_lines", "plan_upgrade_route"]

@@ -25,7 +25,7 @@ class Hop:
 
     @property
     def crossings(self) -> tuple[matrix.Crossing, ...]:
-        return tuple(matrix.crossings(self.start, self.end))
+        return tuple(matrix.find_crossings(self.start, self.end))
 
     @property
     def stops_all(self) -> bool:
@@ -79,7 +79,7 @@ def plan_route(
     )
 
 
-def oldest(versions: t.Iterable[str]) -> str:
+def find_oldest_version(versions: t.Iterable[str]) -> str:
     """Return the oldest of the versions, or "" if there is none; raise UpgradeError for one that is no release."""
     return str(min(map(Version.parse, versions), default=""))
 
@@ -97,7 +97,7 @@ def _find_interrupted_hop(
             hint="Upgrade the nodes with the oldest version to the next one manually, then plan again",
         )
     start, end = versions
-    allowed = matrix.edge(start, end)
+    allowed = matrix.find_edge(start, end)
     if allowed is None:
         raise UpgradeError(f"two versions run at the same time: {who}. No document allows that", hint=_ASK)
     if allowed.mode == matrix.STOP_ALL and not set(_list_nodes_of(nodes, start)) <= set(down):
@@ -123,7 +123,7 @@ def _list_routes(start: Version, end: Version, nodes: tuple[str, ...] = ()) -> t
     if start == end:
         yield ()
     for station in (*(waypoint for waypoint in matrix.WAYPOINTS if start < waypoint < end), end):
-        allowed = matrix.edge(start, station)
+        allowed = matrix.find_edge(start, station)
         if allowed:
             yield from ((Hop(start, station, allowed, nodes), *way) for way in _list_routes(station, end, nodes))
 
@@ -171,4 +171,4 @@ def _refuse_unreachable(start: Version, end: Version) -> UpgradeError:
     return UpgradeError(f"no upgrade document allows the step from {start} to {end}; {known}", hint=_ASK)
 
 
-__all__ = ["Hop", "Route", "oldest", "plan_route"]
+__all__ = ["Hop", "Route", "find_oldest_version", "plan_route"]

@@ -15,7 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.versions import
 Facts = t.Mapping[str, t.Any]
 
 
-def status(
+def report_upgrade_status(
     gossip: ClusterFacts, plan: Plan, hop: Facts, looks: t.Mapping[str, Facts], failures: t.Mapping[str, str]
 ) -> dict[str, t.Any]:
     """Return the result of filter es_upgrade_status.
@@ -36,9 +36,9 @@ def status(
         "running": running,
         "upgrading": upgrading,
         "first": [] if running else [*others, *upgrading][:1],
-        "stopped": stopped(looks),
-        "begun": begun(looks),
-        "left_out": left_out(plan, looks),
+        "stopped": list_stopped_machines(looks),
+        "begun": is_full_stop_interrupted(looks),
+        "left_out": refuse_left_out_machines(plan, looks),
     }
 
 
@@ -55,17 +55,17 @@ def _check_machines(
             yield f"{', '.join(old)} runs; it cannot form one cluster with nodes of {plan['version']}"
 
 
-def stopped(looks: t.Mapping[str, Facts]) -> list[str]:
+def list_stopped_machines(looks: t.Mapping[str, Facts]) -> list[str]:
     """Return the machines on which no planned service runs; an interrupted upgrade leaves one."""
     return [host for host, look in looks.items() if not look["running"]]
 
 
-def begun(looks: t.Mapping[str, Facts]) -> bool:
+def is_full_stop_interrupted(looks: t.Mapping[str, Facts]) -> bool:
     """Tell whether a full stop was interrupted: it began from a healthy cluster, and machines are stopped."""
-    return bool(stopped(looks)) and any(look.get("full_stop_begun") for look in looks.values())
+    return bool(list_stopped_machines(looks)) and any(look.get("full_stop_begun") for look in looks.values())
 
 
-def left_out(plan: Plan, looks: t.Collection[str]) -> str:
+def refuse_left_out_machines(plan: Plan, looks: t.Collection[str]) -> str:
     """Return the refusal of an upgrade that would leave out machines; "" if ``looks`` has all of them."""
     missing = ", ".join(sorted(set(plan["hosts"]) - set(looks)))
     return missing and (
@@ -123,4 +123,4 @@ def _has_managers(version: str) -> bool:
     return server_traits.traits(version).managers
 
 
-__all__ = ["begun", "left_out", "status", "stopped"]
+__all__ = ["is_full_stop_interrupted", "list_stopped_machines", "refuse_left_out_machines", "report_upgrade_status"]

@@ -14,7 +14,7 @@ from datetime import date, timedelta
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.releases import READ, SERIES
-from ansible_collections.eventstore.cluster.plugins.module_utils.versions import Span, Version, release, span
+from ansible_collections.eventstore.cluster.plugins.module_utils.versions import Span, Version, parse_release, span
 
 SOON = timedelta(days=90)
 RELEASED = {series.name: series.began for series in SERIES if series.began}
@@ -56,7 +56,7 @@ DEFECTS = (
 )
 
 
-def ends(series: str) -> date | None:
+def find_end_of_support(series: str) -> date | None:
     """Return the last day for which support of a series is promised; None if it is not known."""
     if series in LONG_TERM:
         return RELEASED[series].replace(year=RELEASED[series].year + 2)
@@ -64,19 +64,19 @@ def ends(series: str) -> date | None:
     return min(later) if later else None
 
 
-def problems(versions: t.Iterable[str], today: date) -> t.Iterator[Problem]:
+def check_vendor_support(versions: t.Iterable[str], today: date) -> t.Iterator[Problem]:
     """Yield advice about the versions that nodes report: the end of support, and known defects."""
-    for version in sorted({version for version in map(release, versions) if version}):
-        end = ends(version.series)
+    for version in sorted({version for version in map(parse_release, versions) if version}):
+        end = find_end_of_support(version.series)
         if end and today > end - SOON:
             ended = "was" if today > end else "is"
             until = f"at least until {end}" if version.series in LONG_TERM else f"until {end}"
             text = f"{version.series} {ended} supported {until}, by the vendor's schedule of {READ}"
             yield Problem("support-ends", text, "Plan the upgrade with playbook eventstore.cluster.upgrade_plan")
-        yield from defects(version)
+        yield from find_known_defects(version)
 
 
-def defects(version: Version) -> t.Iterator[Problem]:
+def find_known_defects(version: Version) -> t.Iterator[Problem]:
     """Yield the known defects of a version, each with the next release that does not have it."""
     for defect in DEFECTS:
         if any(version in affected for affected in defect.versions):
@@ -85,4 +85,12 @@ def defects(version: Version) -> t.Iterator[Problem]:
             yield Problem("known-defect", f"{version}: {defect.text}", f"Upgrade to {fixed} or later")
 
 
-__all__ = ["DEFECTS", "LONG_TERM", "READ", "RELEASED", "defects", "ends", "problems"]
+__all__ = [
+    "DEFECTS",
+    "LONG_TERM",
+    "READ",
+    "RELEASED",
+    "check_vendor_support",
+    "find_end_of_support",
+    "find_known_defects",
+]

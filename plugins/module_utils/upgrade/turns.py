@@ -10,10 +10,10 @@ from __future__ import annotations
 import typing as t
 from datetime import datetime
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import size
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.watch import Rejoined, Watched, lines
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import format_byte_size
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.watch import Rejoined, Watched, describe_watched
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.tables import WIDTH, columns, shortened
+from ansible_collections.eventstore.cluster.plugins.module_utils.tables import WIDTH, align_columns, shorten_names
 
 Facts = t.Mapping[str, t.Any]
 
@@ -25,7 +25,7 @@ _UNMEASURED = "whether clients could write was not measured (eventstore_turn: {c
 _LEADER_COLUMNS = 20  # columns for the name of a leader
 
 
-def roll(plan: Plan, machines: t.Mapping[str, Facts], typed: str) -> dict[str, t.Any]:
+def plan_rolling_restart(plan: Plan, machines: t.Mapping[str, Facts], typed: str) -> dict[str, t.Any]:
     """Return the result of filter es_roll. A machine with a full disk is left out: its nodes may not come back.
 
     ``machines``: machine -> ``services_results``, what es_service returned for each service, ``es_gossip``, the cluster
@@ -81,33 +81,40 @@ def _find_refusal(plan: Plan, machines: t.Mapping[str, Facts], typed: str) -> st
     )
 
 
-def turn(service: str, watched: Rejoined) -> str:
+def format_restart_line(service: str, watched: Rejoined) -> str:
     """Return the line about one restart. ``watched``: the observations since the check before the stop."""
     happened = _describe_events(watched)
     return (
-        f"{service} was caught up {_format_downtime(watched)} after its stop, {size(watched['copied_bytes'])}"
-        f" copied, leader is {_name_leader(watched)}{happened and f'; {happened}'}"
+        f"{service} was caught up {_format_downtime(watched)} after its stop, "
+        f"{format_byte_size(watched['copied_bytes'])} copied, leader is {_name_leader(watched)}"
+        f"{happened and f'; {happened}'}"
     )
 
 
-def turns(machines: t.Mapping[str, Facts], after: Watched) -> list[str]:
+def format_restart_table(machines: t.Mapping[str, Facts], after: Watched) -> list[str]:
     """Return a table of the restarts in their order, and a total; empty if there was no restart.
 
     ``machines``: machine -> its variables; ``after``: ``watched`` of the time since the last restart.
     """
-    restarts = spans(machines)
+    restarts = list_watched_restarts(machines)
     if not restarts:
         return []
-    leaders = shortened([_name_leader(watched) for _host, watched in restarts], _LEADER_COLUMNS)
+    leaders = shorten_names([_name_leader(watched) for _host, watched in restarts], _LEADER_COLUMNS)
     rows = [
-        (host, _format_downtime(watched), size(watched["copied_bytes"]), leader, _describe_events(watched) or _NOTHING)
+        (
+            host,
+            _format_downtime(watched),
+            format_byte_size(watched["copied_bytes"]),
+            leader,
+            _describe_events(watched) or _NOTHING,
+        )
         for (host, watched), leader in zip(restarts, leaders)
     ]
     last = f"after the last restart, {after['seconds']:.0f} s: {_describe_events(after) or _NOTHING}"
-    return [*columns([HEAD, *rows], WIDTH), last, _format_total(restarts, after)]
+    return [*align_columns([HEAD, *rows], WIDTH), last, _format_total(restarts, after)]
 
 
-def spans(results: t.Mapping[str, Facts]) -> list[tuple[str, Rejoined]]:
+def list_watched_restarts(results: t.Mapping[str, Facts]) -> list[tuple[str, Rejoined]]:
     """Return the machine and the ``watched`` of each restart, in the order of the restarts."""
     watched = [
         (host, result["watched"])
@@ -118,9 +125,9 @@ def spans(results: t.Mapping[str, Facts]) -> list[tuple[str, Rejoined]]:
     return sorted(watched, key=lambda turn: str(turn[1]["began"]))
 
 
-def alarms(watched: Watched) -> list[str]:
+def list_write_loss_alarms(watched: Watched) -> list[str]:
     """Return lines about the events that may have lost writes: a split brain, and nodes that exited by themselves."""
-    return lines({**watched, "elections": 0, "no_quorum_s": 0.0, "restarted": []})
+    return describe_watched({**watched, "elections": 0, "no_quorum_s": 0.0, "restarted": []})
 
 
 def _format_total(restarts: t.Sequence[tuple[str, Rejoined]], after: Watched) -> str:
@@ -151,7 +158,14 @@ def _describe_events(watched: Watched) -> str:
     count = watched["elections"]
     elections = [f"{count} election{'s' if count > 1 else ''}"] if count else []
     pause = [f"no write was acknowledged for {watched['no_write_s']:.1f} s"] if "no_write_s" in watched else []
-    return "; ".join([*elections, *lines({**watched, "elections": 0}), *pause])
+    return "; ".join([*elections, *describe_watched({**watched, "elections": 0}), *pause])
 
 
-__all__ = ["REGISTERED", "alarms", "roll", "spans", "turn", "turns"]
+__all__ = [
+    "REGISTERED",
+    "format_restart_line",
+    "format_restart_table",
+    "list_watched_restarts",
+    "list_write_loss_alarms",
+    "plan_rolling_restart",
+]

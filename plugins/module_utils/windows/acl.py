@@ -48,7 +48,7 @@ class Entry(t.NamedTuple):
     sid: str
 
 
-def entries(sddl: str) -> list[Entry] | None:
+def parse_entries(sddl: str) -> list[Entry] | None:
     """The entries of a descriptor; None if it cannot be read."""
     found = _DACL.match(sddl)
     if not found:
@@ -75,19 +75,19 @@ def _parse_bits(rights: str) -> int:
 
 def is_for_local_service(sddl: str) -> bool:
     """Tell whether this descriptor lets LOCAL SERVICE read its file or directory."""
-    own = [entry for entry in entries(sddl) or () if "IO" not in entry.flags]  # the others hold for what is in it
+    own = [entry for entry in parse_entries(sddl) or () if "IO" not in entry.flags]  # the others hold for what is in it
     return _permit(own, _READING)
 
 
 def may_local_service_change(sddl: str) -> bool:
     """Tell whether this descriptor lets LOCAL SERVICE replace its file or directory, or add to it."""
-    return _permit(entries(sddl) or (), _CHANGING)
+    return _permit(parse_entries(sddl) or (), _CHANGING)
 
 
 def may_local_service_write(sddl: str) -> bool:
     """Tell whether this descriptor lets LOCAL SERVICE add, change and delete the files in its directory."""
-    for_files = [entry for entry in entries(sddl) or () if "OI" in entry.flags]
-    own = [entry for entry in entries(sddl) or () if "IO" not in entry.flags]
+    for_files = [entry for entry in parse_entries(sddl) or () if "OI" in entry.flags]
+    own = [entry for entry in parse_entries(sddl) or () if "IO" not in entry.flags]
     return (
         _permit(own, 0x2 | ALL | WRITE) and _permit(for_files, 0x2 | ALL | WRITE) and _permit(for_files, 0x10000 | ALL)
     )
@@ -120,10 +120,10 @@ __all__ = [
     "LOCAL_SERVICE",
     "WRITE",
     "Entry",
-    "entries",
     "grant",
     "is_for_local_service",
     "may_local_service_change",
     "may_local_service_write",
+    "parse_entries",
     "protect",
 ]

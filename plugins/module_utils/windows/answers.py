@@ -42,7 +42,7 @@ class File(t.NamedTuple):
     content: bytes
 
 
-def outputs(stdout: str, count: int) -> list[str] | None:
+def split_outputs(stdout: str, count: int) -> list[str] | None:
     """Return the output of each part of a script; None if the script did not run to its end."""
     lines = re.findall(r"^ES1:([A-Za-z0-9+/]*={0,2})[ \r]*$", stdout, re.MULTILINE)
     try:
@@ -52,7 +52,7 @@ def outputs(stdout: str, count: int) -> list[str] | None:
     return found if len(found) == count else None
 
 
-def ran(stdout: str) -> Ran | None:
+def parse_run(stdout: str) -> Ran | None:
     """Parse the output of ``script.run``; None if the program did not run to its end."""
     lines = stdout.splitlines()
     for number in range(len(lines) - 1, -1, -1):
@@ -63,7 +63,7 @@ def ran(stdout: str) -> Ran | None:
     return None
 
 
-def answer(stdout: str) -> Said | None:
+def parse_answer(stdout: str) -> Said | None:
     """Parse the answer of a part that runs no program; None unless there is exactly one."""
     marked = [line[len(MARK) :].rstrip() for line in stdout.splitlines() if line.startswith(MARK)]
     if len(marked) != 1:
@@ -71,17 +71,17 @@ def answer(stdout: str) -> Said | None:
     kind, _colon, value = marked[0].partition(":")
     if kind != "ERROR":
         return Said(kind, value)
-    code, words = number(value)
+    code, words = parse_error(value)
     return Said(kind, words, code)
 
 
-def file(value: str) -> File:
+def parse_file(value: str) -> File:
     """Parse the answer of ``script.read_file``."""
     written, _bar, text = value.partition("|")
-    return File(written, content(text))
+    return File(written, decode_content(text))
 
 
-def number(value: str) -> tuple[int, str]:
+def parse_error(value: str) -> tuple[int, str]:
     """Split an ``ERROR`` into its Windows error code, 0 for an error of PowerShell itself, and its message."""
     code, _bar, words = value.partition("|")
     hresult = int(code) if re.fullmatch("-?[0-9]{1,10}", code) else 0
@@ -89,7 +89,7 @@ def number(value: str) -> tuple[int, str]:
     return (hresult & 0xFFFF if hresult >> 16 & 0xFFFF == 0x8007 else 0), words
 
 
-def content(value: str) -> bytes:
+def decode_content(value: str) -> bytes:
     """Decode the base64 content of a file; HostError if it is damaged."""
     try:
         return base64.b64decode(value, validate=True)
@@ -97,16 +97,29 @@ def content(value: str) -> bytes:
         raise HostError(f"the content of a file came damaged: {error}") from None
 
 
-def texts(value: str) -> list[str]:
+def split_strings(value: str) -> list[str]:
     """Split an answer that has several strings."""
-    read = [content(part).decode("utf-8", "replace") for part in value.split(",")]
+    read = [decode_content(part).decode("utf-8", "replace") for part in value.split(",")]
     return [text for part in read for text in part.split("|") if text]
 
 
-def table(value: str) -> list[list[str]]:
+def parse_table(value: str) -> list[list[str]]:
     """Return the rows of ``PROCESSES``, each with three strings; a malformed row is left out."""
-    rows = [row.split(" ", 2) for row in content(value).decode("utf-8", "replace").split("\0")]
+    rows = [row.split(" ", 2) for row in decode_content(value).decode("utf-8", "replace").split("\0")]
     return [row for row in rows if len(row) == 3 and re.fullmatch("[0-9]{1,10}/[0-9]{1,10}", "/".join(row[:2]))]
 
 
-__all__ = ["BUSY", "File", "Ran", "Said", "answer", "content", "file", "number", "outputs", "ran", "table", "texts"]
+__all__ = [
+    "BUSY",
+    "File",
+    "Ran",
+    "Said",
+    "decode_content",
+    "parse_answer",
+    "parse_error",
+    "parse_file",
+    "parse_run",
+    "parse_table",
+    "split_outputs",
+    "split_strings",
+]

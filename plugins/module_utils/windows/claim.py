@@ -32,13 +32,15 @@ class Attempt(t.NamedTuple):
     text: str = ""
 
 
-def ticks(host_time: str, later_s: float) -> int:
+def to_ticks(host_time: str, later_s: float) -> int:
     """Return ``later_s`` after the host's UTC time as DateTime.Ticks: in 100 ns since the year 1."""
     since = datetime.datetime.fromisoformat(host_time) - datetime.datetime.min
     return int(since.total_seconds() + later_s) * 10**7
 
 
-def claiming(own: t.Iterable[Endpoint], links: t.Mapping[int, Endpoint], deadline: int, stop: t.Sequence[str]) -> str:
+def build_claim(
+    own: t.Iterable[Endpoint], links: t.Mapping[int, Endpoint], deadline: int, stop: t.Sequence[str]
+) -> str:
     """The part that runs the parts ``stop`` if its claim holds. ``links``: source port -> another node."""
     places = "|".join(sorted({_build_pattern(endpoint) for endpoint in own})) or "none"
     # Only the side that has closed first is in TimeWait, and then both have.
@@ -63,7 +65,7 @@ def read(printed: str) -> Attempt | None:
     first, _newline, rest = printed.partition("\n")
     if first.rstrip() == f"{answers.MARK}{CLAIMED}":
         return Attempt(CLAIMED, rest)
-    said = answers.answer(printed)
+    said = answers.parse_answer(printed)
     if said is None or said.kind not in (RIVALS, LATE, BLOCKED):
         return None
     if said.kind != RIVALS:
@@ -72,4 +74,4 @@ def read(printed: str) -> Attempt | None:
     return Attempt(RIVALS, ", ".join(sorted(addresses)))
 
 
-__all__ = ["BLOCKED", "CLAIMED", "FRESH_S", "LATE", "RIVALS", "Attempt", "claiming", "read", "ticks"]
+__all__ = ["BLOCKED", "CLAIMED", "FRESH_S", "LATE", "RIVALS", "Attempt", "build_claim", "read", "to_ticks"]

@@ -10,40 +10,44 @@ from __future__ import annotations
 import ntpath
 import re
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.versions import release
+from ansible_collections.eventstore.cluster.plugins.module_utils.versions import parse_release
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import network
 
 _PROGRAM = re.compile(r'^\s*(?:"([^"]*)"|(.*?\.exe)(?=\s|$))', re.IGNORECASE)
 _CONFIG = re.compile(r'(?<=\s)(--?config[=\s]+|-ManagerConfig[:\s]+)(?:"([^"]*)"|(\S+))', re.IGNORECASE)
 
 
-def of_node(program: str, config: str) -> str:
+def build_node_command(program: str, config: str) -> str:
     """Return the command line of a node's service, as in the vendor's installation page of 26.1."""
     return f"{_quote(program)} --config={_quote(config)}"
 
 
-def program_of(line: str) -> str:
+def parse_program(line: str) -> str:
     found = _PROGRAM.match(line)
     return (found[1] or found[2] or "") if found else ""
 
 
-def version_of(line: str) -> str:
+def parse_program_version(line: str) -> str:
     """The version whose directory the program is in; empty if it is in none."""
-    return next(filter(release, reversed(re.split(r"[\\/]", program_of(line))[:-1])), "")
+    return next(filter(parse_release, reversed(re.split(r"[\\/]", parse_program(line))[:-1])), "")
 
 
 def is_server(line: str, *, is_node: bool) -> bool:
     """Tell whether a command line runs the vendor's program itself, and no wrapper."""
     names = network.NODE_PROGRAMS if is_node else (network.MANAGER_PROGRAM,)
-    return ntpath.basename(program_of(line)).lower() in [name.lower() for name in names]
+    return ntpath.basename(parse_program(line)).lower() in [name.lower() for name in names]
 
 
-def planned(line: str, program: str, config: str) -> str:
+def apply_planned_paths(line: str, program: str, config: str) -> str:
     """Return the command line with this program and this file; unchanged if it has them."""
     given, named = _PROGRAM.match(line), _CONFIG.search(line)
     # Without quotes, Windows would try c:\Program.exe for c:\Program Files\….
     is_safe = given and (given[1] or not re.search(r"\s", program))
-    if is_safe and _is_same(program_of(line), program) and (not named or _is_same(named[2] or named[3] or "", config)):
+    if (
+        is_safe
+        and _is_same(parse_program(line), program)
+        and (not named or _is_same(named[2] or named[3] or "", config))
+    ):
         return line
     rest = line[given.end() if given else 0 :]
     rest = _CONFIG.sub(lambda option: option[1] + _quote(config, always=bool(option[2])), rest, count=1)
@@ -60,4 +64,4 @@ def _is_same(one: str, other: str) -> bool:
     return first == second
 
 
-__all__ = ["is_server", "of_node", "planned", "program_of", "version_of"]
+__all__ = ["apply_planned_paths", "build_node_command", "is_server", "parse_program", "parse_program_version"]

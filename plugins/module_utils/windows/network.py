@@ -125,10 +125,10 @@ class Process(t.NamedTuple):
 
 def read_processes(value: str) -> list[Process]:
     """Parse the host's answer ``PROCESSES``."""
-    return [Process(int(pid), int(parent), command) for pid, parent, command in answers.table(value)]
+    return [Process(int(pid), int(parent), command) for pid, parent, command in answers.parse_table(value)]
 
 
-def below(found: t.Sequence[Process], pid: int) -> list[Process]:
+def find_process_tree(found: t.Sequence[Process], pid: int) -> list[Process]:
     """The process and all that it has started, directly or not."""
     family = [other for other in found if other.pid == pid]
     for process in family:
@@ -136,7 +136,7 @@ def below(found: t.Sequence[Process], pid: int) -> list[Process]:
     return family
 
 
-def held_by(pid: int, listeners: t.Iterable[Listener]) -> frozenset[Endpoint]:
+def find_held_endpoints(pid: int, listeners: t.Iterable[Listener]) -> frozenset[Endpoint]:
     """Return the endpoints on which a process listens. 0.0.0.0 is replaced by its other addresses, if it has any."""
     endpoints = [listener.endpoint for listener in listeners if listener.pid == pid]
     ips = {endpoint.host for endpoint in endpoints if endpoint.host != ANY} or {ANY}
@@ -158,8 +158,8 @@ __all__ = [
     "SYSTEM",
     "Listener",
     "Process",
-    "below",
-    "held_by",
+    "find_held_endpoints",
+    "find_process_tree",
     "is_elevated",
     "read_addresses",
     "read_listeners",

@@ -17,19 +17,19 @@ EVERY_S = 10
 _SYSTEM = "S-1-5-18"
 
 
-def name_of(service: str) -> str:
+def name_task(service: str) -> str:
     return f"{service}-restart"
 
 
 def query(service: str) -> list[str]:
-    return ["schtasks.exe", "/Query", "/TN", name_of(service), "/XML"]
+    return ["schtasks.exe", "/Query", "/TN", name_task(service), "/XML"]
 
 
 def delete(service: str) -> list[str]:
-    return ["schtasks.exe", "/Delete", "/TN", name_of(service), "/F"]
+    return ["schtasks.exe", "/Delete", "/TN", name_task(service), "/F"]
 
 
-def definition(service: str) -> str:
+def render_task(service: str) -> str:
     """The task in the XML of the Task Scheduler. A checked name of a service needs no escape."""
     triggers = "".join(
         "<TimeTrigger><Repetition><Interval>PT1M</Interval></Repetition>"
@@ -52,4 +52,4 @@ def is_as_planned(service: str, ran: Ran) -> bool:
     return not ran.code and has_triggers and starts and "<Enabled>false</Enabled>" not in ran.output
 
 
-__all__ = ["EVERY_S", "definition", "delete", "is_as_planned", "name_of", "query"]
+__all__ = ["EVERY_S", "delete", "is_as_planned", "name_task", "query", "render_task"]

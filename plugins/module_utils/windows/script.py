@@ -19,7 +19,7 @@ import typing as t
 import unicodedata
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import HostError
-from ansible_collections.eventstore.cluster.plugins.module_utils.paths import path_problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.paths import explain_bad_path
 
 # cmd.exe, which winrm puts between, takes lines of at most 8,191 characters.
 LONGEST_ENCODED = 8000
@@ -81,7 +81,7 @@ def is_text(text: str) -> bool:
 def check_path(path: str, *, where: str) -> str:
     """Return the path if it is absolute and below a drive; else raise HostError."""
     check_text(path, where=where)
-    problem = path_problem(path, windows=True)
+    problem = explain_bad_path(path, windows=True)
     if problem:
         raise HostError(problem, where=where, hint=r"Nothing was changed. Write a path such as c:\EventStore-Config")
     return path
@@ -126,7 +126,7 @@ def read_file(path: str) -> str:
     return f"EsRead {_quote_path(path)}"
 
 
-def kind_of(path: str) -> str:
+def query_kind(path: str) -> str:
     """Ask what is at a path. The answer is ``FILE``, ``DIRECTORY`` or ``ABSENT``."""
     return f"EsKind {_quote_path(path, or_drive=True)}"
 
@@ -214,14 +214,14 @@ def install(unpacked: str, home: str, marker: tuple[str, str], *, left: t.Sequen
     )
 
 
-def directories(path: str) -> str:
+def list_directories(path: str) -> str:
     """List the paths of the subdirectories, as ``DIRECTORIES``; none if the directory does not exist."""
     where = _quote_path(path, or_drive=True)
     found = _ask("DIRECTORIES", _join_strings(f"[System.IO.Directory]::GetDirectories({where})"))
     return f"if ([System.IO.Directory]::Exists({where})) {{ {found} }} else {{ 'ES1:DIRECTORIES:' }}"
 
 
-def files_below(path: str) -> str:
+def list_files_below(path: str) -> str:
     """List the modification time (UTC) and the path of each file below a directory, as ``FILES``."""
     found = f"(New-Object IO.DirectoryInfo({_quote_path(path)})).GetFiles('*', 'AllDirectories')"
     row = "$_.LastWriteTimeUtc.ToString('s') + ' ' + $_.FullName"
@@ -238,46 +238,46 @@ def read_part(path: str, start: int, count: int) -> str:
     )
 
 
-def local_time() -> str:
+def query_local_time() -> str:
     """Ask for the host's local ``TIME``, with its zone, as ``2026-11-23T09:51:30.0000000+01:00``."""
     return _ask("TIME", "[DateTime]::Now.ToString('o')")
 
 
-def programs() -> str:
+def list_programs() -> str:
     """List the ``PROGRAMS`` of all processes that the session may see, and of all services, running or not."""
     return _ask(
         "PROGRAMS", f"{_query_all('Win32_Process', 'ExecutablePath')} + ',' + {_query_all('Win32_Service', 'PathName')}"
     )
 
 
-def permissions(path: str) -> str:
+def query_permissions(path: str) -> str:
     """Ask for the owner and the permissions of a file or a directory, as ``SDDL``."""
     return _ask("SDDL", f"(Get-Acl -LiteralPath {_quote_path(path)} -ErrorAction Stop).Sddl")
 
 
-def sid_of(account: str) -> str:
+def query_sid(account: str) -> str:
     """Ask for the ``SID`` of an account that the host or its domain knows."""
     name = literal(check_text(account, where="user"))
     kind = "[System.Security.Principal.SecurityIdentifier]"
     return _ask("SID", f"(New-Object System.Security.Principal.NTAccount({name})).Translate({kind}).Value")
 
 
-def addresses_of(name: str) -> str:
+def resolve_addresses(name: str) -> str:
     """Resolve a DNS name on the host. The answer is ``ADDRESSES``, separated by spaces."""
     return _ask("ADDRESSES", f"([System.Net.Dns]::GetHostAddresses({literal(name)}) -join ' ')")
 
 
-def free_bytes(drive: str) -> str:
+def query_free_bytes(drive: str) -> str:
     """Ask for the ``FREE`` bytes of a drive, such as ``d``."""
     return _ask("FREE", f"(New-Object System.IO.DriveInfo({literal(drive)})).AvailableFreeSpace")
 
 
-def time() -> str:
+def query_time() -> str:
     """Ask for the host's ``TIME`` in UTC, as ``2026-11-23T08:51:30``."""
     return _ask("TIME", "[System.DateTime]::UtcNow.ToString('s')")
 
 
-def process_of(service: str) -> str:
+def query_process(service: str) -> str:
     """Ask for the pid and the start time (UTC) of a service's ``PROCESS``; the answer is an error if none runs."""
     found = (
         f"Get-CimInstance -ClassName 'Win32_Service' -Filter {literal(_build_name_filter(service))} -ErrorAction Stop"
@@ -309,7 +309,7 @@ def _build_name_filter(service: str) -> str:
     return f"Name = '{check_service_name(service)}'"
 
 
-def processes() -> str:
+def list_processes() -> str:
     """List the pid, the parent's pid and the command line of all ``PROCESSES``.
 
     Without 0 and 4, which are Windows itself. No command line has a NUL; what a session may not see is empty.
@@ -393,38 +393,38 @@ def encoded(script: str) -> str:
 
 __all__ = [
     "LONGEST_ENCODED",
-    "addresses_of",
     "check_path",
     "check_service_name",
     "check_text",
     "copy",
-    "directories",
     "encoded",
-    "files_below",
-    "free_bytes",
     "install",
     "is_text",
-    "kind_of",
+    "list_directories",
+    "list_files_below",
+    "list_processes",
+    "list_programs",
     "literal",
-    "local_time",
     "make_directories",
     "make_directory_in",
     "move",
-    "permissions",
-    "process_of",
-    "processes",
-    "programs",
+    "query_free_bytes",
+    "query_kind",
+    "query_local_time",
+    "query_permissions",
+    "query_process",
+    "query_sid",
+    "query_time",
     "read_file",
     "read_part",
     "register_task",
     "remove",
     "replace",
+    "resolve_addresses",
     "run",
     "scripts",
     "set_command_line",
-    "sid_of",
     "split",
-    "time",
     "together",
     "unpack",
 ]

@@ -162,13 +162,13 @@ def recovers(settings: Settings) -> bool:
     return settings.on_error and any(action.startswith("restart") for action in settings.recovery)
 
 
-def account_in(settings: Settings) -> str:
+def identify_account(settings: Settings) -> str:
     """Return the service's account as LOCAL_SERVICE or LOCAL_SYSTEM, however it is spelled; else empty."""
     name = settings.account.rpartition("\\")[2].replace(" ", "").lower()
     return {"localservice": LOCAL_SERVICE, "localsystem": LOCAL_SYSTEM, "system": LOCAL_SYSTEM}.get(name, "")
 
 
-def not_installed(name: str, command: str, ran: Ran) -> HostError:
+def explain_not_installed(name: str, command: str, ran: Ran) -> HostError:
     """The message for an installer that has run and left no such service."""
     printed = f" It printed: {ran.output}" if ran.output else " It printed nothing."
     return HostError(
@@ -194,11 +194,11 @@ __all__ = [
     "STATES",
     "STOPPED",
     "Settings",
-    "account_in",
     "create",
     "delete",
+    "explain_not_installed",
+    "identify_account",
     "install",
-    "not_installed",
     "query",
     "query_settings",
     "read_settings",

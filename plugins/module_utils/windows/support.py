@@ -21,7 +21,7 @@ INSTEAD = {
 }
 
 
-def refusal(playbook: str, machines: t.Sequence[str]) -> Problem | None:
+def check_playbook_support(playbook: str, machines: t.Sequence[str]) -> Problem | None:
     """Return the problem if a playbook cannot run with these Windows machines in its play."""
     if not machines or playbook not in INSTEAD:
         return None
@@ -29,4 +29,4 @@ def refusal(playbook: str, machines: t.Sequence[str]) -> Problem | None:
     return Problem("not-for-windows", text, INSTEAD[playbook], ", ".join(machines))
 
 
-__all__ = ["INSTEAD", "refusal"]
+__all__ = ["INSTEAD", "check_playbook_support"]

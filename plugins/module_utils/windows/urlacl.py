@@ -129,7 +129,7 @@ def _parse_any_url(text: str) -> Url | None:
 # -- accounts and permissions -----------------------------------------------------------------------------------------
 
 
-def known_sid(account: str) -> str | None:
+def find_known_sid(account: str) -> str | None:
     """The SID of an account that every Windows has, in any language; None: the host has to be asked."""
     if _SID.fullmatch(account):
         return account.upper()
@@ -153,7 +153,7 @@ def to_sddl(sid: str, *, listen: bool, delegate: bool) -> str:
 
 def parse_sddl(text: str) -> frozenset[acl.Entry] | None:
     """Return the entries of a descriptor, independent of their order and spelling; None if it cannot be read."""
-    entries = acl.entries(text)
+    entries = acl.parse_entries(text)
     return (
         None
         if entries is None
@@ -217,7 +217,9 @@ def plan(wanted: t.Sequence[Url], sddl: str | None, existing: t.Sequence[Reserva
     return steps
 
 
-def conflicts(wanted: t.Sequence[Url], sddl: str | None, existing: t.Sequence[Reservation]) -> list[dict[str, str]]:
+def find_conflicts(
+    wanted: t.Sequence[Url], sddl: str | None, existing: t.Sequence[Reservation]
+) -> list[dict[str, str]]:
     """Reservations of other prefixes on the same ports, with which http.sys may refuse the service or serve another.
 
     An address that the machine had before leaves one behind; so does a trial with ``http://+:2112/``.
@@ -247,9 +249,9 @@ __all__ = [
     "Url",
     "add_command",
     "check_sddl",
-    "conflicts",
+    "find_conflicts",
+    "find_known_sid",
     "is_equal",
-    "known_sid",
     "parse_sddl",
     "parse_show",
     "parse_url",

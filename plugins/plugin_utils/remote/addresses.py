@@ -41,7 +41,7 @@ def complete(machines: t.Mapping[str, dict[str, t.Any]], hostvars: HostVars) -> 
     return unclear
 
 
-def explained(problems: t.Iterable[ProblemFacts], unclear: t.Mapping[str, Problem]) -> list[ProblemFacts]:
+def explain_problems(problems: t.Iterable[ProblemFacts], unclear: t.Mapping[str, Problem]) -> list[ProblemFacts]:
     """Return the problems of a plan, with the reasons from ``complete`` in place of "address is not set"."""
     return [
         unclear[problem["where"]].facts()
@@ -61,7 +61,7 @@ def find(hosts: t.Sequence[str], hostvars: HostVars) -> dict[str, str | Problem]
         return {}
     wanted = {host: login.address for host, login in remote.items()}
     note = f"addresses {hashlib.sha256(json.dumps(wanted, sort_keys=True).encode()).hexdigest()}"
-    with notes.alone(note):
+    with notes.lock_note(note):
         known = notes.read(note)
         if known is None:
             found = _ask(remote, wanted)
@@ -102,4 +102,4 @@ def _ask(logins: t.Mapping[str, Login], wanted: t.Mapping[str, str]) -> dict[str
             machine.close()
 
 
-__all__ = ["complete", "explained", "find"]
+__all__ = ["complete", "explain_problems", "find"]

@@ -26,7 +26,7 @@ class TimeIsUp(BaseException):
     """A time limit has passed. Not an Exception: Ansible catches those, and tries another command on the machine."""
 
 
-def patience() -> float:
+def measure_patience() -> float:
     """Return the factor, from 1 to 5, by which to stretch a limit: an overloaded controller is slow itself."""
     return min(5.0, max(1.0, os.getloadavg()[0] / (2 * (os.cpu_count() or 1))))
 
@@ -63,7 +63,7 @@ class Job(t.Generic[_Result]):
 
 
 @contextlib.contextmanager
-def limited(seconds: float, extended: t.Callable[[], float] = float) -> t.Iterator[None]:
+def limit_time(seconds: float, extended: t.Callable[[], float] = float) -> t.Iterator[None]:
     """Raise TimeIsUp in the main thread after ``seconds``, or later for as long as ``extended`` gives a longer time.
 
     The keyword timeout of a task goes on afterwards.
@@ -97,4 +97,4 @@ def _kill_programs(frame: FrameType | None) -> None:
         frame = frame.f_back
 
 
-__all__ = ["Job", "TimeIsUp", "limited", "patience"]
+__all__ = ["Job", "TimeIsUp", "limit_time", "measure_patience"]

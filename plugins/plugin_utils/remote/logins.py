@@ -13,7 +13,7 @@ from ansible.playbook.play_context import PlayContext
 from ansible.plugins.loader import connection_loader
 from ansible.template import Templar
 
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.vaulted import decrypted
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.vaulted import decrypt
 
 HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
 
@@ -40,13 +40,13 @@ class Login:
         """Return the value of a variable for this host; None if it has none."""
         if name in self._of_play and name not in self._extra:
             return self._resolve(self._of_play[name])
-        return decrypted(self._variables[name]) if name in self._variables else None
+        return decrypt(self._variables[name]) if name in self._variables else None
 
     def _resolve(self, value: t.Any) -> t.Any:
         if not (isinstance(value, str) and "{" in value):
-            return decrypted(value)
+            return decrypt(value)
         own = getattr(self._variables, "_vars", self._variables)  # before their templates, of which any could fail
-        return decrypted(Templar(self._loader, {**own, **self._of_play, **self._extra}).template(value))
+        return decrypt(Templar(self._loader, {**own, **self._of_play, **self._extra}).template(value))
 
     def _read_keyword(self, name: str) -> t.Any:
         return self._resolve(getattr(self._task, name, None) or getattr(self._context, name))

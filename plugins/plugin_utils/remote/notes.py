@@ -42,7 +42,7 @@ def write(name: str, value: object) -> None:
 
 
 @contextlib.contextmanager
-def alone(name: str) -> t.Iterator[None]:
+def lock_note(name: str) -> t.Iterator[None]:
     """Keep the tasks of other hosts waiting while this one finds something out for all."""
     with _locate(f"lock {name}").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
@@ -62,10 +62,10 @@ def is_slow(host: str) -> bool:
     return time.time() < (read(f"slow {host}") or 0)
 
 
-def why_down(host: str) -> str:
+def read_down_reason(host: str) -> str:
     """Return why the machine could not be used a moment ago; empty if there was no such failure."""
     note = read(f"down {host}")
     return str(note["why"]) if note and time.time() < note["until"] else ""
 
 
-__all__ = ["alone", "is_slow", "mark_down", "mark_slow", "read", "why_down", "write"]
+__all__ = ["is_slow", "lock_note", "mark_down", "mark_slow", "read", "read_down_reason", "write"]

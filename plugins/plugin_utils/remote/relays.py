@@ -24,9 +24,9 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import relay
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.relay import Message
-from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import printable
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import notes
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.limits import Job, TimeIsUp, patience
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.limits import Job, TimeIsUp, measure_patience
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.logins import Login
 
 LOGIN_S = 10.0  # as Ansible's own time for a connection
@@ -131,7 +131,7 @@ class _Stream:
         with contextlib.suppress(subprocess.TimeoutExpired):
             self._process.wait(1)
         self._errors.seek(0)
-        return last_words(self._errors.read())
+        return find_last_reason(self._errors.read())
 
     def end(self) -> None:
         """Kill ssh. Any thread may call this."""
@@ -156,7 +156,7 @@ class _Commands:
         self._job = Job(lambda: self._connection.exec_command(self._command, program() + line, sudoable=False))
         _status, stdout, stderr = self._job.result(seconds)
         if relay.MARK not in stdout:
-            raise Down(last_words(stderr))
+            raise Down(find_last_reason(stderr))
         return stdout
 
     def end(self) -> None:
@@ -166,13 +166,13 @@ class _Commands:
     close = end
 
 
-def last_words(errors: bytes | str) -> str:
+def find_last_reason(errors: bytes | str) -> str:
     """Return the last line of ssh or Python that gives a reason."""
     text = errors if isinstance(errors, str) else errors.decode(errors="replace")
     lines = [line.strip() for line in text.splitlines() if line.strip() and not line.startswith("debug")]
     # After the reason of a jump host, ssh says that some connection was closed.
     reasons = [line for line in lines if not line.startswith(("Connection closed", "kex_exchange", "stdio forwarding"))]
-    return printable((reasons or lines or ["the connection ended"])[-1], 200).rstrip(".")
+    return make_printable((reasons or lines or ["the connection ended"])[-1], 200).rstrip(".")
 
 
 class Relay:
@@ -220,12 +220,12 @@ class Relay:
         """Log in, unless that was done; raise Down if it fails."""
         if not self.is_up:
             usual_s = SHORT_LOGIN_S if notes.is_slow(self.host) else LOGIN_S
-            self._exchange({"work": "hello"}, seconds or usual_s * patience())
+            self._exchange({"work": "hello"}, seconds or usual_s * measure_patience())
 
     def ask(self, work: str, timeout_s: float, **asked: object) -> t.Any:
         """Have the machine do ``work``, and return the result of ``relay.answer``; raise Down if none comes in time."""
         self.hello()
-        seconds = timeout_s + GRACE_S * patience()
+        seconds = timeout_s + GRACE_S * measure_patience()
         not_after = time.time() + (self._ahead_s or 0.0) + seconds
         answer = self._exchange({"work": work, "timeout_s": timeout_s, "not_after": not_after, **asked}, seconds)
         if answer.get("late"):
@@ -243,7 +243,7 @@ class Relay:
             output = channel.exchange(json.dumps(asked).encode() + b"\n", seconds)
             answer: Message = json.loads(output.rpartition(relay.MARK)[2].partition(b"\n")[0])
         except (TimeIsUp, Exception) as error:  # a connection plugin or a template can raise anything
-            why = f"no answer within {seconds:.0f} s" if isinstance(error, TimeIsUp) else last_words(str(error))
+            why = f"no answer within {seconds:.0f} s" if isinstance(error, TimeIsUp) else find_last_reason(str(error))
             self._ahead_s = None
             if channel:
                 self._busy.discard(channel)
@@ -270,4 +270,4 @@ class Relay:
                 self._idle.pop().close()
 
 
-__all__ = ["GRACE_S", "LOGIN_S", "MODULES", "SHORT_LOGIN_S", "Down", "Relay", "command", "last_words", "program"]
+__all__ = ["GRACE_S", "LOGIN_S", "MODULES", "SHORT_LOGIN_S", "Down", "Relay", "command", "find_last_reason", "program"]

@@ -18,7 +18,7 @@ from concurrent import futures
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import client, relay, tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.sweep import UNREACHABLE, Request, Result, Sweeper
-from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import grouped
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import group_by_statement
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.limits import Job
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.relays import SHORT_LOGIN_S, Down, Relay
@@ -64,7 +64,7 @@ class Router:
         ways = self._find_ways(endpoints)
         if set(ways.values()) <= {CONTROLLER}:
             return self._add_reason(sweeper.sweep_from_here(requests, timeout_s), endpoints)
-        groups = grouped(
+        groups = group_by_statement(
             ((ways[request.endpoint], request.endpoint if ways[request.endpoint] == OWN else None), request)
             for request in requests
         )
@@ -85,12 +85,12 @@ class Router:
             return client.send_from_here(message)
         fields = {**message._asdict(), "body": relay.encode(message.body), "tls": None}
         try:
-            done = machine.ask("send", authorities=tls.authorities_of(message.tls), **fields)
+            done = machine.ask("send", authorities=tls.get_trusted_cas(message.tls), **fields)
         except Down as error:
             raise GossipError(f"no answer through {machine.host}: {error}", where=message.url) from None
         if "problem" in done:
             raise GossipError(f"{done['problem']} (asked from {machine.host})", where=done["where"])
-        return client.Answer(**relay.unpacked(done["answer"]))
+        return client.Answer(**relay.unpack_record(done["answer"]))
 
     # Finding the way
 
@@ -169,7 +169,9 @@ class Router:
 
     def _log_in_to_own(self, endpoint: Endpoint) -> Relay | None:
         machine = self._machines.own(endpoint)
-        if machine is None or (not machine.is_up and (notes.why_down(machine.host) or notes.is_slow(machine.host))):
+        if machine is None or (
+            not machine.is_up and (notes.read_down_reason(machine.host) or notes.is_slow(machine.host))
+        ):
             return None
         try:
             machine.hello(SHORT_LOGIN_S)
@@ -184,7 +186,7 @@ class Router:
         machines.sort(key=lambda machine: (not machine.is_up, notes.is_slow(machine.host), machine.host != last))
         if machines and machines[0].is_up:
             return machines[0]
-        waiting = [machine for machine in machines if not notes.why_down(machine.host)]
+        waiting = [machine for machine in machines if not notes.read_down_reason(machine.host)]
         logins: dict[futures.Future[None], Relay] = {}
         for batch, seconds in ((waiting[:1], NEXT_LOGIN_S), (waiting[1:], None)):
             for machine in batch:
@@ -231,7 +233,9 @@ class Router:
                     return again
             return {}
 
-        silent = grouped((request.endpoint, request) for request, result in results.items() if result.is_unreached)
+        silent = group_by_statement(
+            (request.endpoint, request) for request, result in results.items() if result.is_unreached
+        )
         for machine in filter(None, map(self._machines.own, silent)):
             machine.prepare()
         jobs = [Job(functools.partial(ask, endpoint, requests)) for endpoint, requests in silent.items()]
@@ -250,7 +254,7 @@ class Router:
         hosts = [machine.host for machine in self._machines.relays(endpoints)]
         if not hosts:
             return "the inventory has no other Linux machine of this cluster that could ask"
-        reasons = grouped((notes.why_down(host), host) for host in hosts)
+        reasons = group_by_statement((notes.read_down_reason(host), host) for host in hosts)
         if "" in reasons:
             return ""
         listed = "; ".join(f"{', '.join(names)}: {why}" for why, names in reasons.items())
@@ -259,9 +263,9 @@ class Router:
 
 def _sweep_from(machine: Relay, sweeper: Sweeper, requests: t.Sequence[Request], timeout_s: float) -> list[Result]:
     done = machine.ask(
-        "sweep", timeout_s, requests=requests, authorities=tls.authorities_of(sweeper.tls), headers=sweeper.user
+        "sweep", timeout_s, requests=requests, authorities=tls.get_trusted_cas(sweeper.tls), headers=sweeper.user
     )
-    results = [Result(**relay.unpacked(fields)) for fields in done]
+    results = [Result(**relay.unpack_record(fields)) for fields in done]
     detour = f"{machine.host} asked for the controller"
     return [result._replace(time=machine.here(result.time), detour=detour) for result in results]
 

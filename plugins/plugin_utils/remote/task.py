@@ -88,7 +88,7 @@ class Inventory:
 
 
 @contextlib.contextmanager
-def routed(inventory: Inventory, choice: t.Callable[[], object]) -> t.Iterator[None]:
+def route_requests(inventory: Inventory, choice: t.Callable[[], object]) -> t.Iterator[None]:
     """Route all HTTP requests of this process while the block runs. ``choice`` gives VARIABLE, if it is set."""
     outer = client.detour
 
@@ -111,4 +111,4 @@ def routed(inventory: Inventory, choice: t.Callable[[], object]) -> t.Iterator[N
                 _RELAYS.clear()
 
 
-__all__ = ["Inventory", "routed"]
+__all__ = ["Inventory", "route_requests"]

@@ -19,7 +19,7 @@ import typing as t
 from ansible.module_utils.urls import open_url
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import DistributionError, EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.paths import path_problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.paths import explain_bad_path
 from ansible_collections.eventstore.cluster.plugins.module_utils.software import installed
 from ansible_collections.eventstore.cluster.plugins.module_utils.software.archive import (
     check_checksum,
@@ -33,7 +33,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host im
     DIRECTORY,
     FILE,
     Host,
-    command_line,
+    format_command_line,
     refuse_options,
 )
 
@@ -84,13 +84,13 @@ class Distribution:
     def _prefetch(self) -> None:
         """Ask in one start of PowerShell what is needed whether the version is installed or not."""
         parent, drive = ntpath.dirname(self._home), self._home[0]
-        given = [script.read_file(self._marker), script.kind_of(self._home), script.free_bytes(drive)]
+        given = [script.read_file(self._marker), script.query_kind(self._home), script.query_free_bytes(drive)]
         self._host.prefetch(
-            script.kind_of(self._program),
-            script.kind_of(parent),
-            *(script.kind_of(path) for path in self._all_directories),
+            script.query_kind(self._program),
+            script.query_kind(parent),
+            *(script.query_kind(path) for path in self._all_directories),
             *(given if self._is_given else ()),
-            *([script.directories(parent)] if self._is_given and self._params["keep_versions"] else ()),
+            *([script.list_directories(parent)] if self._is_given and self._params["keep_versions"] else ()),
         )
 
     @property
@@ -147,7 +147,7 @@ class Distribution:
             archive.require(self._executable)
             archive.require_version(ntpath.basename(self._home))
             for entry in archive.entries:
-                if entry.kind == "link" or path_problem(ntpath.join(self._home, *entry.path), windows=True):
+                if entry.kind == "link" or explain_bad_path(ntpath.join(self._home, *entry.path), windows=True):
                     raise DistributionError(
                         f"has {entry}, which is not a file name on Windows, or is a link",
                         where=path,
@@ -164,7 +164,7 @@ class Distribution:
         self, path: str, top: str, size: int, missing: t.Sequence[str], *, has_manager: bool
     ) -> None:
         host, parent = self._host, ntpath.dirname(self._home)
-        free = int(host.ask(script.free_bytes(parent[0]), expected="FREE", where=f"drive {parent[0]}"))
+        free = int(host.ask(script.query_free_bytes(parent[0]), expected="FREE", where=f"drive {parent[0]}"))
         installed.require_room(size, free, where=f"{host.name}, drive {parent[0]}")
         temporary = self._name_temporary(self._home)
         copied = f"{temporary}.zip"
@@ -182,7 +182,7 @@ class Distribution:
             logs = ntpath.join(self._home, "logs")
             grant = acl.grant(logs, writable=True)
             for_logs = [script.make_directory_in(self._home, logs), script.run(*grant)] if has_manager else []
-            listing = [script.directories(parent)] if self._params["keep_versions"] else []
+            listing = [script.list_directories(parent)] if self._params["keep_versions"] else []
             host.prefetch(unpack, install, *for_logs, *listing)
             said = host.answer(unpack, where=copied)
             if said.kind == "HASH":
@@ -207,7 +207,7 @@ class Distribution:
         for part in steps:
             self._host.do(part, where=", ".join(paths) or self._home)
         for words in commands:
-            self._host.commands.append(command_line(*words))
+            self._host.commands.append(format_command_line(*words))
             self._host.require(words, self._host.run(*words))
 
     def _name_temporary(self, path: str) -> str:
@@ -238,19 +238,21 @@ class Distribution:
         there = self._list_directories() if keep else []
         others = [path for path in there if path.lower() != self._home.lower()]
         # So few need not be looked into.
-        old = installed.oldest(self._list_versions(there), self._home, keep) if len(others) >= keep > 0 else []
+        old = installed.choose_oldest(self._list_versions(there), self._home, keep) if len(others) >= keep > 0 else []
         programs = self._list_programs() if old else []
         return [path for path in old if not _find_inside(path, programs)]
 
     def _list_directories(self) -> list[str]:
         """List the directories next to the version, without invalid paths, to which nothing was ever unpacked."""
         parent = ntpath.dirname(self._home)
-        found = answers.texts(self._host.ask(script.directories(parent), expected="DIRECTORIES", where=parent))
+        found = answers.split_strings(
+            self._host.ask(script.list_directories(parent), expected="DIRECTORIES", where=parent)
+        )
         return [
             path
             for path in found
             if not ntpath.basename(path).startswith(TEMPORARY)
-            and not path_problem(ntpath.join(path, MARKER), windows=True)
+            and not explain_bad_path(ntpath.join(path, MARKER), windows=True)
             and script.is_text(path)
         ]
 
@@ -263,7 +265,7 @@ class Distribution:
             said = self._host.answer(script.read_file(marker), where=marker)
             if said.kind == FILE:
                 is_own = path.lower() == self._home.lower()
-                found.append((answers.file(said.value)[0], self._home if is_own else path))
+                found.append((answers.parse_file(said.value)[0], self._home if is_own else path))
         return [path for _time, path in sorted(found)]
 
     def _list_programs(self) -> list[str]:
@@ -274,7 +276,9 @@ class Distribution:
                 where=self._host.name,
                 hint="Nothing was removed. Connect as an administrator, or set keep_versions: 0",
             )
-        return answers.texts(self._host.ask(script.programs(), expected="PROGRAMS", where="processes and services"))
+        return answers.split_strings(
+            self._host.ask(script.list_programs(), expected="PROGRAMS", where="processes and services")
+        )
 
     def _remove(self, path: str) -> None:
         """Rename a version, then remove it, so that no rest looks complete. Windows does not rename what is in use."""

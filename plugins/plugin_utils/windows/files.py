@@ -20,7 +20,7 @@ from ansible.errors import AnsibleError
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, HostError, WatchdogError
-from ansible_collections.eventstore.cluster.plugins.module_utils.files.posix import left_alone, removed
+from ansible_collections.eventstore.cluster.plugins.module_utils.files.posix import explain_damaged, report_removal
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.upgrade import Disk
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import acl, script
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import ABSENT, DIRECTORY, FILE, Host
@@ -48,17 +48,17 @@ def prefetch(host: Host, paths: t.Iterable[str]) -> None:
     parts: list[str] = []
     for path in paths:
         with contextlib.suppress(HostError):  # it is refused later, by the name of its option
-            parts += [script.read_file(path), script.kind_of(path), script.kind_of(ntpath.dirname(path))]
+            parts += [script.read_file(path), script.query_kind(path), script.query_kind(ntpath.dirname(path))]
     host.prefetch(*parts)
 
 
-def text_of(host: Host, path: str) -> str | None:
+def read_file_text(host: Host, path: str) -> str | None:
     """Read a file as text with LF and without a BOM; raise ConfigError if it is not text."""
     content = host.read(path)
-    return None if content is None else text_in(content, path)
+    return None if content is None else decode_text(content, path)
 
 
-def text_in(content: bytes, path: str) -> str:
+def decode_text(content: bytes, path: str) -> str:
     """Decode the content of a file as ``text_of`` does."""
     try:
         # Out-File of PowerShell 5.1 writes UTF-16, and the servers read it.
@@ -74,11 +74,11 @@ def text_in(content: bytes, path: str) -> str:
 def current(task: Task, path: str, check: t.Callable[[str | None], object]) -> tuple[str | None, bool]:
     """Return the text of the file, and whether it is damaged. Without ``force``, raise the error of ``check``."""
     try:
-        text = text_of(task.host, path)
+        text = read_file_text(task.host, path)
         check(text)
     except (ConfigError, WatchdogError) as error:
         if not task.params["force"]:
-            raise left_alone(error) from None
+            raise explain_damaged(error) from None
         task.warn(f"The damaged file is replaced: {error}")
         return None, True
     return text, False
@@ -130,8 +130,8 @@ def write(host: Host, contents: t.Mapping[str, bytes], *, backup: bool = False) 
     was_there = {path for path in contents if host.kind_of(path) == FILE}
     try:
         steps = [*_transfer(host, places), moves]
-        looks = [script.kind_of(place.old) for place in places] if backup else []
-        host.prefetch(*steps, *looks, *(script.permissions(place.path) for place in places))
+        looks = [script.query_kind(place.old) for place in places] if backup else []
+        host.prefetch(*steps, *looks, *(script.query_permissions(place.path) for place in places))
         for step in steps:
             host.do(step, where=", ".join(contents))
     except (AnsibleError, HostError) as error:
@@ -183,7 +183,7 @@ def _roll_back(host: Host, place: Place, content: bytes | None, *, was_there: bo
 
 def _warn_of_access(task: Task, path: str) -> None:
     """Warn if the account that the vendor's installer gives a manager may not read the file that was written."""
-    sddl = task.host.ask(script.permissions(path), expected="SDDL", where=path)
+    sddl = task.host.ask(script.query_permissions(path), expected="SDDL", where=path)
     if not acl.is_for_local_service(sddl):
         task.warn(
             f"{path}: NT AUTHORITY\\LOCAL SERVICE, the default account of the manager, seems to have no permission to "
@@ -218,7 +218,7 @@ def remove(task: Task, path: str) -> dict[str, t.Any]:
         raise ConfigError("expected a file, found a directory", where=path, hint="Set the path of a file")
     if kind != ABSENT and not host.check_mode:
         host.remove(path)
-    return removed(path, changed=kind != ABSENT)
+    return report_removal(path, changed=kind != ABSENT)
 
 
-__all__ = ["HostDisk", "Task", "current", "prefetch", "remove", "replace", "text_in", "text_of", "write"]
+__all__ = ["HostDisk", "Task", "current", "decode_text", "prefetch", "read_file_text", "remove", "replace", "write"]

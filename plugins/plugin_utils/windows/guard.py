@@ -14,7 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.claim import ROOT_PORTS
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.lease import LeaseHeld
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import answers, claim, script
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host, command_line
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host, format_command_line
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.policy import StopPolicy
@@ -70,8 +70,8 @@ class Claimed(permission.Asked):
         while True:
             attempt = self._attempt(commands)
             if attempt.kind == claim.CLAIMED:
-                self._host.commands += [command_line(*command) for command in commands]
-                return answers.ran(attempt.text) or answers.Ran(-1, attempt.text)
+                self._host.commands += [format_command_line(*command) for command in commands]
+                return answers.parse_run(attempt.text) or answers.Ran(-1, attempt.text)
             failures += attempt.kind != claim.RIVALS
             if failures >= permission.ATTEMPTS or (attempt.kind == claim.RIVALS and time.monotonic() > give_up_at):
                 raise self._explain_unclaimed(attempt)
@@ -81,18 +81,18 @@ class Claimed(permission.Asked):
 
     def _attempt(self, commands: Commands) -> claim.Attempt:
         # The host's time is read before the sweep, so that the two clocks need not agree.
-        deadline = claim.ticks(self._host.ask(script.time(), expected="TIME", where="clock"), claim.FRESH_S)
+        deadline = claim.to_ticks(self._host.ask(script.query_time(), expected="TIME", where="clock"), claim.FRESH_S)
         if self._lease and not self._lease.renew(self._seconds):
             return claim.Attempt(claim.LATE)
         cluster = self._sweep(self._size)
         if self._policy.refusals([self._cluster, cluster], self._stop):
             return claim.Attempt(claim.LATE)
-        away = conditions.nodes_stopped_by(cluster, self._stop)
+        away = conditions.find_stopped_nodes(cluster, self._stop)
         others = [node.target.address for node in cluster.nodes if node.target and node.answers and node not in away]
         links = dict(zip(random.sample(ROOT_PORTS, len(others)), others))
         own = [address for addresses in self._stop.nodes for address in addresses]
         own += [node.target.address for node in away if node.target]
-        part = claim.claiming(own, links, deadline, [script.run(*command) for command in commands])
+        part = claim.build_claim(own, links, deadline, [script.run(*command) for command in commands])
         sent_at = time.monotonic()
         printed = self._host.run_alone(part)
         attempt = claim.read(printed)

@@ -87,7 +87,7 @@ class Host:
 
         The caller has to check that each has done its work: the next one is run in any case.
         """
-        self.commands += [command_line(*command) for command in commands]
+        self.commands += [format_command_line(*command) for command in commands]
         parts = [script.run(*command) for command in commands]
         for part in parts:
             script.encoded(script.together([part]))  # refused now if it would be later
@@ -104,7 +104,7 @@ class Host:
         if ran.code:
             raise HostError(
                 f"{command[0]} exited with {ran.code}: {ran.output}",
-                where=f"{self.name}, {command_line(*command)}",
+                where=f"{self.name}, {format_command_line(*command)}",
                 hint="Connect as an administrator",
             )
 
@@ -122,12 +122,12 @@ class Host:
         return self._send([part])[0]
 
     def _read_program_result(self, printed: str, program: str, *arguments: str) -> answers.Ran:
-        found = answers.ran(printed)
+        found = answers.parse_run(printed)
         if found is not None:
             return found
-        said = answers.answer(printed)
+        said = answers.parse_answer(printed)
         if said is None or said.kind != "ERROR":
-            raise self._make_unanswered_error(command_line(program, *arguments), printed)
+            raise self._make_unanswered_error(format_command_line(program, *arguments), printed)
         raise HostError(
             f"{program} does not exist, or may not be run: {said.value}",
             where=self.name,
@@ -159,7 +159,7 @@ class Host:
 
     def kind_of(self, path: str) -> str:
         """Return FILE, DIRECTORY or ABSENT for a path."""
-        return self.answer(script.kind_of(path), where=path).kind
+        return self.answer(script.query_kind(path), where=path).kind
 
     def look(self, path: str) -> answers.File | None:
         """Return a file with its content and time; None if there is none."""
@@ -168,7 +168,7 @@ class Host:
             raise HostError("expected a file, found a directory", where=path, hint="Set the path of a file")
         if said.kind != FILE:
             return None
-        return answers.file(said.value)
+        return answers.parse_file(said.value)
 
     def read(self, path: str) -> bytes | None:
         """Return the content of a file, None if there is none."""
@@ -218,7 +218,7 @@ class Host:
     def say(self, part: str, *, where: str) -> answers.Said:
         """Return the answer of a part, even if it is an error."""
         printed = self._get_output(part)
-        said = answers.answer(printed)
+        said = answers.parse_answer(printed)
         if said is None:
             raise self._make_unanswered_error(where, printed)
         return said
@@ -245,7 +245,7 @@ class Host:
         before = time.time()
         answer: dict[str, t.Any] = self.action._low_level_execute_command(command, sudoable=False)
         self.asked = (before, time.time())
-        printed = answers.outputs(answer["stdout"], len(parts))
+        printed = answers.split_outputs(answer["stdout"], len(parts))
         if printed is None:
             raise self._make_unanswered_error(parts[0].splitlines()[0], _describe_output(answer))
         return printed
@@ -270,7 +270,7 @@ def refuse_options(params: t.Mapping[str, t.Any], *names: str) -> None:
         )
 
 
-def command_line(program: str, *arguments: str) -> str:
+def format_command_line(program: str, *arguments: str) -> str:
     """Format a command as an operator would type it on the host."""
     return " ".join(
         f'"{word}"' if not word or any(char.isspace() for char in word) else word for word in (program, *arguments)
@@ -284,4 +284,4 @@ def _describe_output(answer: dict[str, t.Any]) -> str:
     return ", ".join([f"exit code {answer['rc']}", *(texts or ["no output"])])
 
 
-__all__ = ["ABSENT", "DIRECTORY", "FILE", "Host", "command_line", "refuse_options"]
+__all__ = ["ABSENT", "DIRECTORY", "FILE", "Host", "format_command_line", "refuse_options"]

@@ -13,7 +13,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.admin import co
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, HostError
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import answers, restarts, script, services
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import text_of
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import read_file_text
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
 
 # One answer is held several times in the memory of PowerShell, which WinRM limits.
@@ -36,19 +36,19 @@ def gather(
     texts = {}
     for path in wanted["files"]:
         with contextlib.suppress(ConfigError):  # it is no text
-            texts[path] = text_of(host, path) or ""
-    hidden = {secret.encode() for text in texts.values() for secret in document.secrets(text)}
+            texts[path] = read_file_text(host, path) or ""
+    hidden = {secret.encode() for text in texts.values() for secret in document.find_file_secrets(text)}
     found = list(_read_logs(host, wanted["logs"], span, budget))
     if everything:
         found += [(path, document.mask(text).encode()) for path, text in texts.items() if text]
         found += [(f"services/{name}.txt", _describe_service(host, name)) for name in wanted["services"]]
     for path, content in found:
-        yield path.replace(":", "").replace("\\", "/"), collect.without(content, hidden)
+        yield path.replace(":", "").replace("\\", "/"), collect.mask_values(content, hidden)
 
 
 def _read_logs(host: Host, directories: t.Iterable[str], span: collect.Span, budget: int) -> collect.Files:
     """Yield the lines of the time span, the newest files first, until ``budget`` bytes are spent."""
-    zone = host.ask(script.local_time(), expected="TIME", where="clock")[-6:]
+    zone = host.ask(script.query_local_time(), expected="TIME", where="clock")[-6:]
     logs = sorted({log for directory in directories for log in _list_logs(host, directory)}, reverse=True)
     # Windows may update the time of a file only when its writer closes it (docs: File Times).
     newest = [log for log in logs if logs[0].written - log.written < OPEN_S]
@@ -60,14 +60,14 @@ def _read_logs(host: Host, directories: t.Iterable[str], span: collect.Span, bud
         except HostError as error:  # one file must not cost the others
             yield f"{log.path}.not-collected.txt", f"{error}\n".encode()
             continue
-        text = b"".join(collect.lines_in(lines, ntpath.basename(ntpath.dirname(log.path)), span, zone))
+        text = b"".join(collect.filter_lines(lines, ntpath.basename(ntpath.dirname(log.path)), span, zone))
         if text:
             yield log.path, text[-budget:]
             budget -= len(text)
 
 
 def _list_logs(host: Host, directory: str) -> t.Iterator[Log]:
-    for row in answers.texts(host.ask(script.files_below(directory), expected="FILES", where=directory)):
+    for row in answers.split_strings(host.ask(script.list_files_below(directory), expected="FILES", where=directory)):
         written, _blank, path = row.partition(" ")
         if path.lower().endswith(collect.LOGS):
             yield Log(datetime.datetime.fromisoformat(f"{written}+00:00").timestamp(), path)
@@ -77,7 +77,7 @@ def _read_content(host: Host, log: Log) -> bytes:
     parts: list[bytes] = []
     while not parts or len(parts[-1]) == PART_BYTES:
         part = script.read_part(log.path, len(parts) * PART_BYTES, PART_BYTES)
-        parts.append(answers.content(host.ask(part, expected="PART", where=log.path)))
+        parts.append(answers.decode_content(host.ask(part, expected="PART", where=log.path)))
     return b"".join(parts)
 
 

@@ -16,16 +16,23 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits, space
 from ansible_collections.eventstore.cluster.plugins.module_utils.checks import peers
-from ansible_collections.eventstore.cluster.plugins.module_utils.checks.preflight import SOFTWARE_BYTES, space_note
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks.preflight import (
+    SOFTWARE_BYTES,
+    format_space_note,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, watchdog
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import EPOCH, TRUNCATE, WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, HostError, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import ALLOWED_SKEW_S
-from ansible_collections.eventstore.cluster.plugins.module_utils.paths import path_problem, same_path
+from ansible_collections.eventstore.cluster.plugins.module_utils.paths import explain_bad_path, normalize_path
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_use
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import InspectedMachine, servers, units
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
+    InspectedMachine,
+    list_machine_servers,
+    list_machine_units,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, planned
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import last_version
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import (
@@ -36,9 +43,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.windows import 
     services,
     urlacl,
 )
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import text_of
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import read_file_text
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import FILE, Host
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.servers import holder, listeners, options_of
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.servers import (
+    describe_holder,
+    find_listeners,
+    parse_options,
+)
 
 Problems = t.Iterator[Problem]
 
@@ -60,7 +71,7 @@ def inspect(host: Host, machine: InspectedMachine) -> dict[str, t.Any]:
     _prefetch(host, machine)
     installed = host.kind_of(ntpath.join(software["home"], software["executable"])) == FILE
     running, last_versions = _find_services(host, machine)
-    mark = str(last_version.full_stop_mark(machine))
+    mark = str(last_version.locate_full_stop_mark(machine))
     texts: dict[str, str] = {}
     tight: list[Problem] = []
     unfit = list(_check_services(machine))
@@ -75,10 +86,10 @@ def inspect(host: Host, machine: InspectedMachine) -> dict[str, t.Any]:
         *_check_space(host, machine, tight, installed=installed, runs=bool(running)),
         *_check_files(host, machine, texts),
         *([] if machine.get("start_empty") else _check_data(host, machine, texts)),
-        *last_version.problems(last_versions, ntpath.basename(software["home"])),
-        *peers.dns_problems(machine, functools.partial(_resolve, host)),
+        *last_version.compare_last_versions(last_versions, ntpath.basename(software["home"])),
+        *peers.check_cluster_dns(machine, functools.partial(_resolve, host)),
     ]
-    notes = [*map(space_note, tight), *_collect_notes(host, machine)]
+    notes = [*map(format_space_note, tight), *_collect_notes(host, machine)]
     checkpoints = {node["name"]: _read_checkpoints(host, node["options"]["Db"]) for node in machine["nodes"]}
     for node in machine["nodes"]:
         problem = _check_temporary_disk(host, node["options"]["Db"])
@@ -99,8 +110,8 @@ def inspect(host: Host, machine: InspectedMachine) -> dict[str, t.Any]:
                 "running": any(
                     service["service"] in (node["service"], manager and manager["service"]) for service in running
                 ),
-                "cluster_size": in_use.cluster_size(texts.get(node["config"])),
-                "insecure": in_use.insecure(texts.get(node["config"])),
+                "cluster_size": in_use.read_file_cluster_size(texts.get(node["config"])),
+                "insecure": in_use.read_file_insecure(texts.get(node["config"])),
                 "has_data": checkpoints[node["name"]][WRITER] is not None,
                 "checkpoints": checkpoints[node["name"]],
             }
@@ -136,10 +147,12 @@ def _prefetch(host: Host, machine: InspectedMachine) -> None:
     programs = [software["executable"], *([network.MANAGER_PROGRAM] if manager else [])]
     paths = [*(ntpath.join(software["home"], program) for program in programs), *_list_directories(machine)]
     databases = [node["options"]["Db"] for node in machine["nodes"]]
-    paths += [str(last_version.full_stop_mark(machine)), *(path[:2] + TEMPORARY_DISK for path in databases)]
-    files = [service["config"] for service in servers(machine)] + ([manager["watchdog"]["path"]] if manager else [])
+    paths += [str(last_version.locate_full_stop_mark(machine)), *(path[:2] + TEMPORARY_DISK for path in databases)]
+    files = [service["config"] for service in list_machine_servers(machine)] + (
+        [manager["watchdog"]["path"]] if manager else []
+    )
     files += [ntpath.join(path, name) for path in databases for name in (EPOCH, WRITER, TRUNCATE)]
-    names = [script.check_service_name(unit["service"]) for unit in units(machine)]
+    names = [script.check_service_name(unit["service"]) for unit in list_machine_units(machine)]
     commands = [
         *map(services.query, names),
         *map(services.query_settings, names),
@@ -148,14 +161,14 @@ def _prefetch(host: Host, machine: InspectedMachine) -> None:
     ]
     drives = {software["root"][0].lower(), *(node["options"]["Db"][0].lower() for node in machine["nodes"])}
     host.prefetch(
-        script.time(),
+        script.query_time(),
         *(script.run(*words) for words in commands),
-        *map(script.kind_of, paths),
+        *map(script.query_kind, paths),
         *map(script.read_file, files),
-        *map(script.process_of, names),
-        *(script.permissions(path) for path in _list_trusted_directories(machine)),
-        *(script.free_bytes(drive) for drive in sorted(drives)),
-        *([script.addresses_of(machine["dns"]["name"])] if machine["dns"] else []),
+        *map(script.query_process, names),
+        *(script.query_permissions(path) for path in _list_trusted_directories(machine)),
+        *(script.query_free_bytes(drive) for drive in sorted(drives)),
+        *([script.resolve_addresses(machine["dns"]["name"])] if machine["dns"] else []),
     )
 
 
@@ -163,16 +176,16 @@ def _find_services(host: Host, machine: InspectedMachine) -> tuple[list[dict[str
     """Return the running services, and the version that each ran last, by the directory of its program."""
     found: list[dict[str, t.Any]] = []
     versions = {}
-    for service in units(machine):
+    for service in list_machine_units(machine):
         name = script.check_service_name(service["service"])
         state = services.read_state(host.run(*services.query(name)), name=name)
         if state is not None:
-            versions[name] = command.version_of(
+            versions[name] = command.parse_program_version(
                 services.read_settings(host.run(*services.query_settings(name))).program
             )
         if state in (None, services.STOPPED):
             continue
-        said = host.say(script.process_of(name), where=f"process of {name}")
+        said = host.say(script.query_process(name), where=f"process of {name}")
         pid = int(said.value.partition(" ")[0]) if said.kind == "PROCESS" else None
         found.append({"service": name, "config": service["config"], "pid": pid})
     return found, {name: version for name, version in versions.items() if version}
@@ -202,7 +215,7 @@ def _check_clock(host: Host) -> Problems:
 
 def _measure_skew(host: Host) -> tuple[float, float]:
     """Return how far the host's clock is ahead, and the uncertainty: it was read between two times here."""
-    text = host.ask(script.time(), expected="TIME", where="clock")
+    text = host.ask(script.query_time(), expected="TIME", where="clock")
     now = datetime.datetime.fromisoformat(text).replace(tzinfo=datetime.timezone.utc).timestamp() + RESOLUTION_S / 2
     before, after = host.asked
     return now - (before + after) / 2, (after - before + RESOLUTION_S) / 2
@@ -237,7 +250,7 @@ def _check_services(machine: InspectedMachine) -> Problems:
         )
     for variable, given in (
         ("eventstore_group", machine["group"]),
-        ("eventstore_environment", any(unit["environment"] for unit in units(machine))),
+        ("eventstore_environment", any(unit["environment"] for unit in list_machine_units(machine))),
     ):
         if given:
             yield Problem(
@@ -266,7 +279,7 @@ def _check_software(host: Host, machine: InspectedMachine, *, installed: bool) -
 
 
 def _check_addresses_and_ports(host: Host, machine: InspectedMachine, *, runs: bool) -> Problems:
-    wanted = [Endpoint.parse(text) for service in servers(machine) for text in service["listen"]]
+    wanted = [Endpoint.parse(text) for service in list_machine_servers(machine) for text in service["listen"]]
     own = network.read_addresses(host.run(*network.ADDRESSES).output)
     for ip in dict.fromkeys(endpoint.host for endpoint in wanted):
         if ip not in own and ip != "0.0.0.0" and not ip.startswith("127."):
@@ -277,11 +290,11 @@ def _check_addresses_and_ports(host: Host, machine: InspectedMachine, *, runs: b
             )
     if runs:  # the owner of the process is unknown, but the service is there and so are its ports
         return
-    for listener in listeners(host):
+    for listener in find_listeners(host):
         for endpoint in filter(listener.holds, wanted):
             yield Problem(
                 "port-taken",
-                f"{endpoint} is in use by {holder(listener)}",
+                f"{endpoint} is in use by {describe_holder(listener)}",
                 "Stop that process (tasklist /svc says what it is), or plan another port",
             )
 
@@ -312,7 +325,7 @@ def _check_space(
         needed[drive] = needed.get(drive, 0) + SOFTWARE_BYTES
     for drive, size in needed.items():
         try:
-            free = int(host.ask(script.free_bytes(drive), expected="FREE", where=f"drive {drive}"))
+            free = int(host.ask(script.query_free_bytes(drive), expected="FREE", where=f"drive {drive}"))
         except HostError as error:
             yield Problem("no-drive", f"drive {drive}: {error.problem}", "Bring it up, or plan another one")
             continue
@@ -324,7 +337,7 @@ def _check_space(
                 "Free space, or plan another directory",
             )
         elif runs and nodes[drive]:
-            found = space.problem(free, f"drive {drive}", nodes[drive])
+            found = space.check_free_space(free, f"drive {drive}", nodes[drive])
             tight += [found] if found else []
 
 
@@ -335,7 +348,7 @@ def _check_files(host: Host, machine: InspectedMachine, texts: dict[str, str]) -
         document.read(text, where=path)
         texts[path] = text
 
-    for service in servers(machine):
+    for service in list_machine_servers(machine):
         yield from _check_file(host, service["config"], read)
     if machine["manager"]:
         yield from _check_file(
@@ -349,12 +362,12 @@ def _check_data(host: Host, machine: InspectedMachine, texts: t.Mapping[str, str
     If the data were moved, the old place is empty, and there is no problem.
     """
     for node in machine["nodes"]:
-        before, now = _find_data_place(texts.get(node["config"], ""), node["config"]), planned.place(node)
+        before, now = _find_data_place(texts.get(node["config"], ""), node["config"]), planned.locate_data(node)
         if before is None or before.in_memory:
             continue
-        is_same = same_path(before.db, windows=True) == same_path(now.db, windows=True) and not now.in_memory
+        is_same = normalize_path(before.db, windows=True) == normalize_path(now.db, windows=True) and not now.in_memory
         writer = ntpath.join(before.db, WRITER)
-        if is_same or path_problem(writer, windows=True) or host.kind_of(writer) != FILE:
+        if is_same or explain_bad_path(writer, windows=True) or host.kind_of(writer) != FILE:
             continue
         yield Problem(
             "data-left-behind",
@@ -369,14 +382,14 @@ def _check_data(host: Host, machine: InspectedMachine, texts: t.Mapping[str, str
 def _find_data_place(text: str, config: str) -> data.Place | None:
     """Return where a node with this configuration looks for its data; None if unknown."""
     try:
-        return data.place_of(options_of("database", VERSIONS[-1], text, config), config) if text else None
+        return data.make_place(parse_options("database", VERSIONS[-1], text, config), config) if text else None
     except EventStoreError:
         return None
 
 
 def _check_file(host: Host, path: str, read: t.Callable[[str, str], object]) -> Problems:
     try:
-        text = text_of(host, path)
+        text = read_file_text(host, path)
         if text is not None and not document.is_blank(text):
             read(text, path)
     except EventStoreError as error:
@@ -386,7 +399,7 @@ def _check_file(host: Host, path: str, read: t.Callable[[str, str], object]) -> 
 def _resolve(host: Host, name: str, **_nameservers: object) -> list[str]:
     """Return the IPv4 addresses of a DNS name, as the host's own name servers say."""
     where = f"DNS name {name}"
-    said = host.say(script.addresses_of(name), where=where)
+    said = host.say(script.resolve_addresses(name), where=where)
     if said.kind == "ERROR":
         raise HostError(said.value, where=where, hint="Add one A record for each machine")
     return [ip for ip in said.value.split() if ":" not in ip]
@@ -398,7 +411,7 @@ def _collect_notes(host: Host, machine: InspectedMachine) -> t.Iterator[str]:
         yield "eventstore_nameservers has no effect on Windows, because programs use the machine's name servers"
     shown = host.run(*urlacl.SHOW)
     for path in _list_trusted_directories(machine):
-        said = host.say(script.permissions(path), where=path)
+        said = host.say(script.query_permissions(path), where=path)
         if said.kind == "SDDL" and acl.may_local_service_change(said.value):  # else it is not there yet
             yield (
                 f"{path}: accounts that are not administrators may change its files, which administrators run and "
@@ -406,7 +419,7 @@ def _collect_notes(host: Host, machine: InspectedMachine) -> t.Iterator[str]:
                 f'"*S-1-5-32-544:(OI)(CI)F" "*S-1-5-18:(OI)(CI)F" "*{acl.LOCAL_SERVICE}:(OI)(CI)RX"'
             )
     wanted = [urlacl.parse_url(url) for url in machine["urlacls"]]
-    for conflict in urlacl.conflicts(wanted, None, urlacl.parse_show(shown.output)):
+    for conflict in urlacl.find_conflicts(wanted, None, urlacl.parse_show(shown.output)):
         yield (
             f"{conflict['url']} is reserved ({conflict['reason']}): {conflict['sddl']}. If Windows denies the URL to "
             "the service, remove the reservation: es_urlacl with state: absent"

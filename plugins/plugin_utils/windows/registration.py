@@ -12,7 +12,7 @@ import ntpath
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.paths import path_problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.paths import explain_bad_path
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import states
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import acl, command, restarts, script, services
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import servers
@@ -41,7 +41,7 @@ class Registration:
     def parts(self) -> list[str]:
         """The scripts whose answers will be needed, as far as the arguments tell."""
         task = [script.run(*restarts.query(self._name))] if self._server.is_node else []
-        return [*task, *map(script.permissions, self._list_directories(servers.Files()))]
+        return [*task, *map(script.query_permissions, self._list_directories(servers.Files()))]
 
     # -- command line and account --------------------------------------------------------------------------------------
 
@@ -49,15 +49,15 @@ class Registration:
     def launch(self) -> Launch:
         """The command line and the account in the registry; the account is empty if it is one with a password."""
         settings = self._server.found.settings
-        return Launch(settings.program, services.account_in(settings))
+        return Launch(settings.program, services.identify_account(settings))
 
     def planned(self, program: str, *, is_new: bool = False) -> Launch:
         """Return the launch with this program. A wrapper stays, and so does an account whose password would be lost."""
         line, account = self.launch
         if is_new or line.strip('"') == program:  # as sc.exe has created it
-            line = command.of_node(program, self._params["config"]) if self._server.is_node else line
+            line = command.build_node_command(program, self._params["config"]) if self._server.is_node else line
         elif command.is_server(line, is_node=self._server.is_node):
-            line = command.planned(line, program, self._params["config"])
+            line = command.apply_planned_paths(line, program, self._params["config"])
         return Launch(line, self._account if account else "")
 
     def differences(self, program: str) -> list[str]:
@@ -120,14 +120,14 @@ class Registration:
         """Create or remove the task that starts a node again. One that does not start with the machine has none."""
         if not self._server.is_node:
             return
-        name, found = restarts.name_of(self._name), self._host.run(*restarts.query(self._name))
+        name, found = restarts.name_task(self._name), self._host.run(*restarts.query(self._name))
         if not is_wanted or self._mode == services.MANUAL:
             if not found.code:
                 self._result.change(f"task {name}", "registered\n", "")
                 self._run([restarts.delete(self._name)])
         elif not restarts.is_as_planned(self._name, found):
             self._result.change(f"task {name}", "" if found.code else "differs\n", "registered\n")
-            part = script.register_task(name, restarts.definition(self._name))
+            part = script.register_task(name, restarts.render_task(self._name))
             self._host.change(part, shown=f"Register-ScheduledTask -TaskName {name}")
 
     def _set_mode(self, mode: str) -> None:
@@ -143,7 +143,7 @@ class Registration:
             return {}
         missing = {}
         for path, is_written in self._list_directories(files).items():
-            said = self._host.say(script.permissions(path), where=path)
+            said = self._host.say(script.query_permissions(path), where=path)
             is_permitted = acl.may_local_service_write if is_written else acl.is_for_local_service
             if said.kind == "SDDL" and not is_permitted(said.value):  # else it is not there yet
                 missing[path] = is_written
@@ -163,7 +163,7 @@ class Registration:
             options = files.effective
             written += [str(options.value(name) or "") for name in ("Db", "Index", "Log") if options]
         found = {**dict.fromkeys(read, False), **dict.fromkeys(written, True)}
-        return {path: is_written for path, is_written in found.items() if not path_problem(path, windows=True)}
+        return {path: is_written for path, is_written in found.items() if not explain_bad_path(path, windows=True)}
 
     def _run(self, commands: t.Sequence[t.Sequence[str]]) -> None:
         rans = self._host.change_all(commands, then=self._server.parts) if commands else []

@@ -19,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import readiness, states
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import network, script, services
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import text_in
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import decode_text
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
 
 # How the plan names the files next to a manager's; a wrong guess costs another look and nothing else.
@@ -91,16 +91,16 @@ class Server:
         if state != "installed":
             parts += [script.run(*network.LISTENERS), script.run(*network.QUEUES)]
         if state in states.STOPS:
-            parts.append(script.processes())
+            parts.append(script.list_processes())
         if program:
-            parts.append(script.kind_of(program))
+            parts.append(script.query_kind(program))
         self._host.prefetch(*parts, *more)
 
     @property
     def parts(self) -> list[str]:
         """The scripts that ``read`` runs."""
         queries = [services.query(self._name), services.query_settings(self._name)]
-        return [*(script.run(*query) for query in queries), script.process_of(self._name)]
+        return [*(script.run(*query) for query in queries), script.query_process(self._name)]
 
     def read(self) -> ServiceState:
         state = services.read_state(self._host.run(*services.query(self._name)), name=self._name)
@@ -108,7 +108,7 @@ class Server:
         if state is not None:
             settings = services.read_settings(self._host.run(*services.query_settings(self._name)))
         if state not in (None, services.STOPPED):
-            process = self._host.say(script.process_of(self._name), where=f"process of {self._name}")
+            process = self._host.say(script.query_process(self._name), where=f"process of {self._name}")
         pid, _blank, started = (process.value if process and process.kind == "PROCESS" else "").partition(" ")
         self.found = ServiceState(state, settings, int(pid) if pid else None, started)
         return self.found
@@ -159,18 +159,18 @@ class Server:
         if found is None:
             return None
         written[path] = found.written
-        return text_in(found.content, path)
+        return decode_text(found.content, path)
 
     def _read_options(self, kind: str, path: str, version: str, written: dict[str, str]) -> layers.Effective:
         text = self._read_text(path, written)
         if text is None:
             raise ConfigError("the configuration file is missing", where=path, hint="Nothing was started or stopped")
-        return options_of(kind, version, text, path)
+        return parse_options(kind, version, text, path)
 
     def running(self, files: Files) -> Running:
         """Return the nodes below the service; raise ServiceError if its processes are unknown, or of another kind."""
-        answer = self._host.ask(script.processes(), expected="PROCESSES", where="processes")
-        family = network.below(network.read_processes(answer), self.found.pid or 0)
+        answer = self._host.ask(script.list_processes(), expected="PROCESSES", where="processes")
+        family = network.find_process_tree(network.read_processes(answer), self.found.pid or 0)
         if not family or not family[0].command:
             raise ServiceError(
                 f"the processes of the service are not known: process {self.found.pid or 'unknown'} is not shown",
@@ -185,11 +185,11 @@ class Server:
                 where=self._name,
                 hint=f"Nothing was stopped. Check the name of the {self.kind} service",
             )
-        listening = listeners(self._host)
+        listening = find_listeners(self._host)
         addresses: dict[int, frozenset[Endpoint]] = {}
         sizes: list[int | None] = []
         for process in family if self.is_node else family[1:]:
-            held = network.held_by(process.pid, listening)
+            held = network.find_held_endpoints(process.pid, listening)
             if held or process.is_program(*network.NODE_PROGRAMS):
                 path = next((path for path in files.nodes if path in process.command), "")
                 addresses[process.pid] = held | (files.nodes[path].http if path else frozenset())
@@ -204,14 +204,14 @@ class Server:
         if not wanted:
             return []
         return [
-            f"{endpoint} ({holder(listener)})"
-            for listener in listeners(self._host)
+            f"{endpoint} ({describe_holder(listener)})"
+            for listener in find_listeners(self._host)
             for endpoint in sorted(wanted)
             if listener.holds(endpoint)
         ]
 
 
-def listeners(host: Host) -> list[network.Listener]:
+def find_listeners(host: Host) -> list[network.Listener]:
     """Return the listening sockets of the host."""
     queues, sockets = network.QUEUES, network.LISTENERS
     if not host.knows(script.run(*sockets)):
@@ -219,7 +219,7 @@ def listeners(host: Host) -> list[network.Listener]:
     return network.read_listeners(host.run(*sockets).output, host.run(*queues).output)
 
 
-def options_of(kind: str, version: str, text: str, path: str) -> layers.Effective:
+def parse_options(kind: str, version: str, text: str, path: str) -> layers.Effective:
     """Return the options of a server with this file. Unknown ones are accepted: another version may have them."""
     options = option_set(kind, version)
     unknown = [item.key for item in document.read(text, where=path).items if not options.find(item.key)]
@@ -229,14 +229,14 @@ def options_of(kind: str, version: str, text: str, path: str) -> layers.Effectiv
 
 
 def _make_node(effective: layers.Effective) -> Node:
-    listens = frozenset(listener.endpoint for listener in readiness.listeners(effective))
-    return Node(addresses.known_as(effective.by_name), listens, effective.value("ClusterSize"), effective)
+    listens = frozenset(listener.endpoint for listener in readiness.list_listeners(effective))
+    return Node(addresses.list_known_addresses(effective.by_name), listens, effective.value("ClusterSize"), effective)
 
 
-def holder(listener: network.Listener) -> str:
+def describe_holder(listener: network.Listener) -> str:
     if listener.pid == network.SYSTEM:
         return f"Windows, for a process that {' '.join(network.QUEUES)} shows"
     return f"process {listener.pid}"
 
 
-__all__ = ["Files", "Running", "Server", "ServiceState", "holder", "listeners", "options_of"]
+__all__ = ["Files", "Running", "Server", "ServiceState", "describe_holder", "find_listeners", "parse_options"]

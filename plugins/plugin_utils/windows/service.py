@@ -38,7 +38,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files i
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import (
     FILE,
     Host,
-    command_line,
+    format_command_line,
     refuse_options,
 )
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.registration import Launch, Registration
@@ -111,7 +111,7 @@ class WindowsService:
         """Bring the service to one of the states of es_service, and return the result of the task."""
         self._server.prefetch(state, self._program, self._registration.parts if state in states.PRESENT else ())
         found = self._server.read()
-        ends, stops, starts = states.steps(state, is_up=found.state == services.RUNNING, runs=found.runs)
+        ends, stops, starts = states.choose_steps(state, is_up=found.state == services.RUNNING, runs=found.runs)
         staged = self._read_staged_files()
         in_use, files = self._read_files(state, staged)
         self._result.warnings += files.warnings
@@ -159,7 +159,7 @@ class WindowsService:
     def _check_start(self, files: servers.Files, cluster: StopPolicy | None, *, is_restart: bool) -> None:
         """Refuse a start that cannot work or is not safe. Before a restart, the service itself holds the ports."""
         if files.effective:
-            readiness.contact(files.effective)  # which refuses a port of 0
+            readiness.make_contact(files.effective)  # which refuses a port of 0
         if not is_restart:
             self._refuse_taken(files)
             self._refuse_join(files, cluster)
@@ -204,11 +204,15 @@ class WindowsService:
         if not cluster or not effective or (self._is_node and effective.value("ReadOnlyReplica")):
             return
         if self._is_node:
-            problem = joining.surplus(cluster, addresses.known_as(effective.by_name), effective.value("ClusterSize"))
+            problem = joining.explain_surplus(
+                cluster, addresses.list_known_addresses(effective.by_name), effective.value("ClusterSize")
+            )
             if problem:
                 raise self._make_error(problem, "The service was not started")
         voting = [node.http for node in files.nodes.values() if node.cluster_size > 1]
-        new = tuple(node for node in voting if False in joining.known_data(cluster, Stop("", (node,)))[0].values())
+        new = tuple(
+            node for node in voting if False in joining.split_known_data(cluster, Stop("", (node,)))[0].values()
+        )
         if new:
             is_whole = len(new) == len(voting)
             joining.refuse_new(cluster, Stop(self._name, new), check_mode=self._host.check_mode, alone=is_whole)
@@ -263,7 +267,7 @@ class WindowsService:
                 "Connect as an administrator",
             )
         if not waited.ok:
-            raise services.not_installed(self._name, command_line(*installer), rans[0])
+            raise services.explain_not_installed(self._name, format_command_line(*installer), rans[0])
 
     def _uninstall(self, found: servers.ServiceState) -> None:
         if found.state is None:
@@ -291,7 +295,7 @@ class WindowsService:
         raise self._make_error(
             f"{problem}, and not marked for deletion",
             "In a session without a logged-on user, some releases of the vendor's program do nothing. Run it "
-            f"once on the host: {command_line(*services.uninstall(self._program, self._name))}",
+            f"once on the host: {format_command_line(*services.uninstall(self._program, self._name))}",
         )
 
     # -- starting and stopping -----------------------------------------------------------------------------------------
@@ -322,13 +326,13 @@ class WindowsService:
             nodes = frozenset().union(*running.addresses.values())
             return [
                 listener
-                for listener in servers.listeners(self._host)
+                for listener in servers.find_listeners(self._host)
                 if listener.pid in running.addresses or listener.endpoint in nodes
             ]
 
         still = wait_until(find_remaining, lambda listeners: not listeners, timeout_s=self._timeout_s)
         if not still.ok:
-            ports = ", ".join(f"{listener.endpoint} ({servers.holder(listener)})" for listener in still.last)
+            ports = ", ".join(f"{listener.endpoint} ({servers.describe_holder(listener)})" for listener in still.last)
             self._result.warnings.append(
                 f"{self._name} has stopped, but its database nodes still listen on {ports}. Stop them on the host "
                 "before you change their files or software"
@@ -472,10 +476,14 @@ class WindowsService:
 
     def _find_contact(self, effective: Effective) -> readiness.Contact:
         """Return where to ask the server: for a wildcard an address of the host, not the controller's loopback."""
-        contact = readiness.contact(effective)
+        contact = readiness.make_contact(effective)
         if not is_any(contact.endpoint.host):
             return contact
-        known = [address for address in addresses.known_as(effective.by_name) if address.port == contact.endpoint.port]
+        known = [
+            address
+            for address in addresses.list_known_addresses(effective.by_name)
+            if address.port == contact.endpoint.port
+        ]
         return replace(contact, endpoint=min(known) if known else Endpoint(self._host.address, contact.endpoint.port))
 
     def _await_answer(self, effective: Effective, timeout_s: float) -> dict[str, t.Any]:

@@ -33,7 +33,7 @@ def status(number: int, server: str = "") -> Result:
 
 def ok(body: object) -> Result:
     data = body if isinstance(body, bytes) else json.dumps(body).encode()
-    return Result(data, "", "", 200, 0.002, members.seconds(membership.utc_now()))
+    return Result(data, "", "", 200, 0.002, members.parse_time_stamp(membership.utc_now()))
 
 
 def info(state: str, version: str = "3.4.0.0") -> Result:

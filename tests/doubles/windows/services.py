@@ -309,7 +309,7 @@ def _local(machine: Machine, options: dict[str, t.Any]) -> dict[str, t.Any]:
 
 def _urls(options: dict[str, t.Any], internal: int, external: int) -> list[str]:
     known = {"IntHttpPort": internal, "ExtHttpPort": external, **options}
-    return [url for side in addresses.SIDES for url in addresses.prefixes(known, side)]
+    return [url for side in addresses.SIDES for url in addresses.list_http_prefixes(known, side)]
 
 
 def _may_listen(machine: Machine, url: str) -> bool:

@@ -99,7 +99,7 @@ class Machine:
             json.dumps({"cluster": cluster, "nodes": nodes, "path": str(self.backups), "send": command})
         )
         code = jobs.main(["send", "--config", str(self._config)])
-        (result,) = results.results(self.data).values()
+        (result,) = results.read_results(self.data).values()
         assert bool(result["code"]) == bool(code)
         return code, result["text"]
 

@@ -9,7 +9,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin import canary
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin
-from ansible_collections.eventstore.cluster.plugins.module_utils.admin.nodes import living
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.nodes import find_living_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from tests.doubles.admin import Nodes
 from tests.integration.lab.nodes import until
@@ -24,7 +24,7 @@ def nodes() -> t.Iterator[Nodes]:
 
 
 def fly(nodes: Nodes) -> None:
-    canary.fly(living(nodes.endpoints, None), Admin(None, "", ""))
+    canary.write_canary(find_living_nodes(nodes.endpoints, None), Admin(None, "", ""))
 
 
 def test_it_is_written_to_the_master_and_read_from_all(nodes: Nodes) -> None:
@@ -57,7 +57,7 @@ def test_nodes_that_take_no_events_over_http_say_so() -> None:
 
 
 def test_a_pulse_knows_the_longest_time_without_an_acknowledged_write(nodes: Nodes) -> None:
-    targets = living(nodes.endpoints, None)
+    targets = find_living_nodes(nodes.endpoints, None)
     with canary.Pulse(targets, Admin(None, "", "")) as pulse:
         until("a write is acknowledged", lambda: pulse.no_write_s is not None)
         nodes.acknowledges = False
@@ -70,6 +70,6 @@ def test_a_pulse_knows_the_longest_time_without_an_acknowledged_write(nodes: Nod
 
 def test_a_pulse_that_no_one_has_acknowledged_measures_nothing(nodes: Nodes) -> None:
     nodes.acknowledges = False
-    with canary.Pulse(living(nodes.endpoints, None), Admin(None, "", "")) as pulse:
+    with canary.Pulse(find_living_nodes(nodes.endpoints, None), Admin(None, "", "")) as pulse:
         until("all are asked", lambda: len([each for each in nodes.asked if each.method == "POST"]) > 3)
     assert pulse.no_write_s is None

@@ -34,8 +34,8 @@ def there(monkeypatch: pytest.MonkeyPatch) -> t.Iterator[Nodes]:
 def bring(there: Nodes, *wanted: definitions.Definition, check: bool = False) -> list[str]:
     """What has changed; the requests for it are all in ``there.changes()``."""
     there.asked.clear()
-    living = nodes.living(there.endpoints, None)
-    done = definitions.bring(living[0], Admin.of(living, None, "admin", "changeit"), wanted, check=check)
+    living = nodes.find_living_nodes(there.endpoints, None)
+    done = definitions.apply_definitions(living[0], Admin.of(living, None, "admin", "changeit"), wanted, check=check)
     assert {each.ip for each in there.asked if each.user} <= {"127.0.126.2"}
     assert done["changed"] == bool(done["changes"])
     return t.cast("list[str]", done["changes"])
@@ -236,5 +236,5 @@ def test_rights_that_are_not_given_stay(there: Nodes) -> None:
 
 def test_a_diff_shows_the_lines_of_a_query() -> None:
     state = {"query": "fromAll()\n.when({})", "emit": False, "state": "present", "checkpoint_after_ms": None}
-    assert definitions.as_text(state) == 'emit: false\nstate: "present"\nquery: |\n  fromAll()\n  .when({})\n'
-    assert definitions.as_text(None) == ""
+    assert definitions.format_definition(state) == 'emit: false\nstate: "present"\nquery: |\n  fromAll()\n  .when({})\n'
+    assert definitions.format_definition(None) == ""

@@ -37,7 +37,9 @@ def bring_all(
 ) -> dict[str, t.Any]:
     there.asked.clear()
     login = users.Wanted("admin", "new-of-admin" if of_users else "changeit")
-    return everything.bring(nodes.living(there.endpoints, None), None, login, of_users, wanted, check=check)
+    return everything.apply_users_and_definitions(
+        nodes.find_living_nodes(there.endpoints, None), None, login, of_users, wanted, check=check
+    )
 
 
 def warnings(there: Nodes, *wanted: definitions.Definition, **how: t.Any) -> str:
@@ -51,7 +53,7 @@ def append(there: Nodes, path: str, data: object) -> None:
 
 def status(there: Nodes) -> list[tuple[str, str]]:
     found = projections.read(there.definitions.answer("GET", "/projections/any", None)[1])
-    return [(problem.code, problem.text) for problem in projections.problems(found)]
+    return [(problem.code, problem.text) for problem in projections.find_projection_problems(found)]
 
 
 @pytest.mark.parametrize(
@@ -171,7 +173,9 @@ def test_after_an_election_it_is_loaded_and_the_way_out_is_named(there: Nodes) -
     ],
 )
 def test_what_status_makes_of_a_status(shown: str, codes: list[str]) -> None:
-    assert [problem.code for problem in projections.problems([projections.Projection("totals", shown)])] == codes
+    assert [
+        problem.code for problem in projections.find_projection_problems([projections.Projection("totals", shown)])
+    ] == codes
 
 
 def test_the_lines_of_a_reason_are_joined_by_spaces() -> None:
@@ -227,7 +231,7 @@ def test_metadata_that_a_reset_will_remove_later_are_shown(there: Nodes, monkeyp
 
 def test_only_fixed_names_of_output_streams_are_found() -> None:
     query = """emit("a", 'T', {}); linkTo( 'b/c', e); linkTo('d-' + e.id, e); emit(`e-${id}`, 'T'); x.outputTo(`f`)"""
-    assert outputs.named_in(query) == ["a", "b/c", "f"]
+    assert outputs.find_output_streams(query) == ["a", "b/c", "f"]
 
 
 def test_a_node_that_runs_only_system_projections_gets_no_other(there: Nodes) -> None:
@@ -242,8 +246,11 @@ def test_no_time_between_checkpoints_is_read_back_as_0(there: Nodes) -> None:
     wanted = Subscription({**GROUP, "check_point_after_milliseconds": 0})
     admin = Admin(None, "admin", "changeit")
     admin.version = there.version
-    leader = nodes.living(there.endpoints, None)[0]
-    assert [definitions.bring(leader, admin, [wanted], check=False)["changed"] for _run in (1, 2)] == [True, False]
+    leader = nodes.find_living_nodes(there.endpoints, None)[0]
+    assert [definitions.apply_definitions(leader, admin, [wanted], check=False)["changed"] for _run in (1, 2)] == [
+        True,
+        False,
+    ]
 
 
 @pytest.mark.parametrize("shown", [-(2**31), 2**31 - 1])
@@ -289,7 +296,9 @@ def test_an_acl_is_refused_where_nodes_have_no_users() -> None:
 @pytest.mark.parametrize(("policy", "is_named"), [("streampolicy", True), ("acl", False), ("", False)])
 def test_stream_policies_in_place_of_acls_are_named(there: Nodes, policy: str, is_named: bool) -> None:
     there.policy = policy
-    leader = definitions.Leader(nodes.living(there.endpoints, None)[0], Admin(None, "admin", "changeit"), "24.10.14")
+    leader = definitions.Leader(
+        nodes.find_living_nodes(there.endpoints, None)[0], Admin(None, "admin", "changeit"), "24.10.14"
+    )
     acl = DefaultAcl({"user_streams": {"write_metadata": []}})
     definitions.prepare(leader, [acl])
     assert any("enforce no ACL" in warning for warning in acl.warnings) == is_named

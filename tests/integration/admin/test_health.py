@@ -56,7 +56,7 @@ def soon(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def look(nodes: ModernNodes, password: str = ADMIN[1], *enable: str, **options: object) -> health.Health:
     node = Target(Endpoint(IP, 2113), "n1/database")
-    return health.look([node], node, Admin(nodes.tls, ADMIN[0], password), planned(**options), enable)
+    return health.check_health([node], node, Admin(nodes.tls, ADMIN[0], password), planned(**options), enable)
 
 
 def codes(found: health.Health) -> list[str]:

@@ -72,7 +72,7 @@ def test_a_machine_does_its_turn_and_trusts_no_other_that_gives_no_signal(
         }
         (tmp_path / "jobs.json").write_text(json.dumps(settings))
         code = jobs.main([job, "--config", str(tmp_path / "jobs.json")])
-        return code, results.results(data)[job]
+        return code, results.read_results(data)[job]
 
     code, result = run("backup", "es2/database")
     assert (code, "no other machine has signalled a backup" in result["text"]) == (1, True)

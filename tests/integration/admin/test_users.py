@@ -34,8 +34,8 @@ class Cluster:
 
     def bring(self, *wanted: Wanted, password: str = SECRET, check: bool = False) -> dict[str, t.Any]:
         """As the action plugin does it."""
-        context = tls.trusting(self.ca) if self.ca else None
-        there = Users(admin_nodes.living(self.nodes.endpoints, context), context, "admin", password)
+        context = tls.build_context_from_path(self.ca) if self.ca else None
+        there = Users(admin_nodes.find_living_nodes(self.nodes.endpoints, context), context, "admin", password)
         first = [] if there.log_in() else [Wanted("admin", password)]
         return there.bring([*first, *wanted], check=check)
 

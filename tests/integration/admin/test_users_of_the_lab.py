@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.admin.nodes import living
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.nodes import find_living_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.users import Users, Wanted
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import tls
 from tests.doubles.certificates import authority
@@ -34,11 +34,11 @@ def nodes(tmp_path: Path) -> t.Iterator[ModernNodes]:
 @pytest.mark.slow  # on scripted nodes: test_users.py
 def test_passwords_and_users_are_those_of_the_task_on_every_node(nodes: ModernNodes, tmp_path: Path) -> None:
     (tmp_path / "ca.crt").write_bytes(authority().certificate_pem)
-    context = tls.trusting(str(tmp_path / "ca.crt"))
+    context = tls.build_context_from_path(str(tmp_path / "ca.crt"))
     wanted = [Wanted("admin", NEW), Wanted("ops", NEW), Wanted("orders", NEW, groups=("writers",))]
     changed = []
     for _run in range(2):
-        users = Users(living([f"{ip}:2113" for ip in IPS], context), context, "admin", NEW)
+        users = Users(find_living_nodes([f"{ip}:2113" for ip in IPS], context), context, "admin", NEW)
         users.log_in()
         changed.append(users.bring(wanted, check=False)["changes"])
     assert changed == [["admin: password", "ops: password", "orders: created"], []]

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import results
-from ansible_collections.eventstore.cluster.plugins.module_utils.operations.settings import certificate_files
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations.settings import find_certificate_files
 from es_manager import jobs
 from tests.doubles.certificates import Pair, authority, leaf, rsa_key
 from tests.integration.lab.modern_nodes import ModernNodes, build, until
@@ -48,14 +48,14 @@ def test_a_node_loads_what_the_others_accept(
     endpoints = [{"name": f"es{n}/database", "address": f"{ip}:2113", "server_name": ip} for n, ip in enumerate(IPS, 1)]
     data = tmp_path / "1/db"
     node = {"name": "es1/database", "data": str(data), "service": "es-orders-database"}
-    node["certificate"] = certificate_files(nodes.files(1))
+    node["certificate"] = find_certificate_files(nodes.files(1))
     (tmp_path / "jobs.json").write_text(json.dumps({"cluster": {"endpoints": endpoints}, "nodes": [node]}))
 
     def load(pair: Pair | None = None, *authorities: Pair) -> str:
         if pair:
             nodes.lay(1, pair, *authorities)
         code = jobs.main(["certificates", "--config", str(tmp_path / "jobs.json")])
-        (result,) = results.results(data).values()
+        (result,) = results.read_results(data).values()
         assert bool(code) == bool(result["code"])
         return f"{code} {result['text']}"
 

@@ -32,7 +32,7 @@ def roots(tmp_path) -> str:
 @pytest.fixture
 def asking(roots) -> t.Iterator[t.Callable[..., list[sweep.Result]]]:
     """Asks these addresses for these paths, all over one sweeper."""
-    sweeper = Sweeper(Access(tls.trusting(roots), "ops", "right"))
+    sweeper = Sweeper(Access(tls.build_context_from_path(roots), "ops", "right"))
 
     def ask(*addresses: str, paths: t.Sequence[str] = ("/gossip",), name: str = "") -> list[sweep.Result]:
         endpoints = [Endpoint.parse(address, names=True) for address in addresses]
@@ -171,14 +171,17 @@ def test_a_handshake_that_fails(asking):
 
 
 def test_a_server_that_never_answers_the_hello_costs_the_timeout_and_no_more(roots):
-    with socket.create_server(("127.0.52.3", 2113)), Sweeper(Access(tls.trusting(roots))) as sweeper:
+    with socket.create_server(("127.0.52.3", 2113)), Sweeper(Access(tls.build_context_from_path(roots))) as sweeper:
         (result,) = sweeper.sweep([Request(Endpoint.parse("127.0.52.3:2113"), "/gossip")], timeout_s=0.3)
     assert (result.error, result.text) == (sweep.TIMEOUT, "connected, but no whole TLS handshake within 0.3 s")
 
 
 @pytest.mark.parametrize(("password", "expected"), [("right", ""), ("wrong", sweep.STATUS)])
 def test_the_user_is_told_only_where_a_url_is_not_open_to_all(roots, password, expected):
-    with ScriptedCluster({"ops": "right"}) as cluster, Sweeper(Access(tls.trusting(roots), "ops", password)) as sweeper:
+    with (
+        ScriptedCluster({"ops": "right"}) as cluster,
+        Sweeper(Access(tls.build_context_from_path(roots), "ops", password)) as sweeper,
+    ):
         a_node(cluster, ONE)
         cluster.answer(ONE, "/stats", Act(BODY, needs_user=True))
         requests = [Request(Endpoint.parse(ONE), path) for path in ("/gossip", "/stats", "/info")]
@@ -189,14 +192,14 @@ def test_the_user_is_told_only_where_a_url_is_not_open_to_all(roots, password, e
 
 
 def test_without_a_user_a_url_that_needs_one_is_told(roots):
-    with ScriptedCluster({"ops": "right"}) as cluster, Sweeper(Access(tls.trusting(roots))) as sweeper:
+    with ScriptedCluster({"ops": "right"}) as cluster, Sweeper(Access(tls.build_context_from_path(roots))) as sweeper:
         a_node(cluster, ONE, needs_user=True)
         (result,) = sweeper.sweep([Request(Endpoint.parse(ONE), "/gossip")], timeout_s=3)
     assert (result.error, result.status) == (sweep.STATUS, 401)
 
 
 def test_a_password_is_in_no_repr(roots):
-    access = Access(tls.trusting(roots), "ops", "a-secret")
+    access = Access(tls.build_context_from_path(roots), "ops", "a-secret")
     assert "secret" not in repr(access) + repr(Sweeper(access))
 
 
@@ -209,7 +212,7 @@ def test_a_folder_of_authorities_is_read_as_the_servers_read_it(tmp_path, script
     for address, name in ((ONE, "one"), (TWO, "two")):
         leaf = certificates.leaf(address.partition(":")[0], signer=certificates.authority(name))
         a_node(scripted_cluster, address, leaf)
-    with Sweeper(Access(tls.trusting(str(folder)))) as sweeper:
+    with Sweeper(Access(tls.build_context_from_path(str(folder)))) as sweeper:
         requests = [Request(Endpoint.parse(address), "/gossip") for address in (ONE, TWO)]
         assert [result.error for result in sweeper.sweep(requests, timeout_s=3)] == ["", ""]
 
@@ -234,7 +237,7 @@ def test_an_authority_that_cannot_be_read_is_refused(tmp_path, content, reason):
         for name, raw in content.items():
             (path / name).write_bytes(raw)
     with pytest.raises(GossipError) as caught:
-        tls.trusting(str(path))
+        tls.build_context_from_path(str(path))
     assert str(caught.value).startswith(f"tls, ca, {path}")
     assert reason in str(caught.value)
     assert "secret" not in str(caught.value)

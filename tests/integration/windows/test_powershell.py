@@ -87,7 +87,7 @@ class Host:
         """The answers to parts that are sent together."""
         done = self.run(script.together(parts), before)
         assert (done.returncode, done.stderr) == (0, "")
-        found = answers.outputs(done.stdout, len(parts))
+        found = answers.split_outputs(done.stdout, len(parts))
         assert found is not None, done.stdout
         return found
 
@@ -95,7 +95,7 @@ class Host:
 @pytest.fixture(autouse=True)
 def any_path(monkeypatch: pytest.MonkeyPatch) -> None:
     """The files of this computer have no drive."""
-    monkeypatch.setattr(script, "path_problem", lambda _path, **_platform: "")
+    monkeypatch.setattr(script, "explain_bad_path", lambda _path, **_platform: "")
 
 
 @pytest.fixture
@@ -117,24 +117,32 @@ def steps(at: t.Callable[[str], str], checksum: str) -> list[str]:
     text, new, old, spare = at("it's [x] $x.txt"), at("new.yaml"), at("old.yaml"), at("spare.yaml")
     place, inner, temporary = at("Event Store [1]"), at("Event Store [1]{}d"), at(".es-tmp-1")
     return [
-        *(script.read_file(text), script.kind_of(text), script.kind_of(at("none")), script.read_file(at("none"))),
+        *(script.read_file(text), script.query_kind(text), script.query_kind(at("none")), script.read_file(at("none"))),
         *(script.make_directories(place, at("a & b")), script.make_directories(place), script.read_file(place)),
         script.split(at("bundle"), [new, spare]),
         *(script.copy(new, at("copy")), script.copy(spare, at("copy")), script.read_part(text, 3, 2)),
-        *(script.files_below(at("none")), script.read_part(at("none"), 0, 1)),
-        *(script.kind_of(at("bundle")), script.read_file(new), script.read_file(spare)),
+        *(script.list_files_below(at("none")), script.read_part(at("none"), 0, 1)),
+        *(script.query_kind(at("bundle")), script.read_file(new), script.read_file(spare)),
         # The first time the place is free, then it is not; sent again after it was done, there is nothing to do.
         *(script.replace([(new, text + "2", old)], keep=True), script.replace([(new, text + "2", old)], keep=True)),
         *(script.replace([(spare, text + "2", old)], keep=True), script.read_file(old), script.read_file(text + "2")),
-        *(script.replace([(old, text + "2", spare)], keep=False), script.kind_of(spare), script.read_file(text + "2")),
+        *(
+            script.replace([(old, text + "2", spare)], keep=False),
+            script.query_kind(spare),
+            script.read_file(text + "2"),
+        ),
         *(script.move(at("a & b"), inner), script.move(at("none"), at("b")), script.move(place, at("bad-zip"))),
-        *(script.unpack(at("es.zip"), "0" * 64, temporary), script.kind_of(temporary)),
+        *(script.unpack(at("es.zip"), "0" * 64, temporary), script.query_kind(temporary)),
         *(script.unpack(at("es.zip"), checksum, temporary), script.unpack(at("es.zip"), checksum, temporary)),
         script.install(at(".es-tmp-1{}top"), at("4.1.4"), (at(".es-tmp-1{}top{}mark"), "it's ü"), left=(temporary,)),
-        *(script.kind_of(temporary), script.read_file(at("4.1.4{}mark")), script.read_file(at("4.1.4{}es.exe"))),
+        *(script.query_kind(temporary), script.read_file(at("4.1.4{}mark")), script.read_file(at("4.1.4{}es.exe"))),
         script.install(at(".es-tmp-1{}top"), at("4.1.4"), (at(".es-tmp-1{}top{}mark"), "it's ü"), left=(at("es.zip"),)),
-        *(script.directories(at("4.1.4")), script.directories(at("none")), script.directories(at("bad-zip"))),
-        *(script.remove(text, place, at("none")), script.remove(place), script.kind_of(place)),
+        *(
+            script.list_directories(at("4.1.4")),
+            script.list_directories(at("none")),
+            script.list_directories(at("bad-zip")),
+        ),
+        *(script.remove(text, place, at("none")), script.remove(place), script.query_kind(place)),
     ]
 
 
@@ -153,7 +161,7 @@ def test_files_are_handled_as_the_stand_in_says(host: Host, machine: Machine) ->
         *steps(lambda name: host.at(name.replace("{}", "/")), checksum), before="function Unblock-File {}\n"
     )
     ran = stand_in.run(machine, script.together(steps(lambda name: "C:\\" + name.replace("{}", "\\"), checksum)))
-    said = answers.outputs("\n".join(ran.output), len(real))
+    said = answers.split_outputs("\n".join(ran.output), len(real))
     assert said
     assert [plain(each) for each in real] == [plain(each) for each in said]
     assert files(host.folder) == files(machine.drives / "C")
@@ -161,25 +169,35 @@ def test_files_are_handled_as_the_stand_in_says(host: Host, machine: Machine) ->
 
 def plain(answer: str) -> tuple[str, t.Any]:
     """An answer without what differs between two computers: times, folders, and the file system's own errors."""
-    kind, value, _number = answers.answer(answer) or ("", "", 0)
+    kind, value, _number = answers.parse_answer(answer) or ("", "", 0)
     if kind == "FILE" and value:
-        return kind, answers.file(value)[1]
+        return kind, answers.parse_file(value)[1]
     if kind == "DIRECTORIES":
-        return kind, [pathlib.PureWindowsPath(path).name for path in answers.texts(value)]
+        return kind, [pathlib.PureWindowsPath(path).name for path in answers.split_strings(value)]
     return kind, None if kind == "ERROR" else value
 
 
 def test_what_windows_alone_has_is_read(host: Host) -> None:
-    parts = [script.processes(), script.programs(), script.process_of("es"), script.sid_of("CONTOSO\\it's $x")]
-    rest = [script.time(), script.free_bytes("/"), script.addresses_of("127.0.0.1"), script.permissions("c:\\it's")]
+    parts = [
+        script.list_processes(),
+        script.list_programs(),
+        script.query_process("es"),
+        script.query_sid("CONTOSO\\it's $x"),
+    ]
+    rest = [
+        script.query_time(),
+        script.query_free_bytes("/"),
+        script.resolve_addresses("127.0.0.1"),
+        script.query_permissions("c:\\it's"),
+    ]
     acl = 'function Get-Acl($LiteralPath, $ErrorAction) { [pscustomobject]@{Sddl = "O:BA $LiteralPath"} }\n'
-    said = [(answers.answer(each) or ("", ""))[:2] for each in host.ask(*parts, *rest, before=CIM + acl)]
+    said = [(answers.parse_answer(each) or ("", ""))[:2] for each in host.ask(*parts, *rest, before=CIM + acl)]
     assert [kind for kind, _value in said] == [
         *("PROCESSES", "PROGRAMS", "PROCESS", "ERROR", "TIME", "FREE", "ADDRESSES", "SDDL"),
     ]
     values = [value for _kind, value in said]
-    assert answers.table(values[0]) == [["12", "7", '"c:\\a b\\es.exe" c:\\ü'], ["13", "7", ""]]
-    assert answers.texts(values[1]) == ["c:\\a b\\es.exe", '"c:\\b.exe" x']
+    assert answers.parse_table(values[0]) == [["12", "7", '"c:\\a b\\es.exe" c:\\ü'], ["13", "7", ""]]
+    assert answers.split_strings(values[1]) == ["c:\\a b\\es.exe", '"c:\\b.exe" x']
     assert re.fullmatch(r"[0-9]+ 20[0-9-]{8}T[0-9:]{8}", values[2])
     assert "not supported on this platform" in values[3]  # what translates names is part of Windows
     assert datetime.datetime.fromisoformat(values[4]).year >= 2026
@@ -211,15 +229,15 @@ def test_a_program_gets_the_arguments_as_they_are(host: Host) -> None:
     assert len(values) > 100
     for before in ("", LEGACY):
         (answer,) = host.ask(script.run("echo.exe", *values), before=before)
-        ran = answers.ran(answer)
+        ran = answers.parse_run(answer)
         assert ran
         assert (ran.code, json.loads(ran.output)) == (41, values)
 
 
 def test_a_missing_program_is_an_error_that_comes_with_the_other_answers(host: Host) -> None:
-    missing, other = host.ask(script.run("none.exe", "a"), script.kind_of(host.at("")))
-    assert answers.ran(missing) is None
-    assert (answers.answer(missing) or ("",))[0] == "ERROR"
+    missing, other = host.ask(script.run("none.exe", "a"), script.query_kind(host.at("")))
+    assert answers.parse_run(missing) is None
+    assert (answers.parse_answer(missing) or ("",))[0] == "ERROR"
     assert other == "ES1:DIRECTORY"
 
 
@@ -228,9 +246,11 @@ def test_the_reason_on_stderr_the_files_of_a_directory_and_the_zone_are_read(hos
     (host.bin / "net.exe").chmod(0o755)
     (host.folder / "day").mkdir()
     (host.folder / "day/a b.log").touch()
-    failed, listed, now = host.ask(script.run("net.exe"), script.files_below(host.at("")), script.local_time())
-    assert answers.ran(failed) == (2, "System error 1069")
-    (row,) = answers.texts(listed.removeprefix("ES1:FILES:"))
+    failed, listed, now = host.ask(
+        script.run("net.exe"), script.list_files_below(host.at("")), script.query_local_time()
+    )
+    assert answers.parse_run(failed) == (2, "System error 1069")
+    (row,) = answers.split_strings(listed.removeprefix("ES1:FILES:"))
     assert row[19:] == f" {host.at('day/a b.log')}"
     assert re.fullmatch("[+-][0-9]{2}:[0-9]{2}", now[-6:])
 
@@ -250,14 +270,14 @@ def test_a_claim_runs_the_stop_unless_it_has_a_rival_is_late_or_a_node_is_down(h
         rival.connect(claimed.getsockname())
         here, there, taken, gone = (Endpoint(*each.getsockname()) for each in (own, other, claimed, down))
         now = datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%S")
-        soon, past = claim.ticks(now, 600), claim.ticks(now, -1)
+        soon, past = claim.to_ticks(now, 600), claim.to_ticks(now, -1)
         stop = [script.run("echo", "stopped")]
         ports = random.sample(range(700, 1000), 5)
         printed = host.ask(
-            claim.claiming([here], {ports[0]: there, ports[1]: there}, soon, stop),
-            claim.claiming([taken], {ports[2]: there}, soon, stop),
-            claim.claiming([here], {ports[3]: there}, past, stop),
-            claim.claiming([here], {ports[4]: gone}, soon, stop),
+            claim.build_claim([here], {ports[0]: there, ports[1]: there}, soon, stop),
+            claim.build_claim([taken], {ports[2]: there}, soon, stop),
+            claim.build_claim([here], {ports[3]: there}, past, stop),
+            claim.build_claim([here], {ports[4]: gone}, soon, stop),
         )
         assert other.accept()[1][1] in ports[:2]
     attempts = [claim.read(text) for text in printed]

@@ -8,7 +8,7 @@ import pytest
 from ansible.errors import AnsibleActionFail
 
 from ansible_collections.eventstore.cluster.plugins.action import es_report
-from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns import REGISTERED, turns
+from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns import REGISTERED, format_restart_table
 from tests.doubles.gossip.answers import REFUSED, judge, node
 from tests.doubles.pages import healthy, nine, plan, watched
 
@@ -83,7 +83,7 @@ def test_the_page_has_the_outcome_the_notes_and_the_turns_of_this_play(tmp_path,
         check,
         hostvars,
         gossip={**healthy(), "watched": after},
-        outcome=["- host1: 1024 files are few.", *turns(hostvars, after), "done"],
+        outcome=["- host1: 1024 files are few.", *format_restart_table(hostvars, after), "done"],
         path=str(path),
     )
     text = path.read_text()

@@ -43,7 +43,7 @@ def test_members_in_words_become_gossip():
     }
     assert info.members[1].writer_checkpoint == 500
     assert info.own is info.members[0]
-    offset = members.seconds(info.own.time_stamp) - members.seconds(membership.utc_now())
+    offset = members.parse_time_stamp(info.own.time_stamp) - members.parse_time_stamp(membership.utc_now())
     assert offset == pytest.approx(75, abs=1)
 
 

@@ -37,7 +37,7 @@ VALUES: dict[str, t.Any] = {
     **{"account": "CONTOSO\\it's $x", "name": "it's $x", "drive": "c", "service": "es"},
     **{"checksum": "0" * 64, "files": [(PATH, f"{OTHER}1", f"{OTHER}2")], "keep": False},
     **{"marker": (f"{PATH}.txt", "it's"), "left": (PATH,), "paths": (OTHER,)},
-    **{"source": PATH, "start": 1, "count": 2, "line": f'"{PATH}" x', "xml": restarts.definition("es")},
+    **{"source": PATH, "start": 1, "count": 2, "line": f'"{PATH}" x', "xml": restarts.render_task("es")},
 }
 MADE = {
     name: function
@@ -79,30 +79,39 @@ def test_what_the_collection_sends_is_powershell_and_understood(machine: Machine
     ran = shells.evaluate(machine, text)
     assert ran.errors == []
     assert not (machine.folder / "refused.jsonl").exists()
-    assert answers.outputs("\n".join(ran.output), 1)
+    assert answers.split_outputs("\n".join(ran.output), 1)
 
 
 def test_parts_that_are_run_together_give_what_each_gives_alone(machine: Machine) -> None:
     """Whatever is in them and whatever fails, and in ASCII, so that no code page can change it."""
     machine.put("C:\\a.txt", "ü 日本".encode())
     parts = [
-        *(script.read_file("C:\\a.txt"), script.free_bytes("x"), script.kind_of("C:\\b"), script.kind_of("C:\\")),
-        *(script.run("netsh.exe", "http", "show", "urlacl"), script.run("none\u00fc.exe"), script.directories("C:\\")),
+        *(
+            script.read_file("C:\\a.txt"),
+            script.query_free_bytes("x"),
+            script.query_kind("C:\\b"),
+            script.query_kind("C:\\"),
+        ),
+        *(
+            script.run("netsh.exe", "http", "show", "urlacl"),
+            script.run("none\u00fc.exe"),
+            script.list_directories("C:\\"),
+        ),
     ]
     machine.write("machine", {"locale": "de", "noise": "ES1:RC:0\nES1:\u00fc", "missing": ["none\u00fc.exe"]})
-    alone = [answers.outputs("\n".join(output(machine, script.together([part]))), 1) for part in parts]
+    alone = [answers.split_outputs("\n".join(output(machine, script.together([part]))), 1) for part in parts]
     printed = "\n".join(output(machine, script.together(parts))[1:])
     assert printed.isascii()
-    assert answers.outputs(printed, len(parts)) == [each[0] for each in alone if each]
-    kinds = [(answers.answer(each[0]) or ("",))[0] for each in alone if each]
+    assert answers.split_outputs(printed, len(parts)) == [each[0] for each in alone if each]
+    kinds = [(answers.parse_answer(each[0]) or ("",))[0] for each in alone if each]
     assert kinds == ["FILE", "ERROR", "ABSENT", "DIRECTORY", "RC", "ERROR", "DIRECTORIES"]
 
 
 def test_the_number_of_an_error_comes_with_it(machine: Machine) -> None:
     machine.put("C:\\a.txt", b"")
     machine.write("held", {"C:\\a.txt": 1})
-    (first,) = answers.outputs("\n".join(output(machine, script.together([script.remove("C:\\a.txt")]))), 1) or ()
-    said = answers.answer(first)
+    (first,) = answers.split_outputs("\n".join(output(machine, script.together([script.remove("C:\\a.txt")]))), 1) or ()
+    said = answers.parse_answer(first)
     assert said
     assert (said.kind, said.number) == ("ERROR", 32)
 
@@ -304,9 +313,9 @@ def test_codes_and_lines_are_those_of_powershell(machine: Machine, text: str, co
 def test_a_missing_program_is_an_error_that_a_part_tells(machine: Machine) -> None:
     machine.write("machine", {"missing": ["netsh.exe"]})
     text = script.together([script.run("netsh.exe", "http", "show", "urlacl")])
-    (printed,) = answers.outputs("\n".join(output(machine, text)), 1) or ()
-    assert answers.ran(printed) is None
-    assert (answers.answer(printed) or ("",))[0] == "ERROR"
+    (printed,) = answers.split_outputs("\n".join(output(machine, text)), 1) or ()
+    assert answers.parse_run(printed) is None
+    assert (answers.parse_answer(printed) or ("",))[0] == "ERROR"
 
 
 def test_the_noise_of_a_profile_comes_first(machine: Machine) -> None:

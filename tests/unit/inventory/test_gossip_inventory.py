@@ -208,7 +208,7 @@ def test_the_plugin_reads_files_of_its_own_names_only(tmp_path, name, is_taken):
 
 def test_a_server_that_listens_everywhere_is_at_the_address_at_which_it_was_asked():
     node = {"address": "10.0.0.4:2113", "internal": "0.0.0.0:2112", "state": "Leader", "answers": True}
-    (machine,) = machines.machines({"members": [node], "managers": []})
+    (machine,) = machines.group_by_machine({"members": [node], "managers": []})
     assert (machine.host, machine.groups) == ("10.0.0.4", ["master"])
 
 

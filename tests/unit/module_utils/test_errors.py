@@ -1,7 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 from __future__ import annotations
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ServiceError, problem_lines
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    Problem,
+    ServiceError,
+    format_problem_lines,
+)
 
 
 def problem(text: str, where: str = "", *, code: str = "wrong-value", hint: str = "Write it right") -> dict[str, str]:
@@ -9,7 +13,7 @@ def problem(text: str, where: str = "", *, code: str = "wrong-value", hint: str 
 
 
 def test_the_same_problem_of_several_places_is_one_line():
-    lines = problem_lines(
+    lines = format_problem_lines(
         [problem("Db is relative", "node1"), problem("Db is relative", "node2"), problem("Log is relative.", "node2")]
     )
     assert lines == [
@@ -19,17 +23,17 @@ def test_the_same_problem_of_several_places_is_one_line():
 
 
 def test_a_question_keeps_its_mark():
-    (line,) = problem_lines([problem("Logg is unknown; did you mean Log?", hint="Fix it")])
+    (line,) = format_problem_lines([problem("Logg is unknown; did you mean Log?", hint="Fix it")])
     assert line == "- wrong-value: Logg is unknown; did you mean Log? Fix it."
     assert str(ServiceError("is it on?", hint="Look")) == "is it on? Look"
 
 
 def test_a_problem_without_a_remedy_ends_with_one_point():
-    assert problem_lines([problem("connection refused.", hint="")]) == ["- wrong-value: connection refused."]
+    assert format_problem_lines([problem("connection refused.", hint="")]) == ["- wrong-value: connection refused."]
 
 
 def test_different_sentences_with_one_hint_stay_apart():
-    lines = problem_lines([problem("first sentence"), problem("second sentence")])
+    lines = format_problem_lines([problem("first sentence"), problem("second sentence")])
     assert lines == [
         "- wrong-value: first sentence. Write it right.",
         "- wrong-value: second sentence. Write it right.",
@@ -37,7 +41,7 @@ def test_different_sentences_with_one_hint_stay_apart():
 
 
 def test_a_sentence_is_not_cut_at_its_own_colon():
-    lines = problem_lines([problem("one: not enough"), problem("two: not enough")])
+    lines = format_problem_lines([problem("one: not enough"), problem("two: not enough")])
     assert lines == [
         "- wrong-value: one: not enough. Write it right.",
         "- wrong-value: two: not enough. Write it right.",
@@ -45,7 +49,7 @@ def test_a_sentence_is_not_cut_at_its_own_colon():
 
 
 def test_a_problem_without_a_place_and_one_with_another_hint_stay_apart():
-    lines = problem_lines([problem("no leader"), problem("no leader"), problem("no leader", hint="Wait")])
+    lines = format_problem_lines([problem("no leader"), problem("no leader"), problem("no leader", hint="Wait")])
     assert lines == ["- wrong-value: no leader. Write it right.", "- wrong-value: no leader. Wait."]
 
 

@@ -9,7 +9,7 @@ import struct
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
-from ansible_collections.eventstore.cluster.plugins.module_utils.reports.summary import two_databases
+from ansible_collections.eventstore.cluster.plugins.module_utils.reports.summary import report_two_databases
 
 ONE, OTHER = "7f3c1f0e-7e53-4a8e-9a60-4bd8e0f4a1f2", "1d1ebd7c-12dc-412a-a5b2-aa387e00598c"
 HOSTS = ("a", "b", "c")
@@ -33,13 +33,13 @@ def epoch(database=ONE, **changes) -> bytes:
 
 
 def test_the_id_is_that_of_the_first_epoch():
-    assert identity.of_chunk(chunk(epoch()), 5000) == ONE
+    assert identity.read_database_id(chunk(epoch()), 5000) == ONE
 
 
 @pytest.mark.parametrize(("after", "known"), [(b"", False), (epoch(), False), (b"an event", True), (epoch() * 3, True)])
 def test_a_master_that_no_one_followed_has_begun_no_database(after, known):
     head = chunk(epoch())[: -len(b"what follows")]
-    assert identity.of_chunk(head + after, len(head) - 128 + len(after)) == (ONE if known else "")
+    assert identity.read_database_id(head + after, len(head) - 128 + len(after)) == (ONE if known else "")
 
 
 @pytest.mark.parametrize(
@@ -59,11 +59,11 @@ def test_a_master_that_no_one_followed_has_begun_no_database(after, known):
     ],
 )
 def test_what_is_no_such_record_gives_no_verdict(head):
-    assert identity.of_chunk(head, 5000) == ""
+    assert identity.read_database_id(head, 5000) == ""
 
 
 def nodes(**machines):
-    return identity.seen(
+    return identity.index_seen_nodes(
         {
             host: {
                 "nodes": [{"name": "database", "database": found[0], "log_end": found[1]} if found else {"name": "x"}]
@@ -81,11 +81,11 @@ def nodes(**machines):
     ],
 )
 def test_one_database(machines):
-    assert two_databases(nodes(**machines), PLAN) is None
+    assert report_two_databases(nodes(**machines), PLAN) is None
 
 
 def test_each_of_two_databases_can_be_kept():
-    found = two_databases(nodes(a=(ONE, 600), b=(ONE, 600), c=(OTHER, 41915)), PLAN)
+    found = report_two_databases(nodes(a=(ONE, 600), b=(ONE, 600), c=(OTHER, 41915)), PLAN)
     assert found is not None
     assert found.code == "two-databases"
     assert "one on a/database (log up to 600), b/database (log up to 600); another on c/database (log up to 41915)" in (

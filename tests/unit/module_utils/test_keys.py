@@ -24,11 +24,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.admin import qu
     ],
 )
 def test_an_unknown_key(given, spec, said):
-    (sentence,) = keys.unknown(given, spec, "x", streams.SERVER_NAMES)
+    (sentence,) = keys.describe_unknown_keys(given, spec, "x", streams.SERVER_NAMES)
     assert sentence.startswith(said)
     assert "s3cret" not in sentence
 
 
 @pytest.mark.parametrize("given", [None, "text", [1], {"user_streams": None}, {"user_streams": {"read": ["a"]}}])
 def test_known_keys_and_wrong_types_are_left_to_others(given):
-    assert list(keys.unknown(given, streams.ACL, "x")) == []
+    assert list(keys.describe_unknown_keys(given, streams.ACL, "x")) == []

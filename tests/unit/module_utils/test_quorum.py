@@ -7,7 +7,7 @@ import itertools
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import quorum, two_masters_possible
+from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import allows_split_brain, quorum
 
 # Cut in two, real 3.4.0 and 4.1.4 had two leaders in these, and one leader in those.
 SPLIT = [(3, 3, 3, 3), (3, 3, 3, 5), (3, 5, 5, 5, 5), (3, 3, 3, 5, 5)]
@@ -16,19 +16,19 @@ WHOLE = [(3, 5, 5, 5), (3, 3, 3), (3, 3, 5), (3, 5, 5), (5, 5, 5, 5), (5, 5, 5, 
 
 @pytest.mark.parametrize("sizes", SPLIT, ids=str)
 def test_states_that_split_on_real_servers(sizes):
-    assert two_masters_possible(sizes)
+    assert allows_split_brain(sizes)
 
 
 @pytest.mark.parametrize("sizes", WHOLE, ids=str)
 def test_states_that_did_not_split_on_real_servers(sizes):
-    assert not two_masters_possible(sizes)
+    assert not allows_split_brain(sizes)
 
 
 @pytest.mark.parametrize("count", range(1, 7))
 def test_the_rule_says_what_every_cut_in_two_says(count):
     """A part elects where one of its nodes has enough of them by its own size; the rule must find each such cut."""
     for sizes in itertools.combinations_with_replacement((1, 3, 5, 7), count):
-        assert two_masters_possible(sizes) == any(
+        assert allows_split_brain(sizes) == any(
             _elects(part) and _elects(rest) for length in range(1, count) for part, rest in _cuts(sizes, length)
         ), sizes
 

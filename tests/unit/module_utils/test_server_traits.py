@@ -143,7 +143,11 @@ def test_a_later_series_can_be_asked_like_the_last_one(version, known):
 
 
 def test_newest():
-    assert [server_traits.newest(family) for family in (LEGACY, ESDB, KURRENT)] == ["5.0.11", "24.10.4", "26.2.2"]
+    assert [server_traits.find_newest_sample(family) for family in (LEGACY, ESDB, KURRENT)] == [
+        "5.0.11",
+        "24.10.4",
+        "26.2.2",
+    ]
 
 
 # Comparing versions: by their first letters, by their parts, by tuples of numbers.

@@ -336,7 +336,7 @@ def test_a_series_that_is_later_than_all_known_ones_is_doubted(es_config):
 def test_an_old_name_is_doubted(es_config):
     result = es_config(version="24.10.4", options={**MODERN, "HttpPort": 3113})
     assert any(
-        "HttpPort (Yaml): the old name of NodePort; later versions than 24.10 do" in line for line in result["warnings"]
+        "HttpPort (Yaml): the old name of NodePort; versions after 24.10 do" in line for line in result["warnings"]
     )
     assert result["effective"]["NodePort"]["value"] == 3113
 
@@ -360,7 +360,7 @@ def test_there_is_no_manager_of_today(es_config):
 @pytest.mark.parametrize(("version", "warned"), [("5.0.0", True), ("5.0.11", False)])
 def test_an_option_that_the_patch_release_may_be_without_is_doubted(es_config, version, warned):
     result = es_config(options={"WriteStatsToDb": False}, version=version)
-    said = any("WriteStatsToDb may be unknown to the server" in line for line in result.get("warnings", []))
+    said = any("may not support WriteStatsToDb" in line for line in result.get("warnings", []))
     assert said == warned
 
 

@@ -111,9 +111,9 @@ def test_two_sets_in_one_directory_are_noted_and_ended_each_for_itself(tmp_path)
     first, second = ([str(tmp_path / name) for name in names] for names in ("ab", "cd"))
     journal.begin(first)
     journal.begin(second)  # the run of the first one was killed
-    assert journal.unfinished(first[0]) == [*first, *second]
+    assert journal.read_unfinished(first[0]) == [*first, *second]
     journal.end(second)
-    assert (journal.unfinished(first[0]), journal.unfinished(second[0])) == (first, [])
+    assert (journal.read_unfinished(first[0]), journal.read_unfinished(second[0])) == (first, [])
     journal.end(first)
     assert list(tmp_path.iterdir()) == []
 

@@ -22,7 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.certificates.ch
     DENIED,
     REFUSED,
     Node,
-    problems,
+    find_certificate_problems,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.plugin_utils import certificates
@@ -58,7 +58,7 @@ class Files:
         password = options.pop("key_password", "")
         one = certificates.Given(Node("node1", **options), certificate, key, password)
         other = certificates.Given(Node("node2", **self.others), self.peer.certificate_pem, self.peer.key_pem())
-        found = problems(certificates.cluster(version, self.roots, [one, other]))
+        found = find_certificate_problems(certificates.cluster(version, self.roots, [one, other]))
         return {problem.code for problem in found if problem.where != "node2"}
 
 
@@ -198,7 +198,7 @@ def test_a_machine_finds_with_python_alone_what_stops_its_node(tmp_path):
             (folder / name).write_bytes(content)
         (folder / "node.crt").write_bytes(files.certificate or files.pair.certificate_pem)
         (folder / "node.key").write_bytes(files.pair.key_pem() if files.key is None else files.key)
-        found[fault] = installed.fault(str(folder), files.options.get("key_password"))
+        found[fault] = installed.find_installed_fault(str(folder), files.options.get("key_password"))
     refused = {fault for fault, _files, *verdicts in faults() if REFUSED in verdicts}
     assert {fault for fault, why in found.items() if why} == refused - ONLY_THE_SERVERS_REFUSE | {"rsa-1024"}
     assert found["expired"].endswith("certificate has expired")

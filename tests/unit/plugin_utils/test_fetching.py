@@ -84,7 +84,7 @@ def test_the_machine_links_no_file_that_arrived_damaged(tmp_path: Path) -> None:
 
 def test_the_connection_does_not_log_the_data() -> None:
     context = PlayContext()
-    with fetching.unlogged(context, context):
+    with fetching.suppress_logging(context, context):
         assert context.no_log
     assert not context.no_log
 

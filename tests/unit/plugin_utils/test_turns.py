@@ -24,7 +24,7 @@ def home(tmp_path, monkeypatch):
 
 def test_the_file_of_a_lock_names_its_owner(home):
     for owner in ("alice@a:1:node11", "alice@a:1:node2"):
-        with turns.stop_lock(CLUSTER, owner, shared=False):
+        with turns.lock_stops(CLUSTER, owner, shared=False):
             assert {path.read_text() for path in home.glob("*/*.lock")} == {f"{owner}\n"}
 
 
@@ -57,9 +57,9 @@ def test_who_meets_at_a_lock(home, first, second, meet, monkeypatch):
         raise WaitsError
 
     monkeypatch.setattr(turns, "show", told)
-    with turns.stop_lock(first, "alice", shared=False):
+    with turns.lock_stops(first, "alice", shared=False):
         expected = pytest.raises(WaitsError) if meet else contextlib.nullcontext()
-        with expected, turns.stop_lock(second, "bob", shared=False):
+        with expected, turns.lock_stops(second, "bob", shared=False):
             pass
     assert all(path.parent == home / "eventstore.cluster" for path in home.rglob("*.lock"))
 
@@ -71,7 +71,7 @@ def test_two_that_have_some_endpoints_in_common_do_not_wait_for_each_other():
     def stop(*endpoints):
         for _time in range(50):
             began.wait(10)
-            with turns.stop_lock(given("c", *endpoints), "x", shared=False):
+            with turns.lock_stops(given("c", *endpoints), "x", shared=False):
                 pass
 
     threads = [threading.Thread(target=stop, args=endpoints) for endpoints in ((THREE, ONE, TWO), (TWO, THREE, ONE))]
@@ -91,11 +91,11 @@ def test_who_waits_for_whom(first, second, waits, monkeypatch):
     monkeypatch.setattr(turns, "show", lambda _text: waiting.set())
 
     def other():
-        with turns.stop_lock(CLUSTER, "bob", shared=second):
+        with turns.lock_stops(CLUSTER, "bob", shared=second):
             inside.set()
 
     thread = threading.Thread(target=other)
-    with turns.stop_lock(CLUSTER, "alice", shared=first):
+    with turns.lock_stops(CLUSTER, "alice", shared=first):
         thread.start()
         assert (waiting if waits else inside).wait(10)
         assert inside.is_set() != waits
@@ -112,7 +112,7 @@ def test_meanwhile_it_is_told_who_is_not_in_sync(size, monkeypatch):
     views = [node(1, HEALTHY), node(2, HEALTHY), node(3, REFUSED)]
     monkeypatch.setattr(turns.query, "ask", lambda *_asked: views)
     given = {"endpoints": [f"10.0.0.{number}:2113" for number in (1, 2, 3)], "cluster_size": size}
-    with turns.progress_shown(given, "node1"):
+    with turns.show_progress(given, "node1"):
         assert said.get(timeout=10) == "node1: n3 is silent"
 
 
@@ -120,5 +120,5 @@ def test_meanwhile_it_is_told_who_is_not_in_sync(size, monkeypatch):
 def test_what_cannot_be_asked_is_left_to_the_module(given, monkeypatch):
     monkeypatch.setattr(turns, "PROGRESS_INTERVAL_S", 0.0)
     monkeypatch.setattr(threading, "Thread", None)
-    with turns.progress_shown(given, "node1"):
+    with turns.show_progress(given, "node1"):
         pass

@@ -19,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan impor
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, exchange, systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.daemon import Record
 from ansible_collections.eventstore.cluster.plugins.module_utils.software import installed
-from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.last_version import version_of
+from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.last_version import parse_command_version
 from es_manager import jobs
 from es_manager.state import State
 from lab.node.log import FileLog
@@ -32,18 +32,18 @@ LATEST = "2.1.0-dev"  # commit 7969b57d
 
 def unit(path: Path) -> None:
     systemd.UNITS = path.parent
-    assert version_of(systemd.installed_command(path.stem)) == "3.9.4"
+    assert parse_command_version(systemd.read_installed_command(path.stem)) == "3.9.4"
 
 
 def drop_in(path: Path) -> None:
     systemd.UNITS = path.parents[1]
-    assert version_of(systemd.installed_command(path.parent.name.partition(".")[0])) == "3.9.4"
+    assert parse_command_version(systemd.read_installed_command(path.parent.name.partition(".")[0])) == "3.9.4"
 
 
 def pid_file(path: Path) -> None:
     record = Record.read(path)
     assert record
-    assert version_of(record.argv) == "3.4.0"
+    assert parse_command_version(record.argv) == "3.4.0"
 
 
 def nodes_of_a_manager(path: Path) -> None:
@@ -89,11 +89,11 @@ def jobs_of_timers(path: Path) -> None:
     shutil.copytree(release / "backup", backups.path / name)
     assert jobs.main(["send", "--config", str(path)]) == 0
     assert (release / "sent").read_text() == f"{name}\n"
-    assert set(results.results(release / "data")) == {"backup", "send"}
+    assert set(results.read_results(release / "data")) == {"backup", "send"}
 
 
 def result_of_a_job(path: Path) -> None:
-    assert results.results(path.parent)["backup"]["code"] == "lease-held"
+    assert results.read_results(path.parent)["backup"]["code"] == "lease-held"
 
 
 def origin_of_moved_data(path: Path) -> None:

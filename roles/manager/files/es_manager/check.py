@@ -24,7 +24,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import m
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import ADVICE, report
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports import overview
-from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import printable
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable
 from es_manager import contacts
 
 if t.TYPE_CHECKING:
@@ -99,7 +99,7 @@ def _check(options: argparse.Namespace) -> tuple[int, str]:
     if options.config:
         asked = contacts.read(options.config, timeout_s)
     else:
-        asked = contacts.Contacts(machines.entries(options.endpoints, timeout_s=timeout_s))
+        asked = contacts.Contacts(machines.resolve_endpoint_entries(options.endpoints, timeout_s=timeout_s))
     if options.ca:
         asked = dataclasses.replace(asked, ca=options.ca)
     cluster = look(asked, timeout_s)
@@ -130,21 +130,21 @@ def beyond_gossip(cluster: view.ClusterView, asked: contacts.Contacts, timeout_s
     if not health.free:
         for path in asked.data:
             with contextlib.suppress(OSError):  # it is mounted later, or belongs to others
-                tight = space.problem(shutil.disk_usage(path).free, str(path))
+                tight = space.check_free_space(shutil.disk_usage(path).free, str(path))
                 health.problems += [tight] if tight else []
     found = projections.parse(answers[-1].body) if master and not answers[-1].error else None
-    health.problems += projections.problems(found) if found else []
+    health.problems += projections.find_projection_problems(found) if found else []
     return health
 
 
 def judge(gossip: ClusterFacts) -> tuple[int, str]:
     """The status, and the text with the performance data."""
     status = OK if gossip["healthy"] else WARNING if gossip["has_quorum"] else CRITICAL
-    parts = [f"{overview.verdict(gossip)}, {overview.counts(gossip)}"]
+    parts = [f"{overview.format_quorum_verdict(gossip)}, {overview.format_node_counts(gossip)}"]
     parts += [
         f"{problem['code']}: {problem['text']}" for problem in gossip["problems"] if problem["code"] not in ADVICE
     ]
-    text = printable("; ".join(parts).replace("|", "/"), MAX_TEXT)
+    text = make_printable("; ".join(parts).replace("|", "/"), MAX_TEXT)
     in_sync = sum(node["in_sync"] for node in gossip["members"])
     lags = [node["lag_bytes"] for node in gossip["members"] if node["lag_bytes"] is not None]
     data = [

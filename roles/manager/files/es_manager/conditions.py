@@ -71,9 +71,9 @@ def _get_max_files() -> int:
 def _explain_lost_data(arguments: t.Sequence[str]) -> str:
     """Say which data the node would be started without, or what else its files say against a start."""
     try:
-        config = layers.config_file(option_set("database", VERSIONS[-1]), arguments)
+        config = layers.find_config_file(option_set("database", VERSIONS[-1]), arguments)
         home = data.noted(config) or "" if config else ""
-        node = data.place(arguments, os.environ) if home else None
+        node = data.read_place(arguments, os.environ) if home else None
         # A look at each chunk of data that are where they were would only delay the start.
         is_home = node and os.path.realpath(node.db) == home and os.path.exists(os.path.join(home, WRITER))
         losses = data.losses(node) if node and (node.in_memory or not is_home) else []

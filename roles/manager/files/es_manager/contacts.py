@@ -37,7 +37,7 @@ class Contacts:
 
     def sweeper(self) -> sweep.Sweeper:
         """Return a sweeper that uses TLS if there is a CA, and plain HTTP otherwise."""
-        return sweep.Sweeper(sweep.Access(tls.trusting(self.ca)) if self.ca else None)
+        return sweep.Sweeper(sweep.Access(tls.build_context_from_path(self.ca)) if self.ca else None)
 
 
 def read(path: str, timeout_s: float) -> Contacts:
@@ -52,7 +52,7 @@ def read(path: str, timeout_s: float) -> Contacts:
     entries += [other for server in managers or nodes for other in _find_others(server, managers, timeout_s)]
     known = {server["address"]: server for server in reversed(entries)}
     size = max((node.value("ClusterSize") for node in nodes), default=None)
-    directories = {path for node in nodes for path in data.directories(node)}
+    directories = {path for node in nodes for path in data.list_directories(node)}
     return Contacts(list(reversed(known.values())), size, _find_ca_path(nodes), tuple(sorted(directories)))
 
 
@@ -64,7 +64,7 @@ def listed(manager: Effective) -> list[watchdog.Entry]:
 
 def _load_settings(path: str, kind: str, arguments: t.Sequence[str] = ()) -> Effective:
     options.read(path, "--config")  # says why it cannot be read
-    found = process_tree.settings(arguments, path, {}, kind)
+    found = process_tree.read_effective(arguments, path, {}, kind)
     if found is None:
         raise ConfigError(f"{path} is no configuration with which a server starts", where="--config")
     return found
@@ -73,11 +73,11 @@ def _load_settings(path: str, kind: str, arguments: t.Sequence[str] = ()) -> Eff
 def entry(server: Effective, kind: str) -> machines.Entry:
     """Return the entry of a server, with its internal address, which the other servers use too."""
     values = server.by_name
-    port = addresses.http_ports(values)[0]
-    name = addresses.advertised(values, port).host
+    port = addresses.list_http_ports(values)[0]
+    name = addresses.find_advertised_address(values, port).host
     if server.options.traits.cluster_dns_in_certificates and values["DiscoverViaDns"] and is_ip(name):
-        name = tls.server_names({"server_name": name, "cluster_dns": values["ClusterDns"]})
-    return {"address": str(addresses.asked(values, port)), "kind": kind, "server_name": name}
+        name = tls.join_server_names({"server_name": name, "cluster_dns": values["ClusterDns"]})
+    return {"address": str(addresses.choose_query_address(values, port)), "kind": kind, "server_name": name}
 
 
 def _find_others(server: Effective, managers: t.Sequence[Effective], timeout_s: float) -> list[machines.Entry]:
@@ -89,7 +89,7 @@ def _find_others(server: Effective, managers: t.Sequence[Effective], timeout_s: 
     nameservers = os.environ.get("EVENTSTORE_NAMESERVERS", "")
     # Without the others, this machine's servers list them.
     with contextlib.suppress(GossipError):
-        return machines.entries(
+        return machines.resolve_endpoint_entries(
             names,
             view.MANAGER if managers else "",
             nameservers=[*filter(None, nameservers.split(","))],

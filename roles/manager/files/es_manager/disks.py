@@ -49,7 +49,7 @@ class Disks:
         try:
             usage = shutil.disk_usage(directory)
             times = {path.name: path.stat().st_mtime for path in directory.glob(f"{NOTES}*")}
-            jobs = {job: result["code"] for job, result in results.results(directory).items()}
+            jobs = {job: result["code"] for job, result in results.read_results(directory).items()}
             self._found[directory] = Disk(usage.free, usage.total, times, jobs)
         except OSError:  # not there before the first start
             self._found.pop(directory, None)

@@ -108,11 +108,11 @@ async def run(effective: Effective) -> None:
 def own_node(config: str, arguments: t.Sequence[str]) -> Node:
     """A node of this machine; its database is below a directory that is known, as the plan sets ``Db``."""
     node = Node(Path(config).stem, ("", *arguments), Path("/dev/null"))
-    settings = process_tree.settings(arguments, config, {})
+    settings = process_tree.read_effective(arguments, config, {})
     if settings:
         entry = contacts.entry(settings, view.DATABASE)
         node.endpoint, node.server_name = Endpoint.parse(entry["address"]), entry["server_name"]
-        node.data, node.cluster_size = data.directories(settings), settings.value("ClusterSize")
+        node.data, node.cluster_size = data.list_directories(settings), settings.value("ClusterSize")
     return node
 
 

@@ -102,7 +102,7 @@ def _noting_signals(data: str, job: str) -> t.Iterator[None]:
 
 def resume(settings: Settings) -> None:
     """Start the jobs that systemd would not: it forgets failures at a boot, and skips times that a night lacks."""
-    last_runs = results.results(settings["nodes"][0]["data"])
+    last_runs = results.read_results(settings["nodes"][0]["data"])
     for job, schedule in settings["schedules"].items():
         last = last_runs.get(job, {})
         skipped = calendar.find_skipped(schedule, time.time()) if schedule else None
@@ -224,7 +224,7 @@ def _start(settings: Settings, job: str) -> None:
 
 
 def _load_trust(settings: Settings) -> ssl.SSLContext | None:
-    return tls.trusting(settings["cluster"]["tls"]["ca"]) if settings["cluster"]["tls"] else None
+    return tls.build_context_from_path(settings["cluster"]["tls"]["ca"]) if settings["cluster"]["tls"] else None
 
 
 def _systemctl(*arguments: str) -> None:
@@ -240,7 +240,7 @@ def _build_cluster_option(settings: Settings, work: str) -> dict[str, t.Any]:
     """The option ``cluster`` of a module."""
     cluster = dict(settings["cluster"])
     if cluster["tls"]:
-        cluster["tls"] = {"ca": tls.authorities(cluster["tls"]["ca"])}
+        cluster["tls"] = {"ca": tls.read_ca_certificates(cluster["tls"]["ca"])}
     return {**cluster, "owner": f"{work} by the timer of {socket.gethostname()}:{os.getpid()}"}
 
 
@@ -249,8 +249,8 @@ def _write_event(settings: Settings) -> str:
     trust = _load_trust(settings)
     user = settings["user"] if settings["password"] else ""
     try:
-        there = nodes.living(settings["cluster"]["endpoints"], trust)
-        return canary.fly(there, Admin(trust, user, settings["password"] or ""))
+        there = nodes.find_living_nodes(settings["cluster"]["endpoints"], trust)
+        return canary.write_canary(there, Admin(trust, user, settings["password"] or ""))
     except EventStoreError:
         return ""
 

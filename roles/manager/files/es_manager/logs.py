@@ -9,7 +9,7 @@ import sys
 import time
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import printable
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable
 
 MAX_LINE = 4000
 # What happens to nodes is always said; what strangers can cause, this often.
@@ -28,7 +28,7 @@ class Plain(logging.Formatter):
 
     def format(self, record: logging.LogRecord) -> str:
         record.exc_info = record.exc_text = record.stack_info = None
-        return printable(super().format(record), MAX_LINE)
+        return make_printable(super().format(record), MAX_LINE)
 
 
 class Bounded(logging.Filter):

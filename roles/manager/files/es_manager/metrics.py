@@ -64,7 +64,7 @@ class Facts:
         return self.masters == 1 and self.in_sync >= quorum(self.cluster_size) if self.cluster_size else None
 
     def lag_bytes(self, node: Member) -> int | None:
-        master = membership.master(self.members)
+        master = membership.find_latest_leader(self.members)
         if master is None or node.writer_checkpoint < 0:
             return None
         return max(0, master.writer_checkpoint - node.writer_checkpoint)

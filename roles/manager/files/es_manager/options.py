@@ -35,7 +35,7 @@ _LEAST = {
 def load(arguments: t.Sequence[str], environment: t.Mapping[str, str]) -> layers.Effective:
     """Apply the four layers; ConfigError names the option and the place."""
     table = option_set("manager", VERSION)
-    name = layers.config_file(table, arguments)
+    name = layers.find_config_file(table, arguments)
     text = read(name, "--config") if name else None
     return layers.effective(table, file=text, file_name=name or "", environment=environment, arguments=arguments)
 
@@ -135,11 +135,11 @@ def _read_node_options(node: Node, entry: watchdog.Entry, text: str | None, envi
         environment=environment,
         arguments=entry.arguments,
     )
-    ip, port = next(iter(addresses.http_listeners(effective.by_name, "Ext")), endpoints(effective)[1])
+    ip, port = next(iter(addresses.list_http_listeners(effective.by_name, "Ext")), endpoints(effective)[1])
     node.endpoint = Endpoint({"0.0.0.0": "127.0.0.1", "::": "::1"}.get(ip, ip), port)
     home = Path(node.command[0]).parent  # in which it works
     node.log = home / effective.value("Log") if effective.value("Log") else None
-    node.data = data.directories(effective, home)
+    node.data = data.list_directories(effective, home)
     node.cluster_size = effective.value("ClusterSize")
 
 

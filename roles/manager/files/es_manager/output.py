@@ -10,7 +10,7 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import exit_reasons
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.readiness import SAYS_IT_EXITS
-from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json, printable
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable, parse_json
 
 TAIL_BYTES = 64 * 1024
 MAX_LINE = 300
@@ -32,7 +32,7 @@ def size(path: Path) -> int:
 def last_lines(path: Path, count: int = 5, *, since: int = 0) -> str:
     """The last lines of a node's output from the byte ``since`` on, as one line: of an exception its message."""
     try:
-        lines = exit_reasons.last_words("\n".join(_read_tail(path, since)), count)
+        lines = exit_reasons.select_last_lines("\n".join(_read_tail(path, since)), count)
     except OSError as error:
         return f"not readable ({error})"
     return " | ".join(line[:MAX_LINE] for line in lines) or "none"
@@ -79,7 +79,7 @@ def _read_tail(path: Path, since: int = 0) -> list[str]:
     with path.open("rb") as file:
         file.seek(max(since, size(path) - TAIL_BYTES))
         lines = file.read(TAIL_BYTES).decode("utf-8", "replace").split("\n")
-    return [printable(line.strip(), 10 * MAX_LINE) for line in lines if line.strip()]
+    return [make_printable(line.strip(), 10 * MAX_LINE) for line in lines if line.strip()]
 
 
 __all__ = ["given_up", "last_lines", "marks", "says", "size", "stats"]

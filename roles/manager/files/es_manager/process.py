@@ -78,9 +78,9 @@ def find_running(command: t.Sequence[str]) -> Running | None:
     A wrapper such as run-node.sh that was killed leaves a node behind that has another command line.
     """
     exact = procfs.find(command)
-    config = process_tree.chosen_file(command)
+    config = process_tree.parse_config_argument(command)
     candidates = []
-    for pid in {*exact, *(process_tree.with_config([config]) if config else ())}:
+    for pid in {*exact, *(process_tree.find_with_config([config]) if config else ())}:
         started = procfs.start_time(pid)
         with contextlib.suppress(FileNotFoundError):
             if started is not None and (procfs.PROC / str(pid)).stat().st_uid == os.geteuid():
@@ -95,7 +95,7 @@ class AddressHeldError(ServiceError):
 def look_for(node: Node) -> Running | None:
     """Return the running node. Raise AddressHeldError if another process has its address: it may use the database."""
     running = find_running(node.command)
-    holder = procfs.holder(node.endpoint) if node.endpoint and not running else None
+    holder = procfs.find_holder(node.endpoint) if node.endpoint and not running else None
     if holder is not None:
         raise AddressHeldError(
             f"{node.endpoint} is held by {procfs.describe(holder)}", hint="Stop that, or change the port"
@@ -186,7 +186,7 @@ class Process:
             give_up = time.monotonic() + STOP_GRACE_S
             pause_s = 0.002
             # Looked up, not asked of killpg: where no one fetches orphans, a zombie keeps the group forever.
-            while procfs.group(group):
+            while procfs.list_process_group(group):
                 if time.monotonic() >= give_up:
                     os.killpg(group, signal.SIGKILL)
                 await asyncio.sleep(pause_s)

@@ -154,8 +154,8 @@ def _explain_no_lease(ip: str) -> str:
 def _explain_listen_error(prefix: str, endpoint: Endpoint, error: OSError) -> ServiceError:
     """Return the error for an endpoint on which the manager cannot listen. ``prefix``: ``Int`` or ``Ext``."""
     if error.errno == errno.EADDRINUSE:
-        pid = procfs.holder(endpoint)
-        by = f"process {pid} ({' '.join(procfs.shown(pid))})" if pid else "another process"
+        pid = procfs.find_holder(endpoint)
+        by = f"process {pid} ({' '.join(procfs.read_masked_command(pid))})" if pid else "another process"
         return ServiceError(
             f"{endpoint} is in use by {by}", where=f"{prefix}HttpPort", hint="Stop the process, or set another port"
         )

@@ -21,7 +21,7 @@ import signal
 import time
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret import concealed
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret import mask_command
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import client
@@ -139,7 +139,7 @@ class Supervisor:
     async def _stop_unnamed(self, running: Running) -> None:
         """Stop a node of an earlier manager that the watchdog file no longer names with this very command."""
         log.warning(
-            "stopping pid %d, which belongs to no listed node: %s", running.pid, " ".join(concealed(running.command))
+            "stopping pid %d, which belongs to no listed node: %s", running.pid, " ".join(mask_command(running.command))
         )
         process = Process(running)
         process.send(signal.SIGTERM)
@@ -224,7 +224,7 @@ class Supervisor:
             node.name,
             "was running and is adopted" if running else "started",
             process.running.pid,
-            " ".join(concealed(node.command)),
+            " ".join(mask_command(node.command)),
         )
         self._save()
         return process
@@ -336,10 +336,10 @@ class Supervisor:
 
 def _advise_on_port(node: Node) -> str:
     """Return a hint that names the process on the node's port, if this user may see it."""
-    pid = procfs.holder(node.endpoint) if node.endpoint else None
+    pid = procfs.find_holder(node.endpoint) if node.endpoint else None
     if pid is None:
         return "Check which process uses its ports (ss -ltnp), and that its addresses are on this machine (ip addr)"
-    return f"{node.endpoint} is held by process {pid} ({' '.join(procfs.shown(pid))}): stop that process"
+    return f"{node.endpoint} is held by process {pid} ({' '.join(procfs.read_masked_command(pid))}): stop that process"
 
 
 __all__ = ["Restarts", "Supervisor"]

@@ -20,7 +20,11 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint, is_ip
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import members, membership
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import ClusterInfo, Member, seconds
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import (
+    ClusterInfo,
+    Member,
+    parse_time_stamp,
+)
 from es_manager import logs
 
 log = logging.getLogger(logs.NETWORK)
@@ -121,7 +125,7 @@ class Trust:
         if info.server != target and target not in self._seeds:
             self.failed(target, f"it calls itself {info.server}")
             return
-        sound = [member for member in info.members if not membership.fault_of(member)]
+        sound = [member for member in info.members if not membership.find_member_fault(member)]
         self._merge(sound, info.server, is_own_word=self._has_room(info.server))
 
     def _merge(self, said: t.Iterable[Member], speaker: Endpoint, *, is_own_word: bool) -> None:
@@ -130,7 +134,7 @@ class Trust:
         changed = self._sift_second_hand(others.values())
         if own:
             changed[speaker] = own
-            self._ahead_s[speaker] = seconds(own.time_stamp) - seconds(self._now())
+            self._ahead_s[speaker] = parse_time_stamp(own.time_stamp) - parse_time_stamp(self._now())
         self._change(changed, f"says {speaker}")
 
     def failed(self, target: Endpoint, why: str) -> None:
@@ -141,10 +145,12 @@ class Trust:
 
     def _sift_second_hand(self, said: t.Iterable[Member]) -> dict[Endpoint, Member]:
         """Return the second-hand entries in which only times and positions are new; ask the other members directly."""
-        taken, latest = {}, seconds(self._now()) + FAR_AHEAD_S
+        taken, latest = {}, parse_time_stamp(self._now()) + FAR_AHEAD_S
         for member in said:
             known = self.members.get(member.key)
-            is_later = known is not None and seconds(known.time_stamp) < seconds(member.time_stamp) < latest
+            is_later = (
+                known is not None and parse_time_stamp(known.time_stamp) < parse_time_stamp(member.time_stamp) < latest
+            )
             if known is None:
                 self._ask(member.key, MACHINE_AGAIN_S if self.is_machine(member.key.host) else STRANGER_AGAIN_S)
             elif _get_role(member) == _get_role(known):
@@ -156,13 +162,15 @@ class Trust:
 
     def _change(self, changed: t.Mapping[Endpoint, Member], why: str) -> None:
         """Apply changed entries, except to this manager's own; drop members that are long dead, and log the changes."""
-        oldest = seconds(self._now()) - membership.DEAD_MEMBER_REMOVAL_S
+        oldest = parse_time_stamp(self._now()) - membership.DEAD_MEMBER_REMOVAL_S
         before, after = self.members, {**self.members, **changed, self._own.key: self._own}
         self.members = {
-            key: member for key, member in after.items() if member.is_alive or seconds(member.time_stamp) > oldest
+            key: member
+            for key, member in after.items()
+            if member.is_alive or parse_time_stamp(member.time_stamp) > oldest
         }
         self._ahead_s = {key: ahead for key, ahead in self._ahead_s.items() if key in self.members}
-        for line in membership.changes(before, self.members, why):
+        for line in membership.describe_member_changes(before, self.members, why):
             log.info("%s", line)
             self.stir()
 

@@ -11,7 +11,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.admin.users imp
     GONE,
     State,
     Wanted,
-    changes,
+    plan_user_changes,
     read,
     require_readable,
 )
@@ -49,28 +49,28 @@ DISABLE, ENABLE = ("POST", "/users/orders/command/disable"), ("POST", "/users/or
 def test_each_difference_has_its_request(
     wanted: dict[str, t.Any], found: State, expected: list[tuple[str, str]]
 ) -> None:
-    assert [(change.method, change.path) for change in changes(Wanted("orders", **wanted), found)] == expected
+    assert [(change.method, change.path) for change in plan_user_changes(Wanted("orders", **wanted), found)] == expected
 
 
 def test_a_new_user_is_sent_with_all_four_fields() -> None:
     """Without one of them, no answer ever comes (measured)."""
-    (change,) = changes(Wanted("orders", "new"), GONE)
+    (change,) = plan_user_changes(Wanted("orders", "new"), GONE)
     assert change.body == {"loginName": "orders", "fullName": "orders", "groups": [], "password": "new"}
 
 
 def test_what_is_not_given_is_kept() -> None:
     """The request replaces both fields (measured)."""
-    (change,) = changes(Wanted("orders", full_name="Service"), IS)
+    (change,) = plan_user_changes(Wanted("orders", full_name="Service"), IS)
     assert change.body == {"fullName": "Service", "groups": ["writers"]}
 
 
 def test_a_new_user_needs_a_password() -> None:
     with pytest.raises(ConfigError, match="users, orders: there is no such user yet"):
-        changes(Wanted("orders"), GONE)
+        plan_user_changes(Wanted("orders"), GONE)
 
 
 def test_a_name_is_no_path() -> None:
-    assert changes(Wanted("a/b?c", state="absent"), IS)[0].path == "/users/a%2Fb%3Fc"
+    assert plan_user_changes(Wanted("a/b?c", state="absent"), IS)[0].path == "/users/a%2Fb%3Fc"
 
 
 def test_a_diff_has_no_password() -> None:

@@ -12,11 +12,11 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.collect import (
     Span,
-    logs,
-    masked,
+    collect_logs,
+    mask_plan,
+    mask_values,
     read_span,
     secrets,
-    without,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError
 
@@ -70,7 +70,7 @@ def test_lines_of_the_span_with_what_follows_them(tmp_path: Path, name: str, for
     lines = [form.format(utc=f"{hour}:00:01", local=f"{hour + 2}:00:01") + "\n  and more\n" for hour in (9, 10, 11)]
     path.write_text("".join(lines))
     span = read_span("2026-11-28 09:30", "2026-11-28 10:30", NOW)
-    assert dict(logs([str(tmp_path)], span, 10**6)) == {str(path): lines[1].encode()}
+    assert dict(collect_logs([str(tmp_path)], span, 10**6)) == {str(path): lines[1].encode()}
 
 
 def test_a_line_without_a_day_near_midnight(tmp_path: Path) -> None:
@@ -80,7 +80,7 @@ def test_a_line_without_a_day_near_midnight(tmp_path: Path) -> None:
     path.write_text("[07598,01:59:59.128] x\n[07598,02:00:01.128] y\n")
     for hour, line in (("23:30", b"[07598,01:59:59.128] x\n"), ("00:00", b"[07598,02:00:01.128] y\n")):
         span = read_span(f"2026-11-27 {hour}", "2026-11-28" if hour == "23:30" else "2026-11-27 01:00", NOW)
-        assert dict(logs([str(tmp_path)], span, 10**6)) == {str(path): line}
+        assert dict(collect_logs([str(tmp_path)], span, 10**6)) == {str(path): line}
 
 
 def test_the_newest_are_taken_where_there_is_too_much(tmp_path: Path) -> None:
@@ -88,7 +88,7 @@ def test_the_newest_are_taken_where_there_is_too_much(tmp_path: Path) -> None:
     for number, name in enumerate(("old.log", "new.log")):
         (tmp_path / name).write_text("2026-11-28T10:00:00Z " + name * 10 + "\n")
         os.utime(tmp_path / name, (NOW.timestamp() + number,) * 2)
-    found = dict(logs([str(tmp_path)], span, 100))
+    found = dict(collect_logs([str(tmp_path)], span, 100))
     assert [len(text) for text in found.values()] == [92, 8]
     assert next(iter(found)).endswith("new.log")
 
@@ -98,7 +98,10 @@ def test_secrets_of_files_are_known_and_masked(tmp_path: Path) -> None:
     config.write_text("CertificatePassword: PLANTED-1\nLicensing:\n  LicenseKey: PLANTED-2\nClusterSize: 3\n")
     hidden = secrets([str(config)])
     assert hidden == {b"PLANTED-1", b"PLANTED-2"}
-    assert without(b"CERTIFICATE PASSWORD: PLANTED-1, PLANTED-2", hidden) == b"CERTIFICATE PASSWORD: ********, ********"
+    assert (
+        mask_values(b"CERTIFICATE PASSWORD: PLANTED-1, PLANTED-2", hidden)
+        == b"CERTIFICATE PASSWORD: ********, ********"
+    )
 
 
 def test_a_plan_is_shown_without_its_secrets() -> None:
@@ -106,7 +109,7 @@ def test_a_plan_is_shown_without_its_secrets() -> None:
     options = {"CertificatePassword": "PLANTED", "Archive": {"Azure": azure}, "Db": "/var/lib/eventstore"}
     node = {"name": "database", "options": options, "environment": {"APP_TOKEN": "PLANTED", "LANG": "C"}}
     software = {"archive": "https://store.test/es.zip?signature=PLANTED"}
-    shown = masked({"hosts": {"keyhost": {"nodes": [node], "software": software}}})
+    shown = mask_plan({"hosts": {"keyhost": {"nodes": [node], "software": software}}})
     assert "PLANTED" not in str(shown)
     found = shown["hosts"]["keyhost"]["nodes"][0]
     assert (found["options"]["Db"], found["environment"]["LANG"]) == ("/var/lib/eventstore", "C")

@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.admin.drift import drift
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.starts import planned
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.drift import find_drift
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.starts import compute_effective_options
 
 # The answers of nodes 23.10.6 and 24.10.4, as name and value.
 REAL: dict[str, dict[str, str]] = json.loads(Path(__file__).with_name("info-options.json").read_text())
@@ -20,7 +20,10 @@ def told(version: str, options: dict[str, t.Any], running: dict[str, str]) -> di
     """Option -> the text of its problem."""
     node: t.Any = {"options": options, "config": "/etc/eventstore/node.yaml", "environment": {}}
     answer = [{"name": name, "value": value} for name, value in running.items()]
-    return {problem.text.split()[2]: problem.text for problem in drift(planned(version, node), answer, "n1")}
+    return {
+        problem.text.split()[2]: problem.text
+        for problem in find_drift(compute_effective_options(version, node), answer, "n1")
+    }
 
 
 @pytest.mark.parametrize("version", sorted(REAL))
@@ -55,7 +58,7 @@ def test_differences_of_3_x(planned_value: dict[str, t.Any], running: dict[str, 
 def test_the_remedy_is_that_of_the_option_s_class_of_change() -> None:
     node: t.Any = {"options": {"ClusterSize": 3}, "config": "/etc/eventstore/node.yaml", "environment": {}}
     answer = [{"name": "ClusterSize", "value": "5"}, {"name": "StatsPeriodSec", "value": "5"}]
-    size, stats = drift(planned("3.4.0", node), answer, "n1")
+    size, stats = find_drift(compute_effective_options("3.4.0", node), answer, "n1")
     assert "stop and start the whole cluster" in size.hint
     assert "rolling_restart" in stats.hint
     assert (size.code, size.where) == ("drift", "n1")
@@ -68,11 +71,11 @@ def test_other_seeds_need_no_restart(seeds: str) -> None:
         "config": "/etc/eventstore/node.yaml",
         "environment": {},
     }
-    (problem,) = drift(planned("3.4.0", node), [{"name": "GossipSeed", "value": seeds}], "n1")
+    (problem,) = find_drift(compute_effective_options("3.4.0", node), [{"name": "GossipSeed", "value": seeds}], "n1")
     assert "needs no restart" in problem.hint
 
 
 def test_the_plan_has_to_follow_the_data_and_not_the_node() -> None:
     node: t.Any = {"options": {"Db": "/var/lib/eventstore"}, "config": "/etc/eventstore/node.yaml", "environment": {}}
-    (problem,) = drift(planned("3.4.0", node), [{"name": "Db", "value": "/data/es"}], "n1")
+    (problem,) = find_drift(compute_effective_options("3.4.0", node), [{"name": "Db", "value": "/data/es"}], "n1")
     assert problem.hint.startswith("Write into the plan what runs:")

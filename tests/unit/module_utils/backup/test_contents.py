@@ -18,7 +18,13 @@ SIZE = 256 * MIB
 
 def test_checkpoints_are_read_chaser_first_and_writer_last() -> None:
     names = ["writer.chk", "truncate.chk", "proposal.chk", "epoch.chk", "chaser.chk", "chunk-000000.000000"]
-    assert contents.checkpoints(names) == ["chaser.chk", "epoch.chk", "proposal.chk", "truncate.chk", "writer.chk"]
+    assert contents.order_checkpoints(names) == [
+        "chaser.chk",
+        "epoch.chk",
+        "proposal.chk",
+        "truncate.chk",
+        "writer.chk",
+    ]
 
 
 @pytest.mark.parametrize(
@@ -45,7 +51,7 @@ def test_positions_with_which_a_node_starts(positions: dict[str, int], problem: 
 def test_a_checkpoint_has_eight_bytes(tmp_path: Path, content: bytes) -> None:
     (tmp_path / "writer.chk").write_bytes(content)
     with pytest.raises(FormatError, match="expected 8"):
-        contents.positions(tmp_path)
+        contents.read_positions(tmp_path)
 
 
 @pytest.mark.parametrize(
@@ -59,7 +65,7 @@ def test_a_checkpoint_has_eight_bytes(tmp_path: Path, content: bytes) -> None:
     ],
 )
 def test_a_log_that_was_cut_during_the_copy_is_seen(after: dict[str, int], cut: bool) -> None:
-    assert contents.was_cut({"writer.chk": 100, "epoch.chk": 40}, after) is cut
+    assert contents.was_truncated({"writer.chk": 100, "epoch.chk": 40}, after) is cut
 
 
 # name -> first and last number of the chunks in the file
@@ -128,9 +134,14 @@ def test_tables_are_those_that_the_map_names() -> None:
 0,0,e41ccbe8-641d-4e2e-86f5-eb3edbebe78d
 0,1,fc62bc0f-d819-445b-90ed-6190e6c67ab0
 """
-    assert contents.tables(text) == ["e41ccbe8-641d-4e2e-86f5-eb3edbebe78d", "fc62bc0f-d819-445b-90ed-6190e6c67ab0"]
+    assert contents.find_table_names(text) == [
+        "e41ccbe8-641d-4e2e-86f5-eb3edbebe78d",
+        "fc62bc0f-d819-445b-90ed-6190e6c67ab0",
+    ]
 
 
 def test_a_log_can_begin_in_the_archive() -> None:
-    assert contents.first_chunk(["chunk-000004.000000", "chunk-000003.000002", "writer.chk"]) == 3
-    assert contents.first_chunk(["chunk-000000.000001", "chunk-000001.000000"]) == contents.first_chunk([]) == 0
+    assert contents.find_first_chunk(["chunk-000004.000000", "chunk-000003.000002", "writer.chk"]) == 3
+    assert (
+        contents.find_first_chunk(["chunk-000000.000001", "chunk-000001.000000"]) == contents.find_first_chunk([]) == 0
+    )

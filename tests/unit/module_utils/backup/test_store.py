@@ -81,7 +81,7 @@ def test_the_last_backup_of_another_database_or_with_a_longer_log_stays(
 def test_a_backup_stays_while_it_is_used_or_only_a_damaged_one_is_later(tmp_path: Path, backups: store.Store) -> None:
     database = make_database(tmp_path / "data", "one", 1500)
     first, second = take(database, backups, "1"), take(database, backups, "2")
-    with store.used(first.path):
+    with store.keep_in_use(first.path):
         retention.apply(backups, 1, second.name)
     backups.note_failure(second.name)
     retention.apply(backups, 1, second.name)
@@ -113,7 +113,7 @@ def test_the_backup_after_damage_is_sound(tmp_path: Path, backups: store.Store, 
     for name in (FIRST, SECOND):
         spoil(first.path / name)
     if only_first:
-        copying.damaged(FIRST, first.path)
+        copying.report_damage(FIRST, first.path)
     else:
         with pytest.raises(ServiceError, match="is damaged"):
             copying.require_sound(first)

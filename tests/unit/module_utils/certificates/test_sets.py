@@ -10,9 +10,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.certificates.se
     AUTHORITIES,
     CERTIFICATE,
     Certificates,
-    following,
-    intermediates,
-    joined,
+    compute_next_set,
+    extract_intermediates,
+    join_certificates,
 )
 from tests.doubles.certificates import Pair, authority, leaf
 
@@ -38,28 +38,28 @@ WANTED = Certificates({"ca.crt": pem(NEW)}, pem(AFTER, NEW_MIDDLE))
     ],
 )
 def test_each_step_keeps_what_the_others_still_need(part, bundle, trusted):
-    step = following(PRESENT, WANTED, part)
+    step = compute_next_set(PRESENT, WANTED, part)
     assert step.bundle == bundle
     assert set(step.authorities.values()) == trusted
     assert step.authorities["ca.crt"] == pem(NEW)
-    assert following(step, WANTED, part) == step
+    assert compute_next_set(step, WANTED, part) == step
 
 
 @pytest.mark.parametrize("part", [ALL, AUTHORITIES, CERTIFICATE])
 def test_a_machine_without_usable_certificates_gets_all_at_once(part):
-    assert following(None, WANTED, part) == WANTED
+    assert compute_next_set(None, WANTED, part) == WANTED
 
 
 def test_the_same_certificates_are_no_change():
     for part in (ALL, AUTHORITIES, CERTIFICATE):
-        assert following(PRESENT, PRESENT, part) == PRESENT
+        assert compute_next_set(PRESENT, PRESENT, part) == PRESENT
 
 
 def test_a_bundle_has_each_certificate_once_and_the_nodes_own_first():
     text = f"# comment\r\n{pem(BEFORE, OLD_MIDDLE)}"
-    assert joined(text, pem(NEW_MIDDLE), pem(OLD_MIDDLE)) == pem(BEFORE, OLD_MIDDLE, NEW_MIDDLE)
-    assert intermediates(text) == pem(OLD_MIDDLE)
-    assert intermediates("") == ""
+    assert join_certificates(text, pem(NEW_MIDDLE), pem(OLD_MIDDLE)) == pem(BEFORE, OLD_MIDDLE, NEW_MIDDLE)
+    assert extract_intermediates(text) == pem(OLD_MIDDLE)
+    assert extract_intermediates("") == ""
 
 
 def test_the_lines_of_a_diff_name_files_and_certificates():

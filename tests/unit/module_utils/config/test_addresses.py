@@ -8,7 +8,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import effective
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.suspicious_values import client_doubt
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.suspicious_values import check_client_prefixes
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint, is_any
 
 OWN, ANY, LOOPBACK = "10.9.0.5", "0.0.0.0", "127.0.0.1"
@@ -41,15 +41,15 @@ PREFIXES = [
 @pytest.mark.parametrize(("given", "internal", "external"), PREFIXES)
 def test_the_prefixes_that_a_server_registers(given, internal, external, version):
     made = options(version, **given)
-    assert addresses.prefixes(made, "Int") == internal
-    assert addresses.prefixes(made, "Ext") == external
+    assert addresses.list_http_prefixes(made, "Int") == internal
+    assert addresses.list_http_prefixes(made, "Ext") == external
 
 
 def test_a_manager_has_its_addresses_alone():
     made = options(kind="manager", IntHttpPort=1, ExtHttpPort=2)
-    assert addresses.prefixes(made, "Ext") == ["http://10.9.0.5:2/"]
-    assert addresses.listeners(made) == [("IntHttpPort", OWN, 1), ("ExtHttpPort", OWN, 2)]
-    assert addresses.known_as(made) == {Endpoint(OWN, 1), Endpoint(OWN, 2)}
+    assert addresses.list_http_prefixes(made, "Ext") == ["http://10.9.0.5:2/"]
+    assert addresses.list_listeners(made) == [("IntHttpPort", OWN, 1), ("ExtHttpPort", OWN, 2)]
+    assert addresses.list_known_addresses(made) == {Endpoint(OWN, 1), Endpoint(OWN, 2)}
 
 
 def test_it_listens_at_its_own_address_and_at_those_of_its_prefixes():
@@ -60,7 +60,7 @@ def test_it_listens_at_its_own_address_and_at_those_of_its_prefixes():
         ExtSecureTcpPort=1115,
         IntIpAdvertiseAs="198.51.100.5",
     )
-    assert addresses.listeners(made) == [
+    assert addresses.list_listeners(made) == [
         ("IntTcpPort", OWN, 1112),
         ("IntHttpPort", OWN, 2112),
         ("IntHttpPort", OWN, 80),
@@ -72,10 +72,10 @@ def test_it_listens_at_its_own_address_and_at_those_of_its_prefixes():
 
 def test_what_others_are_told():
     made = options(IntIpAdvertiseAs="198.51.100.5", IntTcpPortAdvertiseAs=11112, ExtHttpPortAdvertiseAs=12113)
-    assert addresses.advertised(made, "IntHttpPort") == Endpoint("198.51.100.5", 2112)
-    assert addresses.advertised(made, "IntTcpPort") == Endpoint("198.51.100.5", 11112)
-    assert addresses.advertised(made, "ExtHttpPort") == Endpoint(OWN, 12113)
-    assert addresses.known_as(made) == {
+    assert addresses.find_advertised_address(made, "IntHttpPort") == Endpoint("198.51.100.5", 2112)
+    assert addresses.find_advertised_address(made, "IntTcpPort") == Endpoint("198.51.100.5", 11112)
+    assert addresses.find_advertised_address(made, "ExtHttpPort") == Endpoint(OWN, 12113)
+    assert addresses.list_known_addresses(made) == {
         Endpoint(OWN, 2112),
         Endpoint("198.51.100.5", 2112),
         Endpoint(OWN, 2113),
@@ -84,7 +84,7 @@ def test_what_others_are_told():
 
 
 def test_the_wildcard_is_nobodys_name():
-    assert addresses.known_as(options(IntIp=ANY, ExtIp=ANY, ExtIpAdvertiseAs="203.0.113.5")) == {
+    assert addresses.list_known_addresses(options(IntIp=ANY, ExtIp=ANY, ExtIpAdvertiseAs="203.0.113.5")) == {
         Endpoint("203.0.113.5", 2113)
     }
 
@@ -114,9 +114,11 @@ ASKED = [
 
 @pytest.mark.parametrize(("given", "expected"), ASKED)
 def test_where_the_collection_asks(given, expected):
-    assert addresses.asked(options(**given), "ExtHttpPort") == expected
+    assert addresses.choose_query_address(options(**given), "ExtHttpPort") == expected
     if not is_any(given.get("ExtIp", OWN)) and "203.0.113.5:" not in str(given):
-        assert addresses.http_listeners(options(**given), "Ext")[0] == expected  # a service is asked there, on its host
+        assert (
+            addresses.list_http_listeners(options(**given), "Ext")[0] == expected
+        )  # a service is asked there, on its host
 
 
 CLIENTS = [
@@ -130,7 +132,7 @@ CLIENTS = [
 
 @pytest.mark.parametrize(("given", "told"), CLIENTS)
 def test_what_clients_are_answered(given, told):
-    doubt = client_doubt(options(**given))
+    doubt = check_client_prefixes(options(**given))
     assert told in doubt if told else doubt == ""
 
 
@@ -154,7 +156,7 @@ def test_what_clients_are_answered(given, told):
     ],
 )
 def test_what_http_listener_refuses(text, why):
-    assert (why in addresses.prefix_problem(text)) if why else addresses.prefix_problem(text) == ""
+    assert (why in addresses.find_prefix_problem(text)) if why else addresses.find_prefix_problem(text) == ""
 
 
 def test_hosts_are_compared_as_names():

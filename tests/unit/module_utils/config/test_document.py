@@ -389,8 +389,11 @@ def test_a_comment_in_a_section_can_have_a_secret():
 
 
 def test_secrets_are_known_as_they_are_written():
-    assert document.secrets("CertificatePassword: 01234567\nLicensing: {LicenseKey: 1e99}\n") == {"01234567", "1e99"}
-    assert document.secrets("no yaml: at: all") == set()
+    assert document.find_file_secrets("CertificatePassword: 01234567\nLicensing: {LicenseKey: 1e99}\n") == {
+        "01234567",
+        "1e99",
+    }
+    assert document.find_file_secrets("no yaml: at: all") == set()
 
 
 @pytest.mark.parametrize("text", ["Db: /x # y\r\nLog: '/l'\r\n", "no yaml: at: all", "", "# only\n"])

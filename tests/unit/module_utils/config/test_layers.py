@@ -279,7 +279,7 @@ def test_a_reference_to_nothing_is_refused():
     ],
 )
 def test_only_config_on_the_command_line_chooses_the_file(arguments, file):
-    assert layers.config_file(DATABASE, arguments) == file
+    assert layers.find_config_file(DATABASE, arguments) == file
 
 
 def test_the_default_file_is_shown_as_a_setting_of_the_file():

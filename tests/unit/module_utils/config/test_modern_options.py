@@ -10,12 +10,16 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import whatif
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import CHANGES, option_set, table
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import (
+    CHANGES,
+    list_all_options,
+    option_set,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError
 
 ROOT = Path(__file__).parents[4]
 DUMPS = Path(__file__).parent / "whatif"
-ALL = table("database")
+ALL = list_all_options("database")
 
 
 def test_the_table_is_what_the_data_say():

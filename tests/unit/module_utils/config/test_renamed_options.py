@@ -30,8 +30,8 @@ NEWEST = option_set("database", VERSIONS[-1])
     ],
 )
 def test_what_a_name_was_meant_to_be(name, hint):
-    assert hint in renamed_options.meant(NEWEST, name)
-    assert "did you mean" not in renamed_options.meant(NEWEST, name) or "did you mean" in hint
+    assert hint in renamed_options.suggest_option(NEWEST, name)
+    assert "did you mean" not in renamed_options.suggest_option(NEWEST, name) or "did you mean" in hint
 
 
 def test_every_edge_tells_it():
@@ -70,4 +70,4 @@ def test_every_edge_tells_it():
     ],
 )
 def test_names_of_other_versions_of_today(version, name, hint):
-    assert renamed_options.meant(option_set("database", version), name) == hint
+    assert renamed_options.suggest_option(option_set("database", version), name) == hint

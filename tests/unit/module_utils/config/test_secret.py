@@ -6,16 +6,16 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret import (
-    concealed,
+    collect_secrets,
     has_credentials,
     is_secret_option,
     is_secret_variable,
-    parted,
-    redacted,
-    shown,
+    mask_command,
+    mask_task_arguments,
+    redact_secrets,
+    split_secrets,
+    strip_credentials,
     tells_of_secret,
-    texts,
-    without_credentials,
 )
 
 
@@ -79,19 +79,23 @@ def test_every_option_is_known_by_its_name(kind, version):
 )
 def test_addresses(url, holds, plain):
     assert has_credentials(url) == holds
-    assert without_credentials(url) == plain
+    assert strip_credentials(url) == plain
 
 
 def test_arguments_are_shown_without_secrets():
     given = {"environment": {"DB_PWD": "x", "LANG": "C"}, "url": "https://u:p@h/", "name": "n"}
-    assert shown(given) == {"environment": {"DB_PWD": "********", "LANG": "C"}, "url": "https://h/", "name": "n"}
-    assert shown({"environment": "DB_PWD=x", "url": None}) == {"environment": "********", "url": None}
+    assert mask_task_arguments(given) == {
+        "environment": {"DB_PWD": "********", "LANG": "C"},
+        "url": "https://h/",
+        "name": "n",
+    }
+    assert mask_task_arguments({"environment": "DB_PWD=x", "url": None}) == {"environment": "********", "url": None}
     assert given["url"] == "https://u:p@h/"
 
 
 def test_a_secret_is_replaced_wherever_it_is():
     given = {"a": ["x p1 p12", ("p1", 7001, True, None)], "msg": "p12"}
-    assert redacted(given, {"p1", "p12", "700", ""}) == {
+    assert redact_secrets(given, {"p1", "p12", "700", ""}) == {
         "a": ["x ******** ********", ["********", "********", True, None]],
         "msg": "********",
     }
@@ -109,7 +113,7 @@ def test_a_secret_is_replaced_wherever_it_is():
     ],
 )
 def test_a_command_line_is_shown_without_secrets(command, plain):
-    assert concealed(command) == plain
+    assert mask_command(command) == plain
 
 
 SECTIONS = {
@@ -125,7 +129,7 @@ SECTIONS = {
 
 
 def test_a_secret_of_a_section_is_told_by_any_name_on_its_way():
-    masked, secrets = parted(SECTIONS)
+    masked, secrets = split_secrets(SECTIONS)
     assert "PLANTED" not in str(masked)
     assert set(secrets) == {
         "Licensing:LicenseKey",
@@ -141,7 +145,7 @@ def test_a_secret_of_a_section_is_told_by_any_name_on_its_way():
 
 
 def test_options_can_be_had_without_their_secrets():
-    left, _secrets = parted(SECTIONS, instead=None)
+    left, _secrets = split_secrets(SECTIONS, instead=None)
     assert "Licensing" not in left
     assert left["Connectors"] == {"Enabled": True}
     assert left["LdapsAuth"]["LdapGroupRoles"] == {"cn=Keys,dc=test": "data"}
@@ -150,5 +154,5 @@ def test_options_can_be_had_without_their_secrets():
 def test_only_secrets_are_masked_in_every_text():
     command = ["node", "--certificate-password", "PLANTED-8", "--db", "/data"]
     environment = {"EVENTSTORE_CERTIFICATE_PASWORD": "PLANTED-9", "EVENTSTORE_DB": "/data", "API_KEY": "a"}
-    found = texts(options=SECTIONS, environment=environment, command=command)
+    found = collect_secrets(options=SECTIONS, environment=environment, command=command)
     assert {text[text.index("PLANTED") :][:9] for text in found} == {f"PLANTED-{number}" for number in range(1, 10)}

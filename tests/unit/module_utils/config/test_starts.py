@@ -259,4 +259,4 @@ def test_there_is_no_silent_insecure_server(version):
     ],
 )
 def test_who_chooses_the_file(version, environment, arguments, path):
-    assert layers.config_file(option_set("database", version), arguments, environment) == path
+    assert layers.find_config_file(option_set("database", version), arguments, environment) == path

@@ -8,7 +8,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import checks
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Refused, effective
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.translation import translated
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.translation import translate_options
 
 # The network of one node, as each series was measured to read it.
 BASE = {"Insecure": True, "Db": "/srv/db", "Log": "/srv/log"}
@@ -66,7 +66,7 @@ def test_20_10_needs_a_certificate():
 @pytest.mark.parametrize("version", ["20.10.6", "21.10.11", "22.10.5", "23.10.6", "24.10.4", "25.0.0", "26.1.0"])
 def test_translated_it_starts_and_means_the_same(given, version):
     options = option_set("database", version)
-    found, _changes = translated(options, given)
+    found, _changes = translate_options(options, given)
     read = effective(options, file=text(found))
     http, replication = ("NodePort", "ReplicationPort") if "NodePort" in read else ("HttpPort", "IntTcpPort")
     assert read.value(http) == 2114
@@ -88,7 +88,7 @@ def test_translated_it_starts_and_means_the_same(given, version):
     ],
 )
 def test_what_is_written_for_it(version, given, expected, said):
-    found, changes = translated(option_set("database", version), given)
+    found, changes = translate_options(option_set("database", version), given)
     assert found == expected
     assert said in str(changes[0])
 
@@ -102,7 +102,7 @@ def test_what_is_written_for_it(version, given, expected, said):
     ],
 )
 def test_a_default_of_what_is_gone_is_left_out_without_a_word(version, given):
-    assert translated(option_set("database", version), given) == ({}, [])
+    assert translate_options(option_set("database", version), given) == ({}, [])
 
 
 @pytest.mark.parametrize(
@@ -117,17 +117,17 @@ def test_a_default_of_what_is_gone_is_left_out_without_a_word(version, given):
 )
 def test_what_would_mean_something_else_is_refused_under_its_name(version, given, said):
     options = option_set("database", version)
-    found, changes = translated(options, given)
+    found, changes = translate_options(options, given)
     assert (found, changes) == (given, [])
     assert said in " ".join(checks.check(options, found, refuse_unknown=False).unknown.values())
 
 
 def test_up_to_5_x_nothing_is_translated():
-    assert translated(option_set("database", "5.0.11"), {"NodePort": 1}) == ({"NodePort": 1}, [])
+    assert translate_options(option_set("database", "5.0.11"), {"NodePort": 1}) == ({"NodePort": 1}, [])
 
 
 @pytest.mark.parametrize("version", ["20.10.6", "22.10.5", "24.10.4", "26.1.0"])
 def test_what_a_version_has_is_left_alone(version):
     options = option_set("database", version)
     own = {option.name: option.default for option in options if not (option.deprecated and option.renamed)}
-    assert translated(options, own) == (own, [])
+    assert translate_options(options, own) == (own, [])

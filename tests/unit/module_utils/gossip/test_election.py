@@ -67,7 +67,7 @@ def _electing(monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.mark.usefixtures("_electing")
 def test_changes_go_to_the_winner() -> None:
-    assert [each.name for each in nodes.living(CLUSTER["endpoints"], None)] == ["n2", "n1", "n3"]
+    assert [each.name for each in nodes.find_living_nodes(CLUSTER["endpoints"], None)] == ["n2", "n1", "n3"]
 
 
 @pytest.mark.usefixtures("_electing")

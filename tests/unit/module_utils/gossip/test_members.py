@@ -280,11 +280,11 @@ def test_any_value_in_any_field_gives_an_answer_or_a_gossip_error(name, value):
     ],
 )
 def test_times(text, seconds):
-    assert members.seconds(text) == pytest.approx(seconds, abs=1e-6)
+    assert members.parse_time_stamp(text) == pytest.approx(seconds, abs=1e-6)
 
 
 def test_now_is_written_as_servers_write_it():
     before = datetime.now(timezone.utc).timestamp()
     text = membership.utc_now()
-    assert before - 1e-3 <= members.seconds(text) <= datetime.now(timezone.utc).timestamp() + 1e-3
+    assert before - 1e-3 <= members.parse_time_stamp(text) <= datetime.now(timezone.utc).timestamp() + 1e-3
     assert not text.endswith(("0Z", ".Z")) or "." not in text

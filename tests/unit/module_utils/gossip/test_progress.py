@@ -6,7 +6,7 @@ from __future__ import annotations
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import view
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import Progress, size
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import Progress, format_byte_size
 from tests.doubles.gossip.answers import HEALTHY, REFUSED, cluster_of, node
 
 
@@ -37,4 +37,4 @@ def test_only_those_that_are_not_in_sync_are_told_of():
     ],
 )
 def test_sizes(number, text):
-    assert size(number) == text
+    assert format_byte_size(number) == text

@@ -27,7 +27,7 @@ def facts(*answers):
     ],
 )
 def test_the_quorum_is_unknown_if_those_that_are_not_reached_could_have_it(answers, verdict):
-    assert overview.verdict(facts(*answers)) == verdict
+    assert overview.format_quorum_verdict(facts(*answers)) == verdict
 
 
 def test_the_reason_is_said_once():
@@ -36,13 +36,13 @@ def test_the_reason_is_said_once():
     assert problem(found, "quorum-unknown")["text"].endswith(
         "n3 cannot be reached; no machine could ask (Permission denied)"
     )
-    assert overview.counts(found) == "no node is reached"
+    assert overview.format_node_counts(found) == "no node is reached"
 
 
 def test_a_change_is_refused_without_the_advice_to_restore_the_quorum(monkeypatch):
     monkeypatch.setattr(nodes.Look, "__call__", lambda _look: ClusterView([node(n, AWAY) for n in (1, 2, 3)], 3))
     with pytest.raises(GossipError, match=r"is not known.*recover nothing yet"):
-        nodes.living(["10.0.0.1:2113"], None)
+        nodes.find_living_nodes(["10.0.0.1:2113"], None)
 
 
 @pytest.mark.parametrize(

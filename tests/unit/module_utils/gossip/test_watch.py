@@ -10,7 +10,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import view
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.watch import Watch, lines
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.watch import Watch, describe_watched
 from tests.doubles.gossip.answers import FROZEN, HEALTHY, REFUSED, cluster_of, node, replay
 
 FIXTURES = Path(__file__).parents[2] / "fixtures" / "gossip"
@@ -47,7 +47,7 @@ def test_two_masters_after_a_rejoin():
     assert 2.5 <= facts["no_quorum_s"] <= 3.1
     assert 3 <= facts["calm_s"] <= 4.5  # since the last epoch, though the node that ended stays listed as such
     assert facts["restarted"] == []
-    said = lines(facts)
+    said = describe_watched(facts)
     assert said[0] == "4 elections: epoch 4 to 8, leader n1, then n2"
     assert said[1].startswith(
         "n1 and n2 were leader at the same time for 1.5 s: acknowledged writes of this time may be lost"
@@ -82,7 +82,7 @@ def test_a_calm_cluster_has_nothing_to_say():
         "restarted": [],
         "ended": [],
     }
-    assert lines(facts) == []
+    assert describe_watched(facts) == []
     assert facts["began"].endswith("Z")
 
 
@@ -121,7 +121,7 @@ def test_a_node_that_is_gone_for_good_does_not_keep_a_cluster_from_being_calm():
 def test_an_election_that_the_master_wins_again_is_one():
     facts = watched(all_say(HEALTHY), all_say(NEW_EPOCH))
     assert (facts["elections"], facts["masters"]) == (1, ["n1"])
-    assert lines(facts) == ["1 election: epoch 1 to 2, leader n1"]
+    assert describe_watched(facts) == ["1 election: epoch 1 to 2, leader n1"]
 
 
 def test_a_master_that_comes_back_is_named_again():
@@ -146,7 +146,7 @@ def test_the_longest_time_without_quorum_counts():
 def test_two_masters_in_the_last_sweep_are_told():
     facts = watched(all_say(HEALTHY), [HEALTHY, cluster_of("Master", "Master", "Slave"), HEALTHY])
     assert facts["two_masters"] == ["n1", "n2"]
-    assert len(lines(facts)) == 1
+    assert len(describe_watched(facts)) == 1
 
 
 def test_one_restart_of_a_node_may_be_wanted_and_not_two():
@@ -155,7 +155,7 @@ def test_one_restart_of_a_node_may_be_wanted_and_not_two():
     turn = [all_say(HEALTHY), all_say(ENDING), down, all_say(NEW_START)]
     for wanted in (NODE3, Endpoint("10.0.0.3", 2113)):
         facts = watched(*turn, restarts=[wanted])
-        assert (facts["restarted"], facts["ended"], lines(facts)) == ([], [], [])
+        assert (facts["restarted"], facts["ended"], describe_watched(facts)) == ([], [], [])
         assert watched(*turn, all_say(again), restarts=[wanted])["restarted"] == ["n3"]
         ends = cluster_of("Master", "Slave", "ShuttingDown start=2")
         assert watched(*turn, all_say(ends), restarts=[wanted])["ended"] == ["n3"]

@@ -98,10 +98,10 @@ def test_a_zombie_does_not_run():
 def test_descendants_are_children_and_theirs_only(proc):
     for pid, above in ((2, 1), (10, 2), (11, 10), (12, 11), (13, 2), (14, 1)):
         proc(pid, stat=f"{pid} (x) {STAT.format(start=1)}".replace("S 1 ", f"S {above} ", 1))
-    assert procfs.descendants([10]) == [11, 12]
-    assert procfs.descendants([2]) == [10, 11, 12, 13]
-    assert procfs.descendants([14]) == []
-    assert procfs.descendants([10, 2]) == [10, 11, 12, 13]
+    assert procfs.list_descendants([10]) == [11, 12]
+    assert procfs.list_descendants([2]) == [10, 11, 12, 13]
+    assert procfs.list_descendants([14]) == []
+    assert procfs.list_descendants([10, 2]) == [10, 11, 12, 13]
 
 
 SCRIPTS = [
@@ -150,8 +150,10 @@ def test_a_file_of_a_container_is_known_by_its_inode_not_by_its_path(tmp_path):
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as child:
         if not child.stdout.readline():
             pytest.skip("this computer allows no namespaces")
-        assert procfs.writers(str(tmp_path / "here"), [child.pid]) == {}
-        assert procfs.writers(str(tmp_path / "there"), [child.pid]) == {child.pid: [str(tmp_path / "there/writer.chk")]}
+        assert procfs.find_writers(str(tmp_path / "here"), [child.pid]) == {}
+        assert procfs.find_writers(str(tmp_path / "there"), [child.pid]) == {
+            child.pid: [str(tmp_path / "there/writer.chk")]
+        }
         child.kill()
 
 
@@ -166,16 +168,16 @@ def test_what_a_process_has_and_where_it_is(tmp_path):
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, cwd=tmp_path) as child:
         child.stdout.readline()
         written = str(tmp_path / "db/x/writer.chk")
-        assert procfs.writers(str(tmp_path / "link"), [os.getpid(), child.pid]) == {child.pid: [written]}
-        assert procfs.writers(str(tmp_path / "db-3"), [child.pid]) == {}
+        assert procfs.find_writers(str(tmp_path / "link"), [os.getpid(), child.pid]) == {child.pid: [written]}
+        assert procfs.find_writers(str(tmp_path / "db-3"), [child.pid]) == {}
         assert procfs.directory(child.pid) == psutil.Process(child.pid).cwd() == str(tmp_path)
         assert procfs.program(child.pid) == psutil.Process(child.pid).exe()
-        assert procfs.ancestors(child.pid)[0] == os.getpid()
+        assert procfs.list_ancestors(child.pid)[0] == os.getpid()
         assert procfs.is_visible(child.pid)
         child.kill()
-    assert procfs.writers(str(tmp_path), [child.pid]) == {}
+    assert procfs.find_writers(str(tmp_path), [child.pid]) == {}
     assert (procfs.directory(child.pid), procfs.program(child.pid)) == ("", "")
-    assert procfs.ancestors(child.pid) == []
+    assert procfs.list_ancestors(child.pid) == []
     assert not procfs.is_visible(child.pid)
 
 
@@ -212,11 +214,11 @@ def test_who_listens_here():
         everywhere.listen()
         endpoint, port = Endpoint(*server.getsockname()), everywhere.getsockname()[1]
         assert (os.getpid(), endpoint) in procfs.listening([os.getpid()])
-        assert procfs.holder(endpoint) == os.getpid()
-        assert procfs.holder(Endpoint("127.0.61.202", port)) == os.getpid()
-        assert procfs.holder(Endpoint("127.0.61.202", endpoint.port)) is None
+        assert procfs.find_holder(endpoint) == os.getpid()
+        assert procfs.find_holder(Endpoint("127.0.61.202", port)) == os.getpid()
+        assert procfs.find_holder(Endpoint("127.0.61.202", endpoint.port)) is None
         assert procfs.is_visible(os.getpid())
-    assert procfs.holder(endpoint) is None
+    assert procfs.find_holder(endpoint) is None
     assert not procfs.is_visible(0)
 
 

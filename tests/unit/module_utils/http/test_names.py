@@ -22,7 +22,7 @@ def test_a_server_is_found_where_the_name_server_never_answers_for_ipv6(monkeypa
         return [(family, 1, 6, "", ("10.0.0.9", 0))]
 
     monkeypatch.setattr(socket, "getaddrinfo", getaddrinfo)
-    found = names.addresses(["node1.test", "10.0.0.1", "missing.test"], 3)
+    found = names.resolve_hosts(["node1.test", "10.0.0.1", "missing.test"], 3)
     release.set()
     assert found["node1.test"] == "10.0.0.9"
     assert found["10.0.0.1"] == "10.0.0.1"

@@ -124,7 +124,7 @@ def test_a_boot_starts_the_jobs_that_it_has_interrupted(machine: Machine, monkey
     assert started == []
     machine.back_up("1")
     monkeypatch.setattr(procfs, "boot_id", lambda: "another")
-    assert results.results(machine.database.path)["backup"]["code"] == "interrupted"
+    assert results.read_results(machine.database.path)["backup"]["code"] == "interrupted"
     machine.run("resume")
     assert started == ["es-backup.service", "es-send.service"]
 

@@ -11,13 +11,13 @@ PROGRAM = ["/usr/bin/python3", "/opt/event store/es-manager.pyz", "job"]
 
 
 def test_a_job_with_a_time_has_a_timer_and_one_that_others_start_has_none() -> None:
-    found = units.units("es-orders", PROGRAM, {"backup": "02:30", "send": ""})
+    found = units.render_units("es-orders", PROGRAM, {"backup": "02:30", "send": ""})
     names = ["backup.service", "backup.timer", "resume.service", "resume.timer", "send.service"]
     assert sorted(found) == [f"es-orders-{name}" for name in names]
     assert "\nPersistent=true\n" in found["es-orders-backup.timer"]
     assert "\nRuntimeMaxSec=infinity\n" in found["es-orders-backup.service"]
     assert "\nOnBootSec=" in found["es-orders-resume.timer"]
-    assert set(found) < set(units.unit_files("es-orders"))
+    assert set(found) < set(units.list_unit_files("es-orders"))
     assert "\nOnCalendar=02:30\n" in found["es-orders-backup.timer"]
     assert (
         '\nExecStart=/usr/bin/python3 "/opt/event store/es-manager.pyz" job send\n' in found["es-orders-send.service"]
@@ -25,7 +25,7 @@ def test_a_job_with_a_time_has_a_timer_and_one_that_others_start_has_none() -> N
 
 
 def test_a_job_has_limits_and_is_tried_again_and_its_timer_starts_it_as_often_as_it_says() -> None:
-    lines = units.units("es-orders", PROGRAM, {"send": ""})["es-orders-send.service"].splitlines()
+    lines = units.render_units("es-orders", PROGRAM, {"send": ""})["es-orders-send.service"].splitlines()
     values = dict(line.split("=", 1) for line in lines if "=" in line)
     assert values["Restart"] == "on-failure"
     assert "CPUQuota" in values
@@ -35,12 +35,12 @@ def test_a_job_has_limits_and_is_tried_again_and_its_timer_starts_it_as_often_as
 
 
 def test_the_last_result_of_each_job_is_read_back(tmp_path: Path) -> None:
-    assert results.results(tmp_path) == {}
+    assert results.read_results(tmp_path) == {}
     results.note(str(tmp_path), "backup", "", "done")
     results.note(str(tmp_path), "backup", "lease-held", "refused:\nanother stop")
     results.note(str(tmp_path), "scavenge", "", "success")
     (tmp_path / "last-run-send").write_text("{")
-    found = {job: (said["code"], said["text"]) for job, said in results.results(tmp_path).items()}
+    found = {job: (said["code"], said["text"]) for job, said in results.read_results(tmp_path).items()}
     assert found == {"backup": ("lease-held", "refused:?another stop"), "scavenge": ("", "success")}
 
 
@@ -49,7 +49,7 @@ def test_a_job_that_failed_is_a_problem_of_its_machine() -> None:
 eventstore_machine_job_failed{name="database",job="backup",reason=""} 0
 eventstore_machine_job_failed{name="database",timer="send",job="send",reason="failed"} 1
 """
-    (problem,) = results.problems(metrics, "es2", "es-orders-job")
+    (problem,) = results.find_failed_jobs(metrics, "es2", "es-orders-job")
     assert (problem.code, problem.where, problem.text.endswith("failed: failed")) == ("job-failed", "es2", True)
     assert "journalctl -u es-orders-job-send" in problem.hint
-    assert results.problems(b"Not found", "es2", "es-orders-job") == []
+    assert results.find_failed_jobs(b"Not found", "es2", "es-orders-job") == []

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.adopt import adopt, unplaced
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.adopt import adopt, find_unplaced_hosts
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
 from tests.unit.module_utils.plan.test_adopt import BASE, HOSTS, described, running
 
@@ -18,7 +18,7 @@ def test_the_inventory_has_the_address_of_the_machine_and_can_be_planned(version
     options |= {name: "0.0.0.0" for name in options if name.endswith("Ip")}
     for name in [name for name in options if name.endswith("Prefixes")]:
         del options[name]
-    assert unplaced(found) == ["es1"]
+    assert find_unplaced_hosts(found) == ["es1"]
     made = plan(described(adopt(found, own={"es1": "192.168.1.11"})[0]))
     assert not made["problems"]
     assert made["endpoints"][0]["address"] == "192.168.1.11:2113"

@@ -3,7 +3,7 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.group import confirmation_warning, group_problems
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.group import check_group, warn_of_default_name
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
 
 GROUPS = {"all": ["a1", "a2", "b1", "w"], "ungrouped": ["w"], "a": ["a1", "a2"], "b": ["b1"], "empty": []}
@@ -19,26 +19,26 @@ GROUPS = {"all": ["a1", "a2", "b1", "w"], "ungrouped": ["w"], "a": ["a1", "a2"],
     ],
 )
 def test_a_play_that_would_work_on_nothing(name, hosts, text):
-    (problem,) = group_problems(GROUPS, name, hosts)
+    (problem,) = check_group(GROUPS, name, hosts)
     assert (problem.code, problem.text) == ("no-machines", text)
     assert problem.hint.startswith("Nothing was changed. ")
     assert "-e eventstore_inventory_group=GROUP" in problem.hint
 
 
 def test_a_play_that_has_machines():
-    assert list(group_problems(GROUPS, "a", ["w", "a2"])) == []
-    assert list(group_problems(GROUPS, "a", ["a2"], only=True)) == []
+    assert list(check_group(GROUPS, "a", ["w", "a2"])) == []
+    assert list(check_group(GROUPS, "a", ["a2"], only=True)) == []
 
 
 def test_without_an_inventory_there_are_no_groups_to_name():
-    (problem,) = group_problems({"all": [], "ungrouped": []}, "eventstore", ["localhost"])
+    (problem,) = check_group({"all": [], "ungrouped": []}, "eventstore", ["localhost"])
     assert "Groups of the inventory: none" in problem.text
 
 
 def test_hosts_of_another_group_are_not_planned_as_machines_of_this_one():
-    (problem,) = group_problems(GROUPS, "a", ["a1", "b1", "w"], only=True)
+    (problem,) = check_group(GROUPS, "a", ["a1", "b1", "w"], only=True)
     assert (problem.where, problem.text) == ("b1, w", "not in the group a, whose machines are a1, a2")
-    (problem,) = group_problems(GROUPS, "eventstore", ["a1"], only=True)
+    (problem,) = check_group(GROUPS, "eventstore", ["a1"], only=True)
     assert problem.code == "no-machines"
 
 
@@ -112,6 +112,6 @@ def test_one_cluster_with_groups_below_it(names, groups, cluster):
     ],
 )
 def test_a_confirmation_by_the_default_name_is_warned_of(name, given, warns):
-    warning = confirmation_warning(name, given)
+    warning = warn_of_default_name(name, given)
     assert warning.startswith(warns)
     assert bool(warning) == bool(warns)

@@ -24,11 +24,13 @@ PLANNED = {"IntIp": "10.0.0.1", "IntHttpPort": 2112}
     ],
 )
 def test_what_changes_on_all_nodes_together(text, planned, changed):
-    assert in_use.changes_together(text, {**PLANNED, **planned}, option_set("database", "4.1.4")) == changed
+    assert in_use.compare_cluster_wide_options(text, {**PLANNED, **planned}, option_set("database", "4.1.4")) == changed
 
 
 def test_it_is_a_problem_only_where_servers_run():
-    (problem,) = in_use.problems({"cluster_name": "c"}, {"a": {"stop_all_needed": ["IntHttpPort"]}, "b": {}})
+    (problem,) = in_use.check_cluster_wide_changes(
+        {"cluster_name": "c"}, {"a": {"stop_all_needed": ["IntHttpPort"]}, "b": {}}
+    )
     assert "IntHttpPort must change on all nodes together, but servers run on a" in problem.text
     assert "-e stop_cluster=c" in problem.hint
-    assert [*in_use.problems({"cluster_name": "c"}, {"a": {"stop_all_needed": []}, "b": {}})] == []
+    assert [*in_use.check_cluster_wide_changes({"cluster_name": "c"}, {"a": {"stop_all_needed": []}, "b": {}})] == []

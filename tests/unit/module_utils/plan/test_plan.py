@@ -485,7 +485,7 @@ def _assert_reads_back(kind, version, options):
     items = {item.key: item.raw for item in document.read(text, where="file").items}
     assert list(items) == list(options)
     for name, wanted in options.items():
-        read = values.parse(known.find(name), document.joined(items[name]), known.traits)
+        read = values.parse(known.find(name), document.join_raw_list(items[name]), known.traits)
         assert ([str(item) for item in read] if isinstance(read, tuple) else read) == wanted
 
 

@@ -4,13 +4,13 @@ from __future__ import annotations
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.services import files
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.services import build_config_entries
 
 HOSTS = {f"node{n}": {"eventstore_int_ip": f"192.168.1.1{n}"} for n in (1, 2, 3)}
 
 
 def paths(host, **how):
-    return [(entry["kind"], entry["path"], "nodes" in entry) for entry in files(host, **how)]
+    return [(entry["kind"], entry["path"], "nodes" in entry) for entry in build_config_entries(host, **how)]
 
 
 @pytest.mark.parametrize(
@@ -27,7 +27,7 @@ def test_the_files_of_a_machine(how, folder, suffix, lists):
         ("database", f"{folder}/database.yaml{suffix}", False),
         ("manager", f"{folder}/manager.yaml{suffix}", lists),
     ]
-    assert [entry["options"] for entry in files(planned, **how)] == [
+    assert [entry["options"] for entry in build_config_entries(planned, **how)] == [
         planned["nodes"][0]["options"],
         planned["manager"]["options"],
     ]

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import problem_lines
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import format_problem_lines
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import requested_version as versions
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
 
@@ -62,21 +62,21 @@ def test_what_is_understood(given, release):
     ],
 )
 def test_what_is_asked_for_in_one_line(given, said):
-    (line,) = problem_lines(planned(given, **OTHERS)["problems"])
+    (line,) = format_problem_lines(planned(given, **OTHERS)["problems"])
     assert "es1, es2, es3: eventstore_version" in line
     assert said in line
 
 
 def test_yaml_is_not_blamed_for_a_series_that_there_is_not():
-    (line,) = problem_lines(planned(25.2)["problems"])
+    (line,) = format_problem_lines(planned(25.2)["problems"])
     assert line.endswith("such as eventstore_version: 25.1.4.")
 
 
 def test_without_a_version_the_plan_is_that_of_clusters_that_were_deployed_so():
     made = planned(None)
     assert (made["version"], made["version_said"], made["problems"]) == ("3.4.0", False, [])
-    assert "not set, so 3.4.0 is assumed" in versions.note("3.4.0", said=False)
-    refused = versions.refusal(made, SILENT, {"es1": {"last_versions": {}}})
+    assert "not set, so 3.4.0 is assumed" in versions.note_assumed_version("3.4.0", said=False)
+    refused = versions.check_new_deployment(made, SILENT, {"es1": {"last_versions": {}}})
     assert (refused.code, refused.hint) == ("no-version", "Write it, such as eventstore_version: 26.0.4")
 
 
@@ -90,15 +90,17 @@ def test_without_a_version_the_plan_is_that_of_clusters_that_were_deployed_so():
 )
 def test_the_default_version_is_deployed_from_an_archive_that_names_no_other(archive, is_deployed):
     made = planned(None, eventstore_archive=archive, eventstore_archive_checksum=f"sha256:{'0' * 64}")
-    assert (versions.refusal(made, SILENT, {"es1": {}}) is None) == is_deployed
+    assert (versions.check_new_deployment(made, SILENT, {"es1": {}}) is None) == is_deployed
 
 
 @pytest.mark.parametrize("version", [None, "27.0.0"])
 def test_machines_that_have_run_a_version_tell_it_themselves(version):
     answering = {"members": [{"es_version": ""}, {"es_version": "3.4.0.0"}]}
-    assert versions.refusal(planned(version), answering, {}) is None
-    assert versions.refusal(planned(version), SILENT, {"es1": {"last_versions": {"es-c": "3.4.0"}}}) is None
-    assert versions.refusal(planned(version), SILENT, {"es1": {}})
+    assert versions.check_new_deployment(planned(version), answering, {}) is None
+    assert (
+        versions.check_new_deployment(planned(version), SILENT, {"es1": {"last_versions": {"es-c": "3.4.0"}}}) is None
+    )
+    assert versions.check_new_deployment(planned(version), SILENT, {"es1": {}})
 
 
 @pytest.mark.parametrize(
@@ -108,8 +110,8 @@ def test_machines_that_have_run_a_version_tell_it_themselves(version):
 def test_a_later_series_is_planned_and_deployed_only_by_name(version, accepted, refused):
     made = planned(version, eventstore_database_options={"Licensing": {"LicenseKey": "the-key"}})
     assert made["problems"] == []
-    assert bool(versions.refusal(made, SILENT, {}, accepted)) is refused
-    assert bool(versions.note(version, said=True)) is (version == "27.0.0")
+    assert bool(versions.check_new_deployment(made, SILENT, {}, accepted)) is refused
+    assert bool(versions.note_assumed_version(version, said=True)) is (version == "27.0.0")
 
 
 @pytest.mark.parametrize(
@@ -126,6 +128,6 @@ def test_a_later_series_is_planned_and_deployed_only_by_name(version, accepted, 
 )
 def test_a_version_is_asked_for_where_the_default_cannot_be_right(given, running, codes, said):
     gossip = {"members": [{"es_version": running}], "problems": [{"code": code} for code in codes]}
-    problem = versions.missing(planned(given), gossip)
+    problem = versions.check_version_is_set(planned(given), gossip)
     assert said in (problem.text if problem else "")
     assert bool(problem) is bool(said)

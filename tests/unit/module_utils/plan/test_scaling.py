@@ -24,7 +24,7 @@ def cluster(before: int, after: int, master: int = 0) -> tuple[Voter, ...]:
 def walk(voters: tuple[Voter, ...], *, resigns: bool) -> list[tuple[tuple[Voter, ...], str]]:
     """Each state with the step that leaves it."""
     found = []
-    while (step := scaling.safest_step(voters, resigns=resigns)) is not None:
+    while (step := scaling.choose_safest_step(voters, resigns=resigns)) is not None:
         found.append((voters, f"{step.action} {'/'.join(step.names)}"))
         voters = step.after
     return [*found, (voters, "")]
@@ -72,7 +72,7 @@ def test_a_removed_master_goes_last():
 
 def test_an_interrupted_growth_goes_on():
     voters = (Voter("n1", 3, 5, True), Voter("n2", 5, 5), Voter("n3", 5, 5), Voter("n4", 5, 5), Voter("n5", 0, 5))
-    assert scaling.safest_step(voters, resigns=False).names == ("n1",)
+    assert scaling.choose_safest_step(voters, resigns=False).names == ("n1",)
 
 
 def test_an_unsafe_state_is_left_without_another_start():
@@ -84,13 +84,15 @@ def test_an_unsafe_state_is_left_without_another_start():
 
 
 def test_without_a_master_there_is_no_step():
-    assert scaling.safest_step([replace(voter, is_master=False) for voter in cluster(3, 5)], resigns=True) is None
+    assert (
+        scaling.choose_safest_step([replace(voter, is_master=False) for voter in cluster(3, 5)], resigns=True) is None
+    )
 
 
 def test_what_a_step_does_to_writes_is_told():
     shrinking = cluster(5, 3)
     said = []
-    while (step := scaling.safest_step(shrinking, resigns=False)) and step.names != ("n1",):
+    while (step := scaling.choose_safest_step(shrinking, resigns=False)) and step.names != ("n1",):
         said.append(step.writes)
         shrinking = step.after
     assert said[:2] == ["writes go on"] * 2
@@ -102,5 +104,5 @@ def test_what_a_step_does_to_writes_is_told():
     ("before", "after", "code"), [(1, 3, "single-node"), (3, 1, "single-node"), (3, 7, "two-hops"), (3, 5, None)]
 )
 def test_what_no_order_can_do_is_refused(before, after, code):
-    problem = scaling.impossible(cluster(before, after))
+    problem = scaling.check_size_change(cluster(before, after))
     assert (problem.code if problem else None) == code

@@ -46,7 +46,7 @@ def gossip(master: str = "es1", away: str = "", *, agreed: bool = True) -> dict[
 
 
 def test_the_step_names_the_machine_its_service_and_what_comes_after():
-    step = scaling.next_step(planned(**INSECURE), gossip(), seen(3, 3, 3, 0, 0))
+    step = scaling.plan_next_step(planned(**INSECURE), gossip(), seen(3, 3, 3, 0, 0))
     assert (step["action"], step["host"], step["services"]) == ("restart", "es2", ["es-cluster1-database"])
     assert step["way"] == [
         "restart es2/database with ClusterSize 5: writes go on",
@@ -59,7 +59,7 @@ def test_the_step_names_the_machine_its_service_and_what_comes_after():
 
 
 def test_the_nodes_that_do_not_run_are_not_asked():
-    step = scaling.next_step(planned(**INSECURE), gossip("es2"), seen(3, 5, 5, 0, 0))
+    step = scaling.plan_next_step(planned(**INSECURE), gossip("es2"), seen(3, 5, 5, 0, 0))
     assert step["action"] == "start"
     assert [endpoint["host"] for endpoint in step["plan"]["endpoints"]] == HOSTS[:3]
     assert [endpoint["host"] for endpoint in step["after"]["endpoints"]] == HOSTS[:4]
@@ -69,7 +69,7 @@ def test_the_nodes_that_do_not_run_are_not_asked():
 
 def test_machines_that_leave_are_stopped_in_between():
     smaller = planned(leaving=("es4", "es5"), **INSECURE)
-    step = scaling.next_step(smaller, gossip(), seen(5, 5, 5, 5, 5))
+    step = scaling.plan_next_step(smaller, gossip(), seen(5, 5, 5, 5, 5))
     assert (step["action"], step["host"], step["services"]) == ("stop", "es4", ["es-cluster1-database"])
     assert step["way"] == [
         "stop es4/database permanently: writes go on",
@@ -88,8 +88,8 @@ def test_a_machine_that_has_left_is_not_missed():
     smaller = planned(leaving=("es4", "es5"), **INSECURE)
     machines = seen(5, 3, 5, 0, 5)
     machines["es4/database"]["cluster_size"] = 5
-    assert scaling.problems(smaller, gossip(away="es4"), machines) == []
-    step = scaling.next_step(smaller, gossip(), machines)
+    assert scaling.check_scaling(smaller, gossip(away="es4"), machines) == []
+    step = scaling.plan_next_step(smaller, gossip(), machines)
     assert (step["action"], step["host"], step["left"]) == ("stop", "es5", ["es4"])
 
 
@@ -100,17 +100,17 @@ def test_replicas_come_and_go_first():
     }
     machines["es5"]["eventstore_leaving"] = True
     made = plan(machines, with_leaving=True)
-    assert scaling.next_step(made, gossip(), seen(3, 3, 3, 0, 3))["way"] == [
+    assert scaling.plan_next_step(made, gossip(), seen(3, 3, 3, 0, 3))["way"] == [
         "start es4/database, which copies all data: writes go on",
         "stop es5/database permanently: writes go on",
     ]
-    step = scaling.next_step(made, gossip(), seen(3, 3, 3, 3, 3))
+    step = scaling.plan_next_step(made, gossip(), seen(3, 3, 3, 3, 3))
     assert (step["action"], step["host"], step["after"]["cluster_size"]) == ("stop", "es5", 3)
 
 
 def test_a_whole_cluster_has_no_step():
     for made in (planned(**INSECURE), with_managers(*HOSTS)):
-        step = scaling.next_step(made, gossip(), seen(5, 5, 5, 5, 5))
+        step = scaling.plan_next_step(made, gossip(), seen(5, 5, 5, 5, 5))
         assert (step["action"], step["way"], step["plan"]["cluster_size"]) == ("", [], 5)
 
 
@@ -126,7 +126,7 @@ def test_a_whole_cluster_has_no_step():
     ],
 )
 def test_no_step_is_taken(code, facts, sizes):
-    assert [problem.code for problem in scaling.problems(planned(**INSECURE), facts, seen(*sizes))] == [code]
+    assert [problem.code for problem in scaling.check_scaling(planned(**INSECURE), facts, seen(*sizes))] == [code]
 
 
 def test_without_a_step_there_are_its_reasons_and_no_way():
@@ -135,20 +135,22 @@ def test_without_a_step_there_are_its_reasons_and_no_way():
 
 
 def test_a_node_that_does_not_run_yet_may_be_away():
-    assert scaling.problems(planned(**INSECURE), gossip(away="es5"), seen(3, 3, 3, 0, 0)) == []
+    assert scaling.check_scaling(planned(**INSECURE), gossip(away="es5"), seen(3, 3, 3, 0, 0)) == []
 
 
 def test_a_member_that_is_down_is_not_taken_for_a_new_node():
     machines = seen(3, 3, 3, 0, 0)
     machines["es2/database"]["running"] = False
-    (problem,) = scaling.problems(planned(**INSECURE), gossip(away="es2"), machines)
+    (problem,) = scaling.check_scaling(planned(**INSECURE), gossip(away="es2"), machines)
     assert problem.code == "not-healthy"
     assert "es2/database not in sync" in problem.text
     machines["es2/database"]["cluster_size"] = (
         5  # a restart with the new size was interrupted: its start is the next step
     )
-    assert scaling.problems(planned(**INSECURE), gossip(away="es2"), machines) == []
-    assert scaling.next_step(planned(**INSECURE), gossip(away="es2"), machines)["services"] == ["es-cluster1-database"]
+    assert scaling.check_scaling(planned(**INSECURE), gossip(away="es2"), machines) == []
+    assert scaling.plan_next_step(planned(**INSECURE), gossip(away="es2"), machines)["services"] == [
+        "es-cluster1-database"
+    ]
 
 
 def with_managers(*hosts: str, **variables: object) -> scaling.Plan:
@@ -159,7 +161,7 @@ def with_managers(*hosts: str, **variables: object) -> scaling.Plan:
 
 def test_up_to_5_a_new_node_is_a_clone_before_the_master_changes():
     made = with_managers(*HOSTS)
-    step = scaling.next_step(made, gossip(), seen(3, 5, 5, 0, 0))
+    step = scaling.plan_next_step(made, gossip(), seen(3, 5, 5, 0, 0))
     assert (step["action"], step["host"], step["services"]) == ("start", "es4", ["es-cluster1"])
     assert step["calm"] == 30
     assert step["way"][1:] == [
@@ -180,10 +182,10 @@ def test_a_clone_counts_where_the_master_has_no_place_for_it(state, codes):
     facts = gossip(away="es4")
     facts["members"][3]["state"] = state
     facts["members"][4]["in_sync"] = False
-    found = scaling.problems(with_managers(*HOSTS), facts, seen(3, 5, 5, 5, 0))
+    found = scaling.check_scaling(with_managers(*HOSTS), facts, seen(3, 5, 5, 5, 0))
     assert [problem.code for problem in found] == codes
     facts["members"][1]["in_sync"] = False  # now the leader has a place, and the clone is on its way to it
-    found = scaling.problems(with_managers(*HOSTS), facts, seen(3, 5, 5, 5, 0))
+    found = scaling.check_scaling(with_managers(*HOSTS), facts, seen(3, 5, 5, 5, 0))
     assert [problem.code for problem in found] == ["not-healthy"]
 
 
@@ -192,12 +194,12 @@ def test_a_step_that_stops_writes_needs_the_name_of_the_cluster():
     for host in ("es4", "es5"):
         made["hosts"][host]["leaving"] = True
     made["cluster_size"] = 3
-    (problem,) = scaling.problems(made, gossip(), seen(5, 5, 5, 5, 5))
+    (problem,) = scaling.check_scaling(made, gossip(), seen(5, 5, 5, 5, 5))
     assert problem.code == "writes-stop"
     assert "restart es3/database with ClusterSize 3: writes stop until the node is back" in problem.text
-    assert scaling.problems(made, gossip(), seen(5, 5, 5, 5, 5), confirmed="cluster1") == []
-    assert not scaling.next_step(made, gossip(), seen(5, 5, 5, 5, 5))["unchecked"]
-    assert scaling.next_step(made, gossip(), seen(5, 3, 5, 0, 0))["unchecked"]
+    assert scaling.check_scaling(made, gossip(), seen(5, 5, 5, 5, 5), confirmed="cluster1") == []
+    assert not scaling.plan_next_step(made, gossip(), seen(5, 5, 5, 5, 5))["unchecked"]
+    assert scaling.plan_next_step(made, gossip(), seen(5, 3, 5, 0, 0))["unchecked"]
 
 
 def test_the_last_node_with_the_larger_size_needs_the_name_up_to_5():
@@ -207,15 +209,15 @@ def test_the_last_node_with_the_larger_size_needs_the_name_up_to_5():
         for host in ("es4", "es5"):
             made["hosts"][host]["leaving"] = True
         made["cluster_size"] = 3
-        assert [problem.code for problem in scaling.problems(made, gossip(), left)] == code
-        assert scaling.next_step(made, gossip(), left)["unchecked"] == bool(code)
+        assert [problem.code for problem in scaling.check_scaling(made, gossip(), left)] == code
+        assert scaling.plan_next_step(made, gossip(), left)["unchecked"] == bool(code)
 
 
 def test_nodes_of_one_machine_cannot_change_one_after_the_other():
     made = with_managers(*HOSTS[:3], eventstore_nodes=[{"name": "a"}, {"name": "b", "options": {"IntTcpPort": 1}}])
     names = [f"{host}/{name}" for host in HOSTS[:3] for name in "ab"]
     machines = {name: {"name": name[-1], "running": True, "cluster_size": 5} for name in names}
-    assert [problem.code for problem in scaling.problems(made, gossip(), machines)] == ["nodes-together"]
+    assert [problem.code for problem in scaling.check_scaling(made, gossip(), machines)] == ["nodes-together"]
 
 
 DEAD = {"name": "192.168.1.19:2113", "internal": "192.168.1.19:2113", "asked": False, "is_alive": False}
@@ -235,7 +237,7 @@ def test_a_node_takes_the_place_of_one_that_never_returns(is_alive, lost, codes)
     machines = {host: {"eventstore_int_ip": f"192.168.1.1{host[-1]}", **MODERN} for host in HOSTS[:3]}
     facts = gossip(away="es3")
     facts["members"][3:] = [{**DEAD, "is_alive": is_alive, "in_sync": False, "state": "Unknown"}]
-    found = scaling.problems(plan(machines), facts, seen(3, 3, 0), lost=lost)
+    found = scaling.check_scaling(plan(machines), facts, seen(3, 3, 0), lost=lost)
     assert [problem.code for problem in found] == codes
 
 
@@ -256,5 +258,5 @@ def test_a_new_node_does_not_take_the_place_of_one_that_may_return(has_data, run
     facts["members"][2]["internal"] = "192.168.1.9:2113"
     nodes = {f"{host}/database": {"running": True, "cluster_size": 3} for host in HOSTS[:2]}
     nodes["es3/database"] = {"running": runs, "cluster_size": None, "has_data": has_data}
-    found = scaling.successors(made, facts, nodes)
+    found = scaling.check_successors(made, facts, nodes)
     assert [problem.code for problem in found] == (["may-return"] if refused else [])

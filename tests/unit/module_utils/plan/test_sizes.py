@@ -6,7 +6,7 @@ from __future__ import annotations
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_use
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.sizes import start_problems
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.sizes import check_start_sizes
 
 RUNS_3, RUNS_5, RUNS, NEW = (True, 3), (True, 5), (True, None), (False, None)
 WAS_3, WAS_5 = (False, 3), (False, 5)
@@ -25,7 +25,7 @@ def codes(size, *nodes, answering=()):
         for i, node in enumerate(nodes)
         if node
     }
-    problems = start_problems(plan, seen, [f"es{i}/database" for i in answering])
+    problems = check_start_sizes(plan, seen, [f"es{i}/database" for i in answering])
     return [problem.code for problem in problems]
 
 
@@ -62,9 +62,9 @@ def test_a_replica_may_always_start():
     plan["hosts"]["replica"] = planned(3, [0], role="read_only")["hosts"]["es0"]
     seen = {f"es{i}/database": {"name": "database", "running": True, "cluster_size": 3} for i in range(3)}
     seen["replica/database"] = {"name": "database", "running": False, "cluster_size": None}
-    assert list(start_problems(plan, seen, [])) == []
+    assert list(check_start_sizes(plan, seen, [])) == []
     plan["hosts"]["replica"]["nodes"] = [{"name": "database", "role": "voting"}]
-    assert [problem.code for problem in start_problems(plan, seen, [])] == ["two-masters"]
+    assert [problem.code for problem in check_start_sizes(plan, seen, [])] == ["two-masters"]
 
 
 @pytest.mark.parametrize(
@@ -81,7 +81,7 @@ def test_a_replica_may_always_start():
     ],
 )
 def test_the_size_in_a_file_of_any_version(text, size):
-    assert in_use.cluster_size(text) == size
+    assert in_use.read_file_cluster_size(text) == size
 
 
 @pytest.mark.parametrize(
@@ -96,7 +96,7 @@ def test_the_size_in_a_file_of_any_version(text, size):
     ],
 )
 def test_the_tls_in_a_file(text, insecure):
-    assert in_use.insecure(text) == insecure
+    assert in_use.read_file_insecure(text) == insecure
 
 
 def test_the_problem_names_the_nodes_their_sizes_and_the_ways_out():
@@ -104,7 +104,7 @@ def test_the_problem_names_the_nodes_their_sizes_and_the_ways_out():
     node = {"name": "database", "running": True, "cluster_size": 3}
     seen = {f"es{i}/database": node for i in (1, 2, 3)}
     seen.update({f"es{i}/database": {**node, "running": False, "cluster_size": None} for i in (4, 5)})
-    (problem,) = start_problems(plan, seen, [])
+    (problem,) = check_start_sizes(plan, seen, [])
     assert problem.text.startswith(
         "es4/database and es5/database would start with ClusterSize 5 next to es1/database, es2/database, "
         "es3/database, which run with ClusterSize 3: "

@@ -6,7 +6,7 @@ from __future__ import annotations
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.filter.es_notes import es_notes
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import problem_lines
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import format_problem_lines
 from tests.unit.module_utils.plan.test_licence import planned
 
 
@@ -19,7 +19,7 @@ from tests.unit.module_utils.plan.test_licence import planned
     ],
 )
 def test_a_slip_is_refused(variables, said):
-    assert said in "".join(problem_lines(planned("4.1.4", **variables)["problems"]))
+    assert said in "".join(format_problem_lines(planned("4.1.4", **variables)["problems"]))
 
 
 @pytest.mark.parametrize("second", ["127.0.0.10", "127.0.0.10:53"])

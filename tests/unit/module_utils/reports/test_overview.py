@@ -10,11 +10,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.reports.overvie
     DOUBTFUL,
     GOOD,
     PLAIN,
-    certificate_table,
-    rows,
-    table,
+    build_overview_rows,
+    format_certificate_table,
+    format_cluster_table,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.tables import WIDTH, shortened, without_domain
+from ansible_collections.eventstore.cluster.plugins.module_utils.tables import WIDTH, shorten_names, strip_common_domain
 from tests.doubles.gossip.answers import REFUSED, judge, manager, node
 
 
@@ -42,7 +42,7 @@ def cluster(count: int, *, silent: int = 0, behind: int = 0, managers: bool = Tr
 
 
 def test_a_cluster_in_order_is_one_line_for_each_machine():
-    lines = table(cluster(3), planned("host1", "host2", "host3"))
+    lines = format_cluster_table(cluster(3), planned("host1", "host2", "host3"))
     assert [line.text for line in lines] == [
         "orders has quorum, 3 of 3 nodes in sync, 2 needed, can lose 1",
         "machine  state   external       lag  version  manager",
@@ -56,7 +56,7 @@ def test_a_cluster_in_order_is_one_line_for_each_machine():
 
 
 def test_what_is_wrong_stands_out_and_problems_are_plain_bullets():
-    lines = table(cluster(3, silent=1, behind=50 * 1024 * 1024), planned("host1", "host2", "host3"))
+    lines = format_cluster_table(cluster(3, silent=1, behind=50 * 1024 * 1024), planned("host1", "host2", "host3"))
     by_text = {" ".join(line.text.split()): line.tone for line in lines}
     assert by_text["orders has quorum, 2 of 3 nodes in sync, 2 needed, can lose 0"] == GOOD
     assert by_text["host2 Slave 10.0.0.2:2113 50.0 MiB 3.4.0.0 up :30778"] == PLAIN
@@ -69,17 +69,19 @@ def test_what_is_wrong_stands_out_and_problems_are_plain_bullets():
 def test_advice_is_only_doubtful():
     words = {"10.0.0.1": "Master", "10.0.0.2": "Slave", "10.0.0.3": "Slave"}
     facts = judge(node(1, words), node(2, words, skew_s=75.0), node(3, words))
-    assert [line.tone for line in table(facts, planned("host1")) if "clock-skew" in line.text] == [DOUBTFUL]
+    assert [line.tone for line in format_cluster_table(facts, planned("host1")) if "clock-skew" in line.text] == [
+        DOUBTFUL
+    ]
 
 
 def test_without_quorum_the_first_line_says_so():
-    first, *_rest = table(cluster(3, silent=2), planned("host1", "host2", "host3"))
+    first, *_rest = format_cluster_table(cluster(3, silent=2), planned("host1", "host2", "host3"))
     assert (first.text, first.tone) == ("orders NO QUORUM, 1 of 3 nodes in sync, 2 needed", BAD)
 
 
 def test_without_a_trusted_certificate_nothing_is_said_of_the_quorum():
     hidden = cluster(3, silent=3) | {"problems": [{"code": "quorum-unknown", "text": "", "hint": "", "where": ""}]}
-    first, *_rest = table(hidden, planned("host1", "host2", "host3"))
+    first, *_rest = format_cluster_table(hidden, planned("host1", "host2", "host3"))
     assert (first.text, first.tone) == ("orders QUORUM UNKNOWN, no certificate of its nodes is trusted", BAD)
 
 
@@ -87,7 +89,7 @@ def test_nine_cloud_names_fit_and_stay_different():
     text = json.dumps(cluster(9, silent=3, behind=123456789))
     for number in range(1, 10):
         text = text.replace(f'"host{number}"', f'"prod-eventstore-ip-10-0-0-{number}.eu-central-1.compute.vpc{number}"')
-    lines = table(json.loads(text), planned("x"))
+    lines = format_cluster_table(json.loads(text), planned("x"))
     shown = [line.text for line in lines[1:11]]
     assert max(map(len, shown)) <= WIDTH
     assert len({line.split()[0] for line in shown[1:]}) == 9
@@ -105,11 +107,11 @@ def test_nine_cloud_names_fit_and_stay_different():
     ],
 )
 def test_the_common_domain_is_left_out(names, shown):
-    assert without_domain(names) == shown
+    assert strip_common_domain(names) == shown
 
 
 def test_without_managers_there_is_no_column_for_them():
-    lines = [line.text for line in table(cluster(3, managers=False), planned("host1", mode="nodes"))]
+    lines = [line.text for line in format_cluster_table(cluster(3, managers=False), planned("host1", mode="nodes"))]
     assert lines[1] == "machine  state   external       lag  version"
     assert "state of the cluster  curl http://10.0.0.1:2113/gossip?format=json" in lines
 
@@ -122,9 +124,9 @@ def test_a_replica_has_its_role_and_is_in_order_though_it_does_not_vote():
     for member in facts["members"]:
         member["name"] = f"{member['host']}/database"
     facts["members"][2] |= {"state": "ReadOnlyReplica", "in_sync": False}
-    assert table(facts, plan)[1].text == "machine  state            address        lag  version"
+    assert format_cluster_table(facts, plan)[1].text == "machine  state            address        lag  version"
     plan["hosts"]["host3"]["nodes"][0]["role"] = "read_only"
-    lines = table(facts, plan)
+    lines = format_cluster_table(facts, plan)
     assert lines[1].text == "machine  role       state            address        lag  version"
     assert lines[4] == ("host3    read_only  ReadOnlyReplica  10.0.0.3:2113  0 B  3.4.0.0", PLAIN)
 
@@ -143,7 +145,7 @@ def test_a_replica_has_its_role_and_is_in_order_though_it_does_not_vote():
 def test_over_tls_the_authority_and_the_name_in_the_certificate_belong_to_the_command(name, command):
     plan = {**planned("host1", mode="nodes"), "version": "24.10.4", "tls": {"ca": "certificates/ca"}}
     plan["endpoints"] = [{"address": "10.0.0.1:2113", "server_name": name}]
-    lines = [line.text for line in table(cluster(3, managers=False), plan)]
+    lines = [line.text for line in format_cluster_table(cluster(3, managers=False), plan)]
     assert f"state of the cluster  {command}" in lines
 
 
@@ -152,7 +154,7 @@ def test_several_nodes_of_a_machine_have_a_line_each_and_the_manager_one():
     for member, name in zip(facts["members"], ("host1/first", "host1/second", "host3/first")):
         member |= {"name": name, "host": name.partition("/")[0]}
     facts["managers"] = [manager for manager in facts["managers"] if manager["host"] != "host2"]
-    assert [(row.machine, bool(row.manager)) for row in rows(facts)] == [
+    assert [(row.machine, bool(row.manager)) for row in build_overview_rows(facts)] == [
         ("host1/first", True),
         ("host1/second", False),
         ("host3", True),
@@ -162,13 +164,13 @@ def test_several_nodes_of_a_machine_have_a_line_each_and_the_manager_one():
 def test_a_manager_at_another_address_than_its_node_is_shown_whole():
     facts = cluster(3)
     facts["managers"][0]["address"] = "10.9.0.1:30778"
-    assert "up 10.9.0.1:30778" in table(facts, planned("host1"))[2].text
+    assert "up 10.9.0.1:30778" in format_cluster_table(facts, planned("host1"))[2].text
 
 
 @pytest.mark.parametrize(("is_alive", "expected"), [(True, "seen alive"), (False, "seen dead")])
 def test_a_server_that_was_not_asked_has_not_failed_to_answer(is_alive, expected):
     words = {"10.0.0.1": "Master", "10.0.0.2": "Slave", "10.0.0.9": "Clone" if is_alive else "Clone dead"}
-    lines = table(judge(node(1, words), node(2, words), size=2), planned("host1"))
+    lines = format_cluster_table(judge(node(1, words), node(2, words), size=2), planned("host1"))
     line = next(line for line in lines if line.text.startswith("10.0.0.9"))
     assert expected in line.text
     assert line.tone == (DOUBTFUL if is_alive else BAD)
@@ -177,18 +179,21 @@ def test_a_server_that_was_not_asked_has_not_failed_to_answer(is_alive, expected
 def test_a_cluster_that_does_not_answer_points_to_the_logs():
     facts = judge(*(node(number, REFUSED) for number in (1, 2, 3)))
     assert "state of the cluster  no server answers; see the logs" in [
-        line.text for line in table(facts, planned("host1"))
+        line.text for line in format_cluster_table(facts, planned("host1"))
     ]
 
 
 def test_logs_in_the_same_place_are_named_once_also_where_the_machine_is_in_the_path():
     facts = cluster(3)
-    assert table(facts, planned("host1", "host2", logs="/lab/{}/log"))[-1].text == (
+    assert format_cluster_table(facts, planned("host1", "host2", logs="/lab/{}/log"))[-1].text == (
         "logs                  /lab/<host>/log/manager /lab/<host>/log"
     )
     plan = planned("host1", "host2", "host3")
     plan["hosts"]["host2"] = {"manager": None, "nodes": [{"name": "database", "role": "voting", "log": None}]}
-    assert [line.text.split("  ")[0] for line in table(facts, plan)[-2:]] == ["logs on host1, host3", "logs on host2"]
+    assert [line.text.split("  ")[0] for line in format_cluster_table(facts, plan)[-2:]] == [
+        "logs on host1, host3",
+        "logs on host2",
+    ]
 
 
 @pytest.mark.parametrize(
@@ -201,7 +206,7 @@ def test_logs_in_the_same_place_are_named_once_also_where_the_machine_is_in_the_
     ],
 )
 def test_names_are_cut_in_the_middle_but_stay_different(names, width, expected):
-    assert shortened(names, width) == expected
+    assert shorten_names(names, width) == expected
 
 
 @pytest.mark.parametrize(
@@ -217,12 +222,14 @@ def test_the_state_is_to_be_asked_of_a_server_that_answers(mode, managers, membe
     for kind, answers in (("managers", managers), ("members", members)):
         for server, answer in zip(facts[kind], answers):
             server["answers"] = answer
-    lines = [line.text for line in table(facts, planned("host1", mode=mode))]
+    lines = [line.text for line in format_cluster_table(facts, planned("host1", mode=mode))]
     assert f"state of the cluster  curl http://{address}/gossip?format=json" in lines
 
 
 def test_a_certificate_that_no_node_was_asked_about_is_not_refused() -> None:
     shown = {"not_after": "2027-01-01T00:00:00Z", "names": ["192.168.1.11"]}
-    lines = certificate_table({"es1": {"certificate": shown, "refused_by": {}}}, 0.0)
+    lines = format_certificate_table({"es1": {"certificate": shown, "refused_by": {}}}, 0.0)
     assert lines[-1].split()[-1] == "-"
-    assert certificate_table({"es1": {"certificate": shown, "refused_by": {"es2/a": "no"}}}, 0.0)[1].endswith("none")
+    assert format_certificate_table({"es1": {"certificate": shown, "refused_by": {"es2/a": "no"}}}, 0.0)[1].endswith(
+        "none"
+    )

@@ -7,8 +7,8 @@ import base64
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.reports.recovery import new_nodes, recover
-from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.joining import refuse_empty
+from ansible_collections.eventstore.cluster.plugins.module_utils.reports.recovery import check_new_nodes, plan_recovery
+from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.joining import check_empty_nodes
 
 HOSTS = ("a", "b", "c")
 PLAN = {
@@ -51,16 +51,16 @@ def text(answer):
     ],
 )
 def test_the_order(machines, order, last):
-    answer = recover(gossip(), PLAN, checkpoints(**machines))
+    answer = plan_recovery(gossip(), PLAN, checkpoints(**machines))
     assert (answer["order"], answer["last"], answer["problems"]) == (order, last, [])
 
 
 def test_a_replica_comes_last_and_its_data_are_no_part_of_a_majority():
     replica = {"nodes": [{"name": "database", "role": "read_only"}]}
     plan = {**PLAN, "hosts": {**PLAN["hosts"], "r": replica}}
-    answer = recover(gossip(), plan, checkpoints(a=(10, 500), b=(10, 700), r=(10, 900)))
+    answer = plan_recovery(gossip(), plan, checkpoints(a=(10, 500), b=(10, 700), r=(10, 900)))
     assert (answer["order"], answer["last"]) == (["b", "a"], ["r"])
-    assert recover(gossip(), plan, checkpoints(a=(10, 500), r=(10, 900)))["problems"]
+    assert plan_recovery(gossip(), plan, checkpoints(a=(10, 500), r=(10, 900)))["problems"]
 
 
 @pytest.mark.parametrize(
@@ -73,7 +73,7 @@ def test_a_replica_comes_last_and_its_data_are_no_part_of_a_majority():
     ],
 )
 def test_refused(machines, words):
-    answer = recover(gossip(), PLAN, checkpoints(**machines))
+    answer = plan_recovery(gossip(), PLAN, checkpoints(**machines))
     assert (answer["order"], answer["last"]) == ([], [])
     (problem,) = answer["problems"]
     assert words in problem["text"]
@@ -94,37 +94,37 @@ def test_refused(machines, words):
     ],
 )
 def test_the_way_on_never_leaves_out_a_node_that_has_data(machines, way):
-    (problem,) = recover(gossip(), PLAN, checkpoints(**machines))["problems"]
+    (problem,) = plan_recovery(gossip(), PLAN, checkpoints(**machines))["problems"]
     assert way in problem["hint"]
     assert ("new cluster" in problem["hint"]) == (set(machines.values()) == {None} and len(machines) == 3)
 
 
 def test_it_explains():
-    answer = recover(gossip("a"), PLAN, checkpoints(a=(10, 500), b=(10, 700)))
+    answer = plan_recovery(gossip("a"), PLAN, checkpoints(a=(10, 500), b=(10, 700)))
     assert "2 of 3 nodes must be in sync" in text(answer)
     assert "a/database: Unknown, epoch at 10, log up to 500, 200 bytes less than b/database" in text(answer)
     assert "c/database: MISSING" in text(answer)
 
 
 def test_nodes_that_run_and_do_not_find_each_other():
-    answer = recover(gossip("a", "b"), PLAN, checkpoints(a=(10, 500), b=(10, 700)))
+    answer = plan_recovery(gossip("a", "b"), PLAN, checkpoints(a=(10, 500), b=(10, 700)))
     assert "run and do not find each other" in text(answer)
 
 
 def test_a_cluster_with_quorum_is_left_alone():
-    answer = recover(gossip("a", "b", quorum=True), PLAN, checkpoints(a=(10, 500), b=None))
+    answer = plan_recovery(gossip("a", "b", quorum=True), PLAN, checkpoints(a=(10, 500), b=None))
     assert (answer["order"], answer["problems"]) == ([], [])
     assert "nothing to recover" in text(answer)
 
 
 def test_a_larger_cluster_size_of_the_nodes_wins():
-    answer = recover({**gossip(), "cluster_size": 5}, PLAN, checkpoints(a=(10, 500), b=(10, 700)))
+    answer = plan_recovery({**gossip(), "cluster_size": 5}, PLAN, checkpoints(a=(10, 500), b=(10, 700)))
     assert answer["problems"]
 
 
 def test_a_checkpoint_that_is_cut_short_is_no_data():
     files = {"database": {"writer.chk": base64.b64encode(b"\1\2").decode()}}
-    answer = recover(gossip(), PLAN, {"a": files, **checkpoints(b=(10, 500), c=(10, 700))})
+    answer = plan_recovery(gossip(), PLAN, {"a": files, **checkpoints(b=(10, 500), c=(10, 700))})
     assert answer["last"] == ["a"]
 
 
@@ -139,7 +139,7 @@ def test_a_checkpoint_that_is_cut_short_is_no_data():
     ],
 )
 def test_a_node_without_data_does_not_outvote_others(has_data, words):
-    problem = refuse_empty(["a"], has_data, "cluster1")
+    problem = check_empty_nodes(["a"], has_data, "cluster1")
     assert bool(problem) == bool(words)
     for word in words:
         assert word in f"{problem.text}. {problem.hint}"
@@ -172,5 +172,5 @@ OFF, NEW, UP = (True, False), (False, False), (True, True)
 )
 def test_new_nodes_of_a_plan(machines, quorum, refused):
     plan = {**PLAN, "quorum_size": 2}
-    problem = new_nodes({"has_quorum": quorum}, plan, looks(**machines))
+    problem = check_new_nodes({"has_quorum": quorum}, plan, looks(**machines))
     assert bool(problem) == refused

@@ -7,7 +7,10 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.filter.es_summary import es_summary
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.reports.summary import note_lines, outcome
+from ansible_collections.eventstore.cluster.plugins.module_utils.reports.summary import (
+    format_machine_notes,
+    format_play_outcome,
+)
 
 PLAN = plan({f"node{n}": {"eventstore_int_ip": f"192.168.1.1{n}"} for n in (1, 2, 3)})
 GOSSIP = {
@@ -120,13 +123,13 @@ THREE = {"cluster_name": "cluster1", "hosts": {"node1": STAYS, "node2": STAYS, "
     ids=["all", "two failed", "limit"],
 )
 def test_the_outcome_names_every_machine_once(hosts, left, check, lines):
-    assert outcome(THREE, "deployed", hosts, left, check=check) == lines
+    assert format_play_outcome(THREE, "deployed", hosts, left, check=check) == lines
 
 
 def test_advice_is_given_once_with_the_machines_it_is_about():
     notes = {"node1": ["1024 files are few"], "node2": [], "node3": ["1024 files are few", "a URL is reserved"]}
-    assert note_lines(notes) == ["- node1, node3: 1024 files are few.", "- node3: a URL is reserved."]
-    assert note_lines({"node1": []}) == []
+    assert format_machine_notes(notes) == ["- node1, node3: 1024 files are few.", "- node3: a URL is reserved."]
+    assert format_machine_notes({"node1": []}) == []
 
 
 def test_a_node_that_was_started_and_has_not_joined_is_named():

@@ -159,7 +159,7 @@ def test_memory_has_no_data(tmp_path, config, there):
 )
 def test_every_layer_can_say_where_the_data_are(config, text, environment, arguments, expected):
     config.write_text(text)
-    place = data.place(["--config", str(config), *arguments], environment)
+    place = data.read_place(["--config", str(config), *arguments], environment)
     assert (place and (place.db, place.index, place.in_memory, place.option)) == expected
     if place:
         assert (place.config, place.name) == (str(config), "database")
@@ -167,13 +167,13 @@ def test_every_layer_can_say_where_the_data_are(config, text, environment, argum
 
 def test_where_a_planned_node_looks(config):
     def place(options: dict[str, object], environment: dict[str, object]) -> data.Place:
-        return planned.place({"config": str(config), "options": options, "environment": environment})
+        return planned.locate_data({"config": str(config), "options": options, "environment": environment})
 
     assert place({"Db": "/data", "ClusterSize": 3}, {"EVENTSTORE_CERTIFICATE_PASSWORD": "x"}).db == "/data"
     assert place({"Db": "/data", "MemDb": True, "Index": "/fast"}, {}).in_memory
     assert place({"Db": "/data"}, {"EVENTSTORE_DB": "${env:DISK}", "DISK": "/other"}).db == "/other"
     environment = {"EVENTSTORE_DB": "${env:DISK}", "DISK": "/other", "EVENTSTORE_CERTIFICATE_PASSWORD": "x"}
-    assert planned.where_of(environment) == {"EVENTSTORE_DB": "${env:DISK}", "DISK": "/other"}
+    assert planned.select_data_variables(environment) == {"EVENTSTORE_DB": "${env:DISK}", "DISK": "/other"}
 
 
 def test_the_open_files_of_a_process_tell_where_its_data_are(tmp_path):
@@ -190,16 +190,16 @@ def test_an_index_that_stays_behind_is_told(tmp_path, config):
     def node(index: str) -> data.Place:
         return data.Place(str(config), str(tmp_path / "old"), str(tmp_path / index), False, "Db")
 
-    assert not planned.index_left_behind(node("new"), node("before"))
+    assert not planned.check_index_left_behind(node("new"), node("before"))
     (tmp_path / "before").mkdir()
     (tmp_path / "before/indexmap").write_text("000000\n1\n")
-    (loss,) = planned.index_left_behind(node("new"), node("before"))
+    (loss,) = planned.check_index_left_behind(node("new"), node("before"))
     assert f"it is in {tmp_path}/before, and Index is {tmp_path}/new now" in loss.text
     assert "eventstore.cluster.move_data" in loss.hint
     shutil.copytree(tmp_path / "before", tmp_path / "new")
-    assert not planned.index_left_behind(node("new"), node("before"))
+    assert not planned.check_index_left_behind(node("new"), node("before"))
     (tmp_path / "new/indexmap").write_text("another")
-    assert planned.index_left_behind(node("new"), node("before"))
+    assert planned.check_index_left_behind(node("new"), node("before"))
 
 
 def test_a_directory_that_cannot_be_read_is_not_taken_for_an_empty_one(tmp_path, config, monkeypatch):

@@ -266,7 +266,7 @@ def test_a_run_that_was_killed_is_finished_without_a_stop(log, monkeypatch):
             return Outcome()
 
     monkeypatch.setattr(exchange, "Control", Control)
-    assert exchange.bring(own, "eventstore", "started")[0] is own
+    assert exchange.exchange_services(own, "eventstore", "started")[0] is own
     assert log == ["es-orders started", "eventstore disabled"]
 
 

@@ -7,9 +7,9 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.exit_reasons import (
     End,
-    last_words,
-    of_manager,
     read,
+    read_manager_output,
+    select_last_lines,
 )
 
 AGAIN = [
@@ -103,12 +103,12 @@ System.IO.IOException: No space left on device
    at EventStore.Core.Start()
 [  812, 1,11:50:09.400,INF] EventStore                     Options:
     Db: /var/lib/eventstore"""
-    assert last_words(output, 10) == [
+    assert select_last_lines(output, 10) == [
         "[  812, 1,11:50:09.200,WRN] EventStore                     The option Foo is deprecated.",
         "[  812, 1,11:50:09.340,FTL] EventStore                     Host terminated unexpectedly.",
         "System.IO.IOException: No space left on device",
     ]
-    assert last_words(output, 1) == ["System.IO.IOException: No space left on device"]
+    assert select_last_lines(output, 1) == ["System.IO.IOException: No space left on device"]
 
 
 @pytest.mark.parametrize(
@@ -128,7 +128,7 @@ System.IO.IOException: No space left on device
     ids=["without levels", "without complaints", "a crash", "nothing"],
 )
 def test_the_last_words_of_others(output, words):
-    assert last_words(output, 10) == words
+    assert select_last_lines(output, 10) == words
 
 
 ENDED = "2026-12-24T09:00:0{}.000Z WARNING node a exited after {} s (exit code 1): started again at once{}"
@@ -149,6 +149,6 @@ HELD = "node a is not started: its disk was full"
     ],
 )
 def test_what_a_manager_says_of_a_node_that_does_not_run(lines, found):
-    said = of_manager("\n".join(lines))
+    said = read_manager_output("\n".join(lines))
     assert list(said) == (["a"] if found else [])
     assert found is None or found in said["a"]

@@ -62,7 +62,7 @@ class Package:
         return plan({"n1": given})["hosts"]["n1"]
 
     def codes(self, **variables: t.Any) -> list[str]:
-        return [problem.code for problem in planned.problems(self.machine(**variables))]
+        return [problem.code for problem in planned.find_service_conflicts(self.machine(**variables))]
 
 
 @pytest.fixture
@@ -84,7 +84,7 @@ def package(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Package:
 )
 def test_no_new_database_begins_beside_that_of_a_package(package: Package, state: dict[str, str]) -> None:
     package.state |= state
-    (problem,) = planned.problems(package.machine())
+    (problem,) = planned.find_service_conflicts(package.machine())
     assert problem.code == "packaged-data"
     assert f"has a database in {package.path}/old, and database would begin a new one" in problem.text
     assert "playbook eventstore.cluster.take_over" in problem.hint
@@ -107,7 +107,7 @@ def test_a_node_with_data_of_its_own_may_start(package: Package) -> None:
 def test_a_node_that_was_taken_over_may_start(package: Package) -> None:
     machine = package.machine()
     data.note(machine["nodes"][0]["config"], str(package.path / "new"))
-    assert list(planned.problems(machine)) == []
+    assert list(planned.find_service_conflicts(machine)) == []
 
 
 def test_another_node_may_begin_beside_one_that_was_taken_over(package: Package) -> None:
@@ -117,7 +117,7 @@ def test_another_node_may_begin_beside_one_that_was_taken_over(package: Package)
     first, second = package.machine(eventstore_nodes=nodes)["nodes"]
     data.note(first["config"], f"{package.path}/old")
     assert package.codes(eventstore_nodes=nodes) == []
-    assert packaged.forgotten(planned.place(second)) == []
+    assert packaged.find_forgotten_data(planned.locate_data(second)) == []
 
 
 def test_a_package_without_data_is_in_no_ones_way(package: Package) -> None:
@@ -175,7 +175,7 @@ def test_a_unit_made_by_hand_is_a_second_service_too(
     )
     package.config.unlink()
     data.note(package.machine()["nodes"][0]["config"], str(db))
-    found = planned.seconds(package.machine()["nodes"])
+    found = planned.find_second_services(package.machine()["nodes"])
     assert [problem.code for problem in found] == ["second-service"] * is_second
     assert all(problem.text.startswith("orders.service ") for problem in found)
     assert all(problem.hint == "Run systemctl disable orders.service" for problem in found)
@@ -214,12 +214,12 @@ def test_a_service_for_the_data_of_a_node_that_runs_in_another_one_is_not_to_be_
         },
     )
     machine = package.machine(eventstore_data_dir=str(db))
-    assert {problem.code for problem in planned.problems(machine)} == {"packaged-data"}
-    assert len(running.stopped()) == 2
+    assert {problem.code for problem in planned.find_service_conflicts(machine)} == {"packaged-data"}
+    assert len(running.report_stopped_services()) == 2
     with node_on(db, monkeypatch):
-        (problem,) = planned.problems(machine)
+        (problem,) = planned.find_service_conflicts(machine)
         assert (problem.code, problem.hint) == ("second-service", "Run systemctl disable orders.service")
-        assert running.stopped() == []
+        assert running.report_stopped_services() == []
 
 
 def test_a_start_is_refused_for_the_reasons_of_preflight_only(
@@ -227,10 +227,10 @@ def test_a_start_is_refused_for_the_reasons_of_preflight_only(
 ) -> None:
     """Files are written between the two. A node that runs keeps its data, and another one may begin beside it."""
     machine = package.machine()
-    place = planned.place(machine["nodes"][0])
-    assert packaged.forgotten(place) == [*planned.problems(machine)] != []
+    place = planned.locate_data(machine["nodes"][0])
+    assert packaged.find_forgotten_data(place) == [*planned.find_service_conflicts(machine)] != []
     with node_on(package.path / "old", monkeypatch):
-        assert packaged.forgotten(place) == [*planned.problems(machine)] == []
+        assert packaged.find_forgotten_data(place) == [*planned.find_service_conflicts(machine)] == []
 
 
 def test_a_node_of_others_is_described_by_what_it_has_printed(
@@ -314,12 +314,12 @@ def test_a_stopped_node_has_the_directory_of_its_file_of_variables(package: Pack
 
 
 def test_a_node_that_does_not_run_is_named(package: Package) -> None:
-    assert running.stopped() == []  # disabled: no one misses it
+    assert running.report_stopped_services() == []  # disabled: no one misses it
     package.state["UnitFileState"] = "enabled"
-    (said,) = running.stopped()
+    (said,) = running.report_stopped_services()
     assert said.endswith(f"does not run its node, which has its data in {package.path}/old")
     (package.path / "old/writer.chk").unlink()
-    assert running.stopped() == []
+    assert running.report_stopped_services() == []
 
 
 def test_the_package_of_a_file_is_known_on_machines_with_rpm(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:

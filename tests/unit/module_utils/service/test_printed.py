@@ -55,16 +55,16 @@ def test_the_files_of_the_log_have_the_list_where_the_journal_has_not(tmp_path: 
         '{"@mt": "MODIFIED OPTIONS:',
     ]
     (folder / "log20261224.json").write_text("".join(lines))
-    effective = running.printed(own, [str(tmp_path)])
+    effective = running.read_printed_options(own, [str(tmp_path)])
     assert effective is not None
     assert effective.value("ClusterSize") == 5
-    assert running.printed(own, [str(tmp_path / "absent")]) is None
+    assert running.read_printed_options(own, [str(tmp_path / "absent")]) is None
 
 
 def test_what_one_version_refuses_another_one_starts_with() -> None:
     """26.1.0 refuses a MaxAppendSize below MaxAppendEventSize, which 24.10 does not have."""
     arguments = ["--insecure", "--stream-info-cache-capacity", "50000", "--max-append-size", "2097152"]
-    effective = process_tree.settings(arguments, None, {})
+    effective = process_tree.read_effective(arguments, None, {})
     assert effective is not None
     assert effective.value("MaxAppendSize") == 2097152
 

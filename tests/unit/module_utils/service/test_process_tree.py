@@ -54,14 +54,14 @@ NODES = [
 
 @pytest.mark.parametrize(("members", "expected"), NODES)
 def test_what_is_a_node(members, expected):
-    assert [member.pid for member in process_tree.nodes(members)] == expected
+    assert [member.pid for member in process_tree.select_nodes(members)] == expected
 
 
 def test_processes_with_an_address_in_common_are_one_node():
     """Something that has taken over a socket has not the address that the others know."""
     anywhere = Endpoint("0.0.0.0", 2112)
     found = [process(2, 0, anywhere, named=[HTTP]), process(3, 0, OTHER), process(4, 2, anywhere)]
-    assert process_tree.addresses_of(found) == [{OTHER}, {anywhere, HTTP}]
+    assert process_tree.group_addresses(found) == [{OTHER}, {anywhere, HTTP}]
 
 
 @pytest.fixture
@@ -115,7 +115,7 @@ def test_a_check_with_the_file_of_a_node_is_no_node(archive, tmp_path, is_archiv
     command = [sys.executable, program, "check", "--config", config]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as child:
         child.stdout.readline()
-        found = process_tree.with_config([config])
+        found = process_tree.find_with_config([config])
         child.kill()
     assert found == ([] if is_archive else [child.pid])
 
@@ -166,7 +166,7 @@ def node(tmp_path):
 
 
 def size(pid):
-    return process_tree.cluster_size_of(pid)
+    return process_tree.read_cluster_size(pid)
 
 
 def later(path, seconds=5):
@@ -234,7 +234,7 @@ CHOOSES = [
 def test_who_was_started_with_a_file_is_found_whatever_its_command_line(node, tmp_path, words, chooses):
     (tmp_path / "link.yaml").symlink_to("database.yaml")
     pid = node(words=[word.format(tmp_path) for word in words])
-    assert process_tree.with_config([str(tmp_path / "database.yaml")]) == ([pid] if chooses else [])
+    assert process_tree.find_with_config([str(tmp_path / "database.yaml")]) == ([pid] if chooses else [])
 
 
 @pytest.mark.parametrize(
@@ -257,7 +257,7 @@ def test_a_node_of_a_package_names_no_file_and_is_no_single_node(
     pid = node({name: text.format(tmp_path) for name, text in environment.items()}, words=(), name=program)
     assert size(pid) == size_of
     if program == "eventstored":
-        assert process_tree.with_config([str(old)]) == [pid]
+        assert process_tree.find_with_config([str(old)]) == [pid]
 
 
 def test_the_same_path_in_a_container_is_another_file(node, tmp_path, monkeypatch):
@@ -268,7 +268,7 @@ def test_the_same_path_in_a_container_is_another_file(node, tmp_path, monkeypatc
         procfs.os, "readlink", lambda path: "pid:[1]" if str(path) == f"/proc/{pid}/ns/pid" else real(path)
     )
     assert procfs.is_of_container(pid)
-    assert process_tree.with_config([str(tmp_path / "database.yaml")]) == []
+    assert process_tree.find_with_config([str(tmp_path / "database.yaml")]) == []
 
 
 def test_addresses_are_those_of_the_options_and_defaults_are_nobody_s(node):
@@ -290,7 +290,7 @@ def test_addresses_are_those_of_the_options_and_defaults_are_nobody_s(node):
 def test_a_program_has_the_defaults_of_its_versions(tmp_path, program, text, db):
     config = tmp_path / "node.conf"
     config.write_text(text)
-    effective = process_tree.settings([], str(config), {}, program=program)
+    effective = process_tree.read_effective([], str(config), {}, program=program)
     assert effective.value("Db") == db
 
 
@@ -298,5 +298,5 @@ def test_a_child_that_has_just_ended_is_no_node():
     """Nodes up to 5.x run df for their statistics. It is a zombie first, and then gone."""
     with subprocess.Popen(["/bin/true"]) as child:
         os.waitid(os.P_PID, child.pid, os.WEXITED | os.WNOWAIT)
-        assert process_tree.nodes(process_tree.inspect([child.pid])) == []
-    assert process_tree.nodes(process_tree.inspect([child.pid])) == []
+        assert process_tree.select_nodes(process_tree.inspect([child.pid])) == []
+    assert process_tree.select_nodes(process_tree.inspect([child.pid])) == []

@@ -40,12 +40,14 @@ LISTENERS = [
 def test_listeners(kind, version, text, expected):
     file = f"IntIp: 127.0.61.203\nExtIp: 127.0.61.204\n{text}\n"
     given = effective(option_set(kind, version), file=file)
-    found = readiness.listeners(given)
+    found = readiness.list_listeners(given)
     assert [f"{listener.port_option} {listener.endpoint.port}" for listener in found] == expected
     for listener in found:
         assert listener.endpoint.host == ("127.0.61.203" if listener.port_option.startswith("Int") else "127.0.61.204")
         assert listener.ip_option == listener.port_option[:3] + "Ip"
-    assert readiness.contact(given) == Contact(kind, Endpoint("127.0.61.204", 2113 if kind == "database" else 30778))
+    assert readiness.make_contact(given) == Contact(
+        kind, Endpoint("127.0.61.204", 2113 if kind == "database" else 30778)
+    )
 
 
 MODERN = "Insecure: true\nDiscoverViaDns: false\n"
@@ -70,13 +72,15 @@ CONTACTS = [
 @pytest.mark.parametrize(("version", "text", "listens", "certificate"), CONTACTS)
 def test_a_node_with_one_http_port(version, text, listens, certificate):
     given = effective(option_set("database", version), file=text)
-    assert [f"{listener.port_option} {listener.endpoint.port}" for listener in readiness.listeners(given)] == listens
-    assert readiness.contact(given) == Contact("database", Endpoint("127.0.61.204", 2113), True, certificate)
+    assert [
+        f"{listener.port_option} {listener.endpoint.port}" for listener in readiness.list_listeners(given)
+    ] == listens
+    assert readiness.make_contact(given) == Contact("database", Endpoint("127.0.61.204", 2113), True, certificate)
 
 
 def obstacles(text: str, own=()) -> list[str]:
     given = effective(option_set("manager", "3.4.0"), file=text)
-    return readiness.obstacles(given, name="es-x", config="/etc/m.yaml", own=own)
+    return readiness.find_port_obstacles(given, name="es-x", config="/etc/m.yaml", own=own)
 
 
 def test_a_port_of_its_own_processes_is_no_obstacle_and_a_closed_connection_neither():
@@ -108,4 +112,4 @@ def test_two_ports_that_are_one():
 
 def test_no_http_port():
     with pytest.raises(ConfigError, match="ExtHttpPort is 0"):
-        readiness.contact(effective(option_set("manager", "3.4.0"), file="ExtHttpPort: 0"))
+        readiness.make_contact(effective(option_set("manager", "3.4.0"), file="ExtHttpPort: 0"))

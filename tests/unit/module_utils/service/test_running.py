@@ -47,7 +47,7 @@ def test_a_secret_of_a_command_line_is_in_no_text(start, tmp_path):
     assert server["command"][2:] == [
         *("--config", str(config), "--certificate-password", "********", "--extra-token=********")
     ]
-    assert procfs.shown(pid)[-3:-1] == ["--certificate-password", "********"]
+    assert procfs.read_masked_command(pid)[-3:-1] == ["--certificate-password", "********"]
     assert SECRET not in procfs.describe(pid)
     assert SECRET in procfs.command_line(pid)  # so the test would see it
 

@@ -22,8 +22,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.server_traits i
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.boot import make_check
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import Definition
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.systemd import (
-    environment_file,
-    exec_start,
+    quote_command,
+    render_environment,
     unit,
 )
 
@@ -126,7 +126,7 @@ ProtectSystem=full
 """
 
 # What the command does is in test_boot.py, and that systemd reads it back is tested below.
-CHECK = f"ExecStartPre={exec_start(make_check('/etc/eventstore/database.yaml'))}"
+CHECK = f"ExecStartPre={quote_command(make_check('/etc/eventstore/database.yaml'))}"
 
 SANDBOX = """\
 NoNewPrivileges=yes
@@ -183,7 +183,7 @@ WORDS = [
 
 @pytest.mark.parametrize(("word", "written"), WORDS)
 def test_words_of_a_command_line(word, written):
-    assert exec_start(["/bin/x", word]) == f"/bin/x {written}"
+    assert quote_command(["/bin/x", word]) == f"/bin/x {written}"
 
 
 def read_back(text: str) -> list[str]:
@@ -207,7 +207,7 @@ printable = st.text(st.characters(codec="utf-8", categories=("L", "N", "P", "S",
 @given(st.lists(printable, max_size=4))
 def test_systemd_reads_the_words_that_were_asked_for(arguments):
     argv = ["/opt/my node/100%/eventstored", *arguments]
-    assert read_back(exec_start(argv)) == argv
+    assert read_back(quote_command(argv)) == argv
 
 
 def commands(tmp_path: Path, definition: Definition) -> list[list[str]]:
@@ -303,11 +303,11 @@ def test_systemd_reads_the_check_of_the_data_as_it_is_and_before_the_start(tmp_p
 
 def test_a_dollar_in_the_programs_path_is_refused():
     with pytest.raises(ServiceError, match=r"a '\$' in its path: /opt/\$x"):
-        exec_start(["/opt/$x"])
+        quote_command(["/opt/$x"])
 
 
 def test_environment_file():
-    text = environment_file({"B": r'say "$x" `y` \z %h', "A": "a b", "C": ""})
+    text = render_environment({"B": r'say "$x" `y` \z %h', "A": "a b", "C": ""})
     assert text.splitlines()[1:] == ['A="a b"', r'B="say \"\$x\" \`y\` \\z %h"', 'C=""']
 
 

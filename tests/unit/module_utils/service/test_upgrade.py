@@ -29,7 +29,7 @@ class Steps:
             effective=None,
             provider=None,
             options=SimpleNamespace(version="4.1.4"),
-            list_planned_nodes=lambda: [data.place_of(EFFECTIVE, "/etc/es.yaml")],
+            list_planned_nodes=lambda: [data.make_place(EFFECTIVE, "/etc/es.yaml")],
             inspect=lambda _node: Readiness(lacks, {"url": "http://x/info", "version": says}),
         )
 
@@ -77,7 +77,7 @@ def upgrade(log, monkeypatch):
                 raise ServiceError(back)
             return {"state": problem()}
 
-        monkeypatch.setattr(server_traits, "lost_on_return", lambda _start, _end: lost)
+        monkeypatch.setattr(server_traits, "describe_rollback_loss", lambda _start, _end: lost)
         permitted = SimpleNamespace(
             wait_until_back=wait_until_back, keep=lambda: log.append("keep"), find_leader_version=lambda: master
         )

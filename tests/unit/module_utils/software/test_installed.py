@@ -115,8 +115,8 @@ def test_a_killed_unpack_leaves_nothing_that_looks_complete(tmp_path: Path, arch
         unpack(archive, home)
     assert os.WTERMSIG(os.waitpid(pid, 0)[1]) == 9
     assert not installed.is_complete(home, "eventstored", CHECKSUM)
-    assert installed.versions(home.parent) == []
-    left = installed.leftovers(home.parent)
+    assert installed.list_versions(home.parent) == []
+    left = installed.list_leftovers(home.parent)
     assert [path.name for path in left] == os.listdir(home.parent)
     assert len(left) == 1
     installed.clear(home.parent)
@@ -177,12 +177,12 @@ def test_the_oldest_are_superfluous(tmp_path: Path, keep: int, gone: list[str]) 
     home = make_version(tmp_path / "3.4.0", age=400)
     (tmp_path / "2.0.0").mkdir()
     (tmp_path / "2.0.0" / "eventstored").touch()
-    assert [path.name for path in installed.superfluous(home, keep)] == gone
+    assert [path.name for path in installed.find_superfluous(home, keep)] == gone
 
 
 def users_of(directory: Path) -> list[int]:
     """For a moment a process that was started has no command line yet."""
-    return wait_until(lambda: installed.users(directory), bool, timeout_s=10).last
+    return wait_until(lambda: installed.find_users(directory), bool, timeout_s=10).last
 
 
 @pytest.mark.parametrize(
@@ -203,14 +203,14 @@ def test_what_a_process_uses_stays(tmp_path: Path, argv: list[str], directory: s
     )
     try:
         assert users_of(used) == [process.pid]
-        assert installed.superfluous(home, 1) == []
+        assert installed.find_superfluous(home, 1) == []
         with pytest.raises(DistributionError, match=f"is used by process {process.pid} "):
             installed.is_removable(used)
         assert installed.is_removable(used, check_mode=True)
     finally:
         process.kill()
         process.communicate()
-    assert installed.superfluous(home, 1) == [used]
+    assert installed.find_superfluous(home, 1) == [used]
     assert installed.is_removable(used)
 
 
@@ -220,7 +220,7 @@ def test_a_name_that_only_begins_alike_is_not_used(tmp_path: Path) -> None:
     process = subprocess.Popen(["sh", "-c", "read line", str(other / "eventstored")], stdin=subprocess.PIPE)  # noqa: S607
     try:
         assert users_of(other) == [process.pid]
-        assert installed.users(tmp_path / "3.4.0") == []
+        assert installed.find_users(tmp_path / "3.4.0") == []
     finally:
         process.communicate(b"\n")
 
@@ -230,7 +230,7 @@ def test_a_link_of_the_operator_in_place_of_a_version_stays(tmp_path: Path) -> N
     (tmp_path / "opt").mkdir()
     home = tmp_path / "opt" / "3.4.0"
     home.symlink_to(target)
-    assert installed.versions(home.parent) == []
+    assert installed.list_versions(home.parent) == []
     assert not installed.is_removable(home)
 
 

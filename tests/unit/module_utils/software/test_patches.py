@@ -63,7 +63,7 @@ def _quiet(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
 def test_updates_of_apt(monkeypatch: pytest.MonkeyPatch) -> None:
     with_programs(monkeypatch, "apt-get")
     machine = Machine(apt_get=(0, APT))
-    assert patches.look(machine.run).pending == [
+    assert patches.find_updates(machine.run).pending == [
         "libc6 2.36-9 to 2.36-10",
         "linux-image-6.1.0-30-amd64 6.1.124-1",
         "openssl",
@@ -74,11 +74,11 @@ def test_updates_of_apt(monkeypatch: pytest.MonkeyPatch) -> None:
 def test_updates_of_dnf_without_the_database(monkeypatch: pytest.MonkeyPatch) -> None:
     with_programs(monkeypatch, "dnf")
     machine = Machine(dnf=(100, DNF))
-    assert patches.look(machine.run).pending == [
+    assert patches.find_updates(machine.run).pending == [
         "kernel 5.14.0-503.15.1.el9_5",
         "openssl-libs-with-a-very-long-name 1:3.2.2-6.el9_5",
     ]
-    assert patches.look(Machine(dnf=(100, "in a form of the future")).run).pending
+    assert patches.find_updates(Machine(dnf=(100, "in a form of the future")).run).pending
     machine.answers["dnf"] = (0, "")
     patches.install(machine.run)
     assert all("--exclude=eventstore* --exclude=kurrentdb*" in command for command in machine.asked)
@@ -87,27 +87,27 @@ def test_updates_of_dnf_without_the_database(monkeypatch: pytest.MonkeyPatch) ->
 def test_a_failed_update_says_why_and_another_system_what_to_do(monkeypatch: pytest.MonkeyPatch) -> None:
     with_programs(monkeypatch, "apt-get")
     with pytest.raises(DistributionError, match="apt-get update: E: no network"):
-        patches.look(Machine(apt_get=(100, "E: no network")).run)
+        patches.find_updates(Machine(apt_get=(100, "E: no network")).run)
     with_programs(monkeypatch)
     with pytest.raises(DistributionError, match=r"neither apt-get nor dnf.*eventstore_turn"):
-        patches.look(Machine().run)
+        patches.find_updates(Machine().run)
 
 
 def test_only_an_installed_package_that_is_not_on_hold_is_put_on_hold(monkeypatch: pytest.MonkeyPatch) -> None:
     with_programs(monkeypatch, "apt-get")
     machine = Machine(dpkg_query=(0, "ii  kurrentdb\nhi  eventstore-oss\nrc  eventstoredb-ee\nun  eventstore\n"))
-    assert vendor.database_packages(machine.run) == ["kurrentdb"]
+    assert vendor.list_database_packages(machine.run) == ["kurrentdb"]
 
 
 def test_needrestart_leaves_the_services_alone(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setattr(patches, "NEEDRESTART", tmp_path / "none")
-    assert patches.unprotected(["es-orders"]) == {}
+    assert patches.find_unprotected(["es-orders"]) == {}
     monkeypatch.setattr(patches, "NEEDRESTART", tmp_path)
     # needrestart 3.6 with this line: 0 for this service, 1 for another one.
     wanted = {tmp_path / "es-orders.conf": "$nrconf{override_rc}{qr(^es\\-orders\\.service$)} = 0;\n"}
-    assert patches.unprotected(["es-orders"]) == wanted
+    assert patches.find_unprotected(["es-orders"]) == wanted
     (tmp_path / "es-orders.conf").write_text(wanted[tmp_path / "es-orders.conf"])
-    assert patches.unprotected(["es-orders"]) == {}
+    assert patches.find_unprotected(["es-orders"]) == {}
 
 
 @pytest.mark.parametrize(
@@ -121,22 +121,22 @@ def test_needrestart_leaves_the_services_alone(monkeypatch: pytest.MonkeyPatch, 
 )
 def test_a_machine_that_reboots_by_itself(monkeypatch: pytest.MonkeyPatch, options: str, time: str) -> None:
     with_programs(monkeypatch, "apt-get")
-    assert reboots.unattended(Machine(apt_config=(0, f"Unattended-Upgrade::{options}\n")).run) == time
+    assert reboots.read_unattended_reboot(Machine(apt_config=(0, f"Unattended-Upgrade::{options}\n")).run) == time
 
 
 def test_the_system_asks_for_a_reboot(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     with_programs(monkeypatch)
-    assert reboots.reasons(Machine().run) == []
+    assert reboots.find_reboot_reasons(Machine().run) == []
     (tmp_path / "reboot-required").touch()
-    assert reboots.reasons(Machine().run) == [f"{tmp_path}/reboot-required is there"]
+    assert reboots.find_reboot_reasons(Machine().run) == [f"{tmp_path}/reboot-required is there"]
     (tmp_path / "reboot-required.pkgs").write_text("libssl3\nlibc6\nlibssl3\n")
-    assert reboots.reasons(Machine().run) == [f"{tmp_path}/reboot-required is there, for libc6, libssl3"]
+    assert reboots.find_reboot_reasons(Machine().run) == [f"{tmp_path}/reboot-required is there, for libc6, libssl3"]
 
 
 @pytest.mark.parametrize(("status", "reasons"), [(1, ["needs-restarting names glibc, kernel"]), (0, [])])
 def test_red_hat_asks_for_a_reboot(monkeypatch: pytest.MonkeyPatch, status: int, reasons: list[str]) -> None:
     with_programs(monkeypatch, "needs-restarting")
-    assert reboots.reasons(Machine(needs_restarting=(status, NEEDS)).run) == reasons
+    assert reboots.find_reboot_reasons(Machine(needs_restarting=(status, NEEDS)).run) == reasons
 
 
 @pytest.mark.parametrize(
@@ -155,7 +155,7 @@ def test_red_hat_asks_for_a_reboot(monkeypatch: pytest.MonkeyPatch, status: int,
     ],
 )
 def test_a_newer_kernel_of_the_same_kind(runs: str, images: t.Sequence[str], newer: str) -> None:
-    assert reboots.newer_kernel(runs, images) == newer
+    assert reboots.find_newer_kernel(runs, images) == newer
 
 
 def test_a_kernel_that_the_boot_has_passed_over_is_no_reason_to_reboot_again(
@@ -165,19 +165,21 @@ def test_a_kernel_that_the_boot_has_passed_over_is_no_reason_to_reboot_again(
     monkeypatch.setattr(os, "uname", lambda: os.uname_result(("Linux", "es1", "6.1.0-9-amd64", "", "")))
     (tmp_path / "vmlinuz-6.1.0-28-amd64").touch()
     monkeypatch.setattr(reboots.procfs, "started_at", lambda _pid: time.time() - 3600)
-    assert reboots.reasons(Machine().run) == ["it runs kernel 6.1.0-9-amd64, and 6.1.0-28-amd64 is installed"]
-    assert reboots.not_booted() == ""
+    assert reboots.find_reboot_reasons(Machine().run) == [
+        "it runs kernel 6.1.0-9-amd64, and 6.1.0-28-amd64 is installed"
+    ]
+    assert reboots.find_skipped_kernel() == ""
     monkeypatch.setattr(reboots.procfs, "started_at", lambda _pid: time.time() + 60)
-    assert (reboots.reasons(Machine().run), reboots.not_booted()) == ([], "6.1.0-28-amd64")
+    assert (reboots.find_reboot_reasons(Machine().run), reboots.find_skipped_kernel()) == ([], "6.1.0-28-amd64")
 
 
 def test_without_the_command_dnf_is_asked_and_without_its_plugin_rpm(monkeypatch: pytest.MonkeyPatch) -> None:
     with_programs(monkeypatch, "dnf")
     monkeypatch.setattr(reboots.procfs, "started_at", lambda _pid: 2000.0)
-    assert reboots.reasons(Machine(dnf=(1, NEEDS)).run) == ["needs-restarting names glibc, kernel"]
+    assert reboots.find_reboot_reasons(Machine(dnf=(1, NEEDS)).run) == ["needs-restarting names glibc, kernel"]
     installed = "glibc 3000\nsystemd 1000\npackage dbus is not installed\n"
     machine = Machine(dnf=(1, "No such command: needs-restarting"), rpm=(1, installed))
-    assert reboots.reasons(machine.run) == ["updated since the boot: glibc"]
+    assert reboots.find_reboot_reasons(machine.run) == ["updated since the boot: glibc"]
 
 
 @pytest.mark.parametrize(
@@ -196,7 +198,7 @@ def test_a_machine_that_dnf_reboots(
     with_programs(monkeypatch, "dnf", "systemctl")
     monkeypatch.setattr(reboots, "DNF_AUTOMATIC", tmp_path / "automatic.conf")
     (tmp_path / "automatic.conf").write_text(f"[commands]\n{text}\n")
-    assert reboots.unattended(lambda command: (int(command[-1] != timer), "", "")) == time
+    assert reboots.read_unattended_reboot(lambda command: (int(command[-1] != timer), "", "")) == time
 
 
 def test_amazon_linux_is_told_that_it_sees_no_updates(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
@@ -204,8 +206,8 @@ def test_amazon_linux_is_told_that_it_sees_no_updates(monkeypatch: pytest.Monkey
     monkeypatch.setattr(patches, "OS_RELEASE", tmp_path / "os-release")
     monkeypatch.setattr(patches, "RELEASEVER", tmp_path / "releasever")
     (tmp_path / "os-release").write_text('ID="rocky"\n')
-    assert patches.pinned_release() == ""
+    assert patches.explain_pinned_release() == ""
     (tmp_path / "os-release").write_text('NAME="Amazon Linux"\nID="amzn"\nVERSION_ID="2023"\n')
-    assert f"into {tmp_path}/releasever" in patches.pinned_release()
+    assert f"into {tmp_path}/releasever" in patches.explain_pinned_release()
     (tmp_path / "releasever").write_text("latest\n")
-    assert patches.pinned_release() == ""
+    assert patches.explain_pinned_release() == ""

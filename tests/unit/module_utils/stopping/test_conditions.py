@@ -38,7 +38,7 @@ def stop(*numbers: int) -> conditions.Stop:
 
 
 def codes(history: list[view.ClusterView], going: conditions.Stop) -> set[str]:
-    return {problem.code for problem in conditions.refusals(history, going)}
+    return {problem.code for problem in conditions.find_refusals(history, going)}
 
 
 def with_epoch(number: int, words: dict[str, str], epoch: int) -> view.View:
@@ -241,7 +241,7 @@ PERMITTED = {
 @pytest.mark.parametrize(("history", "going", "expected"), REFUSED_CASES.values(), ids=REFUSED_CASES.keys())
 def test_what_is_refused_and_why(history, going, expected):
     assert codes(history, going) == expected
-    for problem in conditions.refusals(history, going):
+    for problem in conditions.find_refusals(history, going):
         assert problem.text
         assert problem.hint
 
@@ -277,13 +277,13 @@ def test_a_replica_is_checked_for_its_membership_and_not_for_the_quorum():
     ],
 )
 def test_a_machine_that_is_away_for_long_is_the_only_one(seen, going, away):
-    assert conditions.refusals([seen], stop(going)) == []
-    found = conditions.refusals([seen], stop(going), whole=True)
+    assert conditions.find_refusals([seen], stop(going)) == []
+    found = conditions.find_refusals([seen], stop(going), whole=True)
     assert [problem.text.partition(" not in sync")[0] for problem in found] == away
 
 
 def test_the_text_says_what_would_have_happened():
-    (problem,) = conditions.refusals([cluster(node(1, HEALTHY), node(2, HEALTHY), node(3, REFUSED))], stop(2))
+    (problem,) = conditions.find_refusals([cluster(node(1, HEALTHY), node(2, HEALTHY), node(3, REFUSED))], stop(2))
     assert problem.text == "1 of 3 nodes would remain in sync (n1) and 2 are needed: no write would be acknowledged"
     assert problem.hint == "Start these nodes first: n3 on host3 (10.0.0.3:2113)"
 
@@ -301,7 +301,7 @@ def test_the_text_says_what_would_have_happened():
     ],
 )
 def test_a_node_more_than_the_cluster_has_places_for(words, own, size, is_surplus):
-    found = conditions.surplus(all_say(words), {Endpoint(own, 2112)}, size)
+    found = conditions.check_surplus(all_say(words), {Endpoint(own, 2112)}, size)
     assert (found is not None) == is_surplus
 
 
@@ -320,7 +320,7 @@ def sizes_of(*sizes: int) -> dict[Endpoint, int]:
     ],
 )
 def test_a_master_counts_by_its_own_size_and_without_it_each_node_that_is_left(sizes, going, expected):
-    found = conditions.refusals([all_say(HEALTHY, 5)], stop(going), sizes_of(*sizes))
+    found = conditions.find_refusals([all_say(HEALTHY, 5)], stop(going), sizes_of(*sizes))
     assert {problem.code for problem in found} == expected
 
 
@@ -352,14 +352,14 @@ def test_a_master_counts_by_its_own_size_and_without_it_each_node_that_is_left(s
 def test_two_masters_are_possible_after_the_wrong_step(others, before, size, is_refused):
     seen = all_say(cluster_of("Master", *["Slave"] * len(others)), size=5)
     own = {Endpoint(f"10.0.0.{len(others) + 1}", 2112)}
-    found = conditions.surplus(seen, own, size, before=before, sizes=sizes_of(*others))
+    found = conditions.check_surplus(seen, own, size, before=before, sizes=sizes_of(*others))
     assert (found is not None) == is_refused
 
 
 def test_a_node_is_known_by_any_of_its_addresses():
     for port in (2112, 2113):
         going = conditions.Stop("x", (frozenset({Endpoint("10.0.0.2", port), Endpoint("10.0.0.2", 1112)}),))
-        assert [stopped.name for stopped in conditions.nodes_stopped_by(all_say(HEALTHY), going)] == ["n2"]
+        assert [stopped.name for stopped in conditions.find_stopped_nodes(all_say(HEALTHY), going)] == ["n2"]
 
 
 @pytest.mark.parametrize(
@@ -419,7 +419,7 @@ def test_whatever_the_cluster_looks_like_a_permitted_stop_leaves_a_majority(stat
         else node(number, silent.get(answer, REFUSED))
         for number, answer in enumerate(answers, start=1)
     ]
-    if not conditions.refusals([cluster(*views, size=size)], stop(*going)):
+    if not conditions.find_refusals([cluster(*views, size=size)], stop(*going)):
         left = [
             number
             for number, (state, answer) in enumerate(zip(states, answers), start=1)

@@ -136,14 +136,14 @@ def test_without_another_node_nothing_is_asked():
 
 def test_nodes_up_to_5_cannot_resign():
     old = SimpleNamespace(is_modern=False)
-    assert handover.refusal(old, ()).code == "cannot-resign"
+    assert handover.check_switchover(old, ()).code == "cannot-resign"
 
 
 # -- before a stop -----------------------------------------------------------------------------------------------------
 
 
 def turn(cluster: Cluster, host: str = "host1", *leaving: str) -> handover.Switchover:
-    return handover.awaited(cluster.look, host, leaving, wait_s=15.0)
+    return handover.await_switchover(cluster.look, host, leaving, wait_s=15.0)
 
 
 def test_only_the_machine_of_the_master_hands_over():

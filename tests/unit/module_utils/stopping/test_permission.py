@@ -427,7 +427,7 @@ def test_it_waits_until_the_node_is_back(sweeps):
     seen = permitted.wait_until_back(lambda: "")
     assert sweeps[1][-1] is WHOLE
     assert len(sweeps[1]) == 3
-    assert seen["state"] == conditions.fingerprint(view.ClusterView(WHOLE, 3))
+    assert seen["state"] == conditions.make_fingerprint(view.ClusterView(WHOLE, 3))
     assert (seen["watched"]["back_s"] > 0, seen["watched"]["copied_bytes"]) == (True, 10_000)
     # Counted from the sweep in which it was back: two pauses were before.
     assert 0 <= seen["seconds"] < time.monotonic() - began - 0.02
@@ -599,7 +599,7 @@ def test_a_new_cluster_is_typed_by_name():
     ],
 )
 def test_a_node_with_another_database_does_not_join(data, own, changes, refused):
-    problem = joining.other_database(cluster(NAMED, data=data, **changes), NEW3, own)
+    problem = joining.check_other_database(cluster(NAMED, data=data, **changes), NEW3, own)
     assert bool(problem) == refused
     if problem:
         assert (problem.code, "n3 has another database than n1" in problem.text) == ("two-databases", True)

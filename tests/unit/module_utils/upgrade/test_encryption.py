@@ -47,24 +47,24 @@ def looks(*insecure, version="23.10.6", running=True):
     ],
 )
 def test_how_the_nodes_are_asked(made, seen, expected):
-    assert encryption.as_it_runs(made, seen) == expected
+    assert encryption.find_running_protocol(made, seen) == expected
 
 
 def test_one_machine_of_the_new_family_is_enough():
     seen = looks(False, False, False, version="5.0.11")
     seen["node1"]["last_versions"] = {"es-cluster1-database": "23.10.6"}
-    assert encryption.as_it_runs(planned(), seen) == {}
+    assert encryption.find_running_protocol(planned(), seen) == {}
 
 
 def test_nothing_is_written_while_a_node_of_the_other_kind_runs():
-    (problem,) = encryption.problems(planned(), looks(True, True, False))
+    (problem,) = encryption.check_tls_change(planned(), looks(True, True, False))
     assert problem.code == "tls-changes"
     assert "node1/database, node2/database run without TLS" in problem.text
-    (problem,) = encryption.problems(planned("insecure"), looks(False, True, True))
+    (problem,) = encryption.check_tls_change(planned("insecure"), looks(False, True, True))
     assert "node1/database runs with TLS" in problem.text
-    assert [*encryption.problems(planned(), looks(True, True, True, running=False))] == []
-    assert [*encryption.problems(planned(), looks(False, False, False))] == []
-    assert [*encryption.problems(planned(None, "5.0.11"), looks(False, False, False, version="5.0.11"))] == []
+    assert [*encryption.check_tls_change(planned(), looks(True, True, True, running=False))] == []
+    assert [*encryption.check_tls_change(planned(), looks(False, False, False))] == []
+    assert [*encryption.check_tls_change(planned(None, "5.0.11"), looks(False, False, False, version="5.0.11"))] == []
 
 
 def gossip(version="23.10.6"):

@@ -31,7 +31,7 @@ MANAGER = [PYTHON, "/opt/eventstore/es-manager.pyz", "--config", "/etc/eventstor
     ],
 )
 def test_the_version_of_a_command_line(command, version):
-    assert last_version.version_of(command) == version
+    assert last_version.parse_command_version(command) == version
 
 
 @pytest.fixture(params=["managers", "nodes"])
@@ -69,7 +69,9 @@ def unpack(machine, *versions):
 
 
 def told(machine):
-    return [problem.text for problem in preflight._check_last_version(machine, last_version.last_versions(machine))]
+    return [
+        problem.text for problem in preflight._check_last_version(machine, last_version.read_last_versions(machine))
+    ]
 
 
 def record(machine, version):
@@ -78,7 +80,7 @@ def record(machine, version):
 
 
 def test_a_first_deployment(machine):
-    assert last_version.last_versions(machine) == {}
+    assert last_version.read_last_versions(machine) == {}
     unpack(machine, "3.4.0")  # of another cluster
     assert told(machine) == []
 
@@ -95,9 +97,9 @@ def test_a_node_that_a_manager_ran_before(machine):
     data = {"pid": 1, "start_time": 1, "boot_id": "of before"}
     manager = pathlib.Path(machine["run_dir"], "es-cluster1.pid")
     manager.write_text(json.dumps({**data, "argv": [*MANAGER, "--node-executable", "/opt/x/3.4.0/eventstored"]}))
-    assert last_version.last_versions(machine) == {"es-cluster1-database": "3.4.0"}
+    assert last_version.read_last_versions(machine) == {"es-cluster1-database": "3.4.0"}
     record(machine, "4.0.3")  # the node's own service is the later one
-    assert last_version.last_versions(machine) == {"es-cluster1-database": "4.0.3"}
+    assert last_version.read_last_versions(machine) == {"es-cluster1-database": "4.0.3"}
 
 
 @pytest.mark.parametrize("of_package", [False, True])
@@ -110,10 +112,10 @@ def test_the_unit_of_systemd(machine, of_package, tmp_path, monkeypatch):
         path = tmp_path / f"{definition.name}.service.d" / systemd.DROP_IN
         path.parent.mkdir()
     path.write_text(systemd.unit(definition, None, is_drop_in=of_package))
-    assert systemd.installed_command(definition.name) == list(definition.argv)
-    assert last_version.last_versions({**machine, "provider": "systemd"}) == {definition.name: "3.4.0"}
+    assert systemd.read_installed_command(definition.name) == list(definition.argv)
+    assert last_version.read_last_versions({**machine, "provider": "systemd"}) == {definition.name: "3.4.0"}
     path.unlink()
-    assert last_version.last_versions({**machine, "provider": "systemd"}) == {}
+    assert last_version.read_last_versions({**machine, "provider": "systemd"}) == {}
 
 
 def test_data_without_a_trace_are_of_a_version_that_is_there(machine):

@@ -8,7 +8,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.filter.es_upgrade_check import FilterModule
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.matrix import ROLLING, STOP_ALL
-from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.refusals import Asked, refusal
+from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.refusals import Asked, find_upgrade_refusal
 
 es_upgrade_check = FilterModule().filters()["es_upgrade_check"]
 HOSTS = ("node1", "node2", "node3")
@@ -85,7 +85,7 @@ REFUSED = [
 
 @pytest.mark.parametrize(("case", "words"), REFUSED, ids=range(len(REFUSED)))
 def test_it_says_no(case, words):
-    said = refusal(*case)
+    said = find_upgrade_refusal(*case)
     assert all(word in said for word in words), said
     assert not said.startswith("- ") or case[-1]["problems"]
     assert said.startswith("- ") or "Nothing was changed" in said or "No node was stopped" in said
@@ -109,7 +109,7 @@ def test_it_says_no(case, words):
     ids=lambda case: f"{len(case[-1]['hops'])} hops, {case[-2]}",
 )
 def test_it_says_nothing_where_the_hop_may_begin(case):
-    assert refusal(*case) == ""
+    assert find_upgrade_refusal(*case) == ""
 
 
 def members(*versions):

@@ -11,7 +11,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import 
 
 
 def told(version: str, today: date) -> list[tuple[str, str]]:
-    return [(problem.code, problem.text) for problem in support.problems([version, version, ""], today)]
+    return [(problem.code, problem.text) for problem in support.check_vendor_support([version, version, ""], today)]
 
 
 @pytest.mark.parametrize(
@@ -56,7 +56,7 @@ def test_the_end_of_support(version: str, today: date, expected: list[str]) -> N
     ],
 )
 def test_known_defects_end_with_the_release_that_fixes_them(version: str, fixed_in: list[str]) -> None:
-    hints = [problem.hint for problem in support.problems([version], date(2020, 1, 1))]
+    hints = [problem.hint for problem in support.check_vendor_support([version], date(2020, 1, 1))]
     assert hints == [f"Upgrade to {release} or later" for release in fixed_in]
 
 

@@ -3,7 +3,11 @@
 
 from __future__ import annotations
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns import alarms, turn, turns
+from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns import (
+    format_restart_line,
+    format_restart_table,
+    list_write_loss_alarms,
+)
 
 CALM = {
     "began": "2026-11-28T11:54:55Z",
@@ -41,16 +45,16 @@ def machines(**watched):
 
 
 def test_the_line_of_a_turn_says_when_it_was_caught_up_what_it_copied_and_who_is_master():
-    assert turn("es-cluster1", CALM) == (
+    assert format_restart_line("es-cluster1", CALM) == (
         "es-cluster1 was caught up 9.7 s after its stop, 1.0 MiB copied, leader is node1/database"
     )
-    assert turn("es-cluster1", ELECTION).endswith("leader is node2/database; 1 election")
-    assert "leader is unknown" in turn("es-cluster1", {**CALM, "masters": []})
+    assert format_restart_line("es-cluster1", ELECTION).endswith("leader is node2/database; 1 election")
+    assert "leader is unknown" in format_restart_line("es-cluster1", {**CALM, "masters": []})
 
 
 def test_the_table_has_each_turn_in_its_order_and_the_whole():
     after = {**CALM, "began": "2026-11-28T11:56:20Z", "seconds": 5.3}
-    head, first, second, last, whole = turns(machines(node1=[TORN], node2=[CALM], node3=[]), after)
+    head, first, second, last, whole = format_restart_table(machines(node1=[TORN], node2=[CALM], node3=[]), after)
     assert head.split("  ")[0] == "machine"
     assert first.split() == ["node2", "9.7", "s", "1.0", "MiB", "node1/database", "nothing"]
     assert second.startswith("node1 ")
@@ -63,7 +67,7 @@ def test_the_table_has_each_turn_in_its_order_and_the_whole():
 def test_the_table_fits_the_terminal_with_the_names_of_a_cloud():
     names = [f"ip-10-0-12-{number}.eu-west-1.compute.internal" for number in (11, 12, 13)]
     found = {**ELECTION, "masters": [f"{name}/database" for name in names], "no_quorum_s": 12.5}
-    *table, _last, _whole = turns(machines(**{name: [found] for name in names}), CALM)
+    *table, _last, _whole = format_restart_table(machines(**{name: [found] for name in names}), CALM)
     assert max(map(len, table)) <= 100
     assert len({line.split()[0] for line in table}) == 4
 
@@ -71,28 +75,30 @@ def test_the_table_fits_the_terminal_with_the_names_of_a_cloud():
 def test_the_longest_time_without_quorum_is_that_of_any_turn_or_of_the_time_after():
     lost = {**CALM, "no_quorum_s": 1.25}
     for found, after in (([lost, CALM], CALM), ([CALM], {**CALM, "no_quorum_s": 1.25}), ([lost], lost)):
-        assert "; gossip showed no quorum for 1.2 s; whether" in turns(machines(node1=found), after)[-1]
+        assert "; gossip showed no quorum for 1.2 s; whether" in format_restart_table(machines(node1=found), after)[-1]
 
 
 def test_what_a_writer_has_felt_is_told_before_what_gossip_has_shown():
     """A leader that ends slowly is listed as alive, and takes no write: 9.3 s on 26.1.0."""
     felt = {**CALM, "no_write_s": 9.3}
-    assert turn("es-cluster1", felt).endswith("leader is node1/database; no write was acknowledged for 9.3 s")
-    *_table, row, _last, whole = turns(machines(node1=[felt, {**CALM, "no_write_s": 0.1}]), CALM)
+    assert format_restart_line("es-cluster1", felt).endswith(
+        "leader is node1/database; no write was acknowledged for 9.3 s"
+    )
+    *_table, row, _last, whole = format_restart_table(machines(node1=[felt, {**CALM, "no_write_s": 0.1}]), CALM)
     assert "no write was acknowledged for 0.1 s" in row
     assert whole == "2 restarts in 12 s; the longest time in which no write was acknowledged was 9.3 s"
-    assert "not measured" in turns(machines(node1=[felt, CALM]), CALM)[-1]
+    assert "not measured" in format_restart_table(machines(node1=[felt, CALM]), CALM)[-1]
 
 
 def test_where_nothing_was_restarted_there_is_nothing_to_say():
-    assert turns(machines(node1=[]), ELECTION) == []
-    assert turns({"node1": {}}, ELECTION) == []
+    assert format_restart_table(machines(node1=[]), ELECTION) == []
+    assert format_restart_table({"node1": {}}, ELECTION) == []
 
 
 def test_an_alarm_is_what_may_have_lost_writes():
-    assert alarms(ELECTION) == []
-    assert alarms({**CALM, "no_quorum_s": 3.0, "restarted": ["node1/database"]}) == []
-    assert [line.partition(" were ")[0] for line in alarms(TORN)] == [
+    assert list_write_loss_alarms(ELECTION) == []
+    assert list_write_loss_alarms({**CALM, "no_quorum_s": 3.0, "restarted": ["node1/database"]}) == []
+    assert [line.partition(" were ")[0] for line in list_write_loss_alarms(TORN)] == [
         "node1/database and node2/database",
         "node1/database exited unexpectedly; see its log",
     ]

@@ -16,8 +16,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.matrix 
     ROLLING,
     STOP_ALL,
     WAYPOINTS,
-    edge,
-    long_term,
+    find_edge,
+    find_long_term_release,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.routes import plan_route
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import Version
@@ -108,17 +108,17 @@ NO_CELL = [
 
 @pytest.mark.parametrize(("start", "end", "mode", "inferred"), CELLS)
 def test_cell(start, end, mode, inferred):
-    found = edge(Version.parse(start), Version.parse(end))
+    found = find_edge(Version.parse(start), Version.parse(end))
     assert (found.mode, bool(found.inferred)) == (mode, inferred)
 
 
 @pytest.mark.parametrize(("start", "end"), NO_CELL)
 def test_no_cell(start, end):
-    assert edge(Version.parse(start), Version.parse(end)) is None
+    assert find_edge(Version.parse(start), Version.parse(end)) is None
 
 
 def test_the_table_above_has_every_edge():
-    used = {id(edge(Version.parse(start), Version.parse(end))) for start, end, *_rest in CELLS + ONLY_MEASURED}
+    used = {id(find_edge(Version.parse(start), Version.parse(end))) for start, end, *_rest in CELLS + ONLY_MEASURED}
     patches = [known for known in EDGES if known.starts == known.ends and not known.sources]
     assert [known for known in EDGES if id(known) not in used and known not in patches] == []
 
@@ -130,7 +130,7 @@ def test_an_edge_has_a_source_or_says_what_speaks_for_it(known):
 
 @pytest.mark.parametrize(("start", "end", "writes"), MEASURED)
 def test_what_was_measured_of_a_documented_hop(start, end, writes):
-    found = edge(Version.parse(start), Version.parse(end))
+    found = find_edge(Version.parse(start), Version.parse(end))
     assert found.measured.startswith(f"{start} -> {end} on three real nodes: {writes} ack")
     assert found.sources
     assert not found.is_only_measured
@@ -138,7 +138,7 @@ def test_what_was_measured_of_a_documented_hop(start, end, writes):
 
 @pytest.mark.parametrize(("start", "end", "mode", "writes"), ONLY_MEASURED)
 def test_what_no_guide_has_but_was_measured_is_the_way_only_where_it_is_asked_for(start, end, mode, writes):
-    found = edge(Version.parse(start), Version.parse(end))
+    found = find_edge(Version.parse(start), Version.parse(end))
     assert (found.mode, found.is_only_measured, f" {writes} " in found.measured) == (mode, True, True)
     route = plan_route({"node1": start}, end)
     assert [str(hop.end) for hop in route.alternative] == [end]
@@ -330,7 +330,7 @@ def test_what_cannot_be_undone(running, target, doors):
     ],
 )
 def test_what_a_failed_machine_would_lose_on_its_way_back(start, end, is_lost):
-    assert ("begin at event 0 again" in server_traits.lost_on_return(start, end)) == is_lost
+    assert ("begin at event 0 again" in server_traits.describe_rollback_loss(start, end)) == is_lost
 
 
 def test_a_full_stop_to_4_0_passes_both_doors():
@@ -407,7 +407,7 @@ def test_what_5_0_leaves_open_without_a_user():
     [("26.1.0", "26.0.4"), ("25.0.0", "24.10.14"), ("24.10.1", None), ("26.0.0", None), ("5.0.11", None)],
 )
 def test_a_release_for_months_names_the_long_term_one_before_it(version, instead):
-    found = long_term(Version.parse(version))
+    found = find_long_term_release(Version.parse(version))
     assert (str(found) if found else None) == instead
 
 

@@ -24,7 +24,7 @@ SPACED = "c:\\Program Files\\26.1.0\\KurrentDB.exe"
     ],
 )
 def test_only_program_and_file_change(line: str, program: str, config: str, wanted: str | None) -> None:
-    assert command.planned(line, program, config) == (wanted or line)
+    assert command.apply_planned_paths(line, program, config) == (wanted or line)
 
 
 @pytest.mark.parametrize(
@@ -32,4 +32,4 @@ def test_only_program_and_file_change(line: str, program: str, config: str, want
     [(f"{OLD} --config=c:\\5.0.1\\a", "24.10.6"), (f'"{SPACED}"', "26.1.0"), ("c:\\nssm.exe", ""), ("", "")],
 )
 def test_the_version_is_the_directory_of_the_program(line: str, version: str) -> None:
-    assert command.version_of(line) == version
+    assert command.parse_program_version(line) == version

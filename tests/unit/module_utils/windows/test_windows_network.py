@@ -105,8 +105,10 @@ def test_a_process_that_listens_on_all_addresses_does_so_on_those_that_it_has() 
         Listener(Endpoint("192.168.1.11", 1112), 815),
         Listener(Endpoint("192.168.1.11", 1113), 816),
     ]
-    assert network.held_by(815, listeners) == {*(Endpoint("192.168.1.11", 2113), Endpoint("192.168.1.11", 1112))}
-    assert network.held_by(815, listeners[:1]) == {Endpoint("0.0.0.0", 2113)}
+    assert network.find_held_endpoints(815, listeners) == {
+        *(Endpoint("192.168.1.11", 2113), Endpoint("192.168.1.11", 1112))
+    }
+    assert network.find_held_endpoints(815, listeners[:1]) == {Endpoint("0.0.0.0", 2113)}
 
 
 def test_the_processes_below_a_service_and_what_they_run() -> None:
@@ -114,8 +116,8 @@ def test_the_processes_below_a_service_and_what_they_run() -> None:
         return network.Process(pid, parent, command)
 
     found = [process(3, 2), process(2, 1), process(9, 8), process(1, 3)]  # a number that came round again
-    assert [process.pid for process in network.below(found, 1)] == [1, 2, 3]
-    assert network.below(found, 0) == []
+    assert [process.pid for process in network.find_process_tree(found, 1)] == [1, 2, 3]
+    assert network.find_process_tree(found, 0) == []
     for command, program in (
         ('"C:\\Event Store\\EventStore.WindowsManager.exe" -x', "EventStore.WindowsManager.exe"),
         ("c:/es/eventstore.windowsmanager.EXE -x", "eventstore.windowsmanager.EXE"),

@@ -223,7 +223,7 @@ TEST_RAN = [
 def test_the_last_printed_code_counts(stdout, expected):
     if "noise" in stdout:
         expected = (-1073741515, "ES1:RC:0\nthe program printed that itself")
-    assert answers.ran(stdout) == expected
+    assert answers.parse_run(stdout) == expected
 
 
 TEST_ANSWERS = [
@@ -238,7 +238,7 @@ TEST_ANSWERS = [
 
 @pytest.mark.parametrize(("stdout", "expected"), TEST_ANSWERS)
 def test_only_one_marked_line_is_an_answer(stdout, expected):
-    assert answers.answer(stdout) == expected
+    assert answers.parse_answer(stdout) == expected
 
 
 def lines(*texts):
@@ -247,15 +247,15 @@ def lines(*texts):
 
 def test_what_parts_printed_counts_only_if_each_did_and_nothing_else_is_taken_for_it():
     both = lines("ES1:OK", "ü\nES1:RC:0")
-    assert answers.outputs(both, 2) == ["ES1:OK", "ü\nES1:RC:0"]
-    assert answers.outputs(f"banner\r\nES1:RC:0\r\n{both}ES1: x\n", 2) == ["ES1:OK", "ü\nES1:RC:0"]
-    assert answers.outputs(lines("", ""), 2) == ["", ""]
+    assert answers.split_outputs(both, 2) == ["ES1:OK", "ü\nES1:RC:0"]
+    assert answers.split_outputs(f"banner\r\nES1:RC:0\r\n{both}ES1: x\n", 2) == ["ES1:OK", "ü\nES1:RC:0"]
+    assert answers.split_outputs(lines("", ""), 2) == ["", ""]
     for damaged in (lines("ES1:OK"), lines("a", "b", "c"), both[:-4], f"ES1:YQ=\n{lines('b')}", ""):
-        assert answers.outputs(damaged, 2) is None
+        assert answers.split_outputs(damaged, 2) is None
 
 
 def test_parts_are_sent_in_as_few_scripts_as_windows_takes():
-    parts = [script.kind_of(f"c:\\{letter * 200}") for letter in "abcdefghijklmnopqrstuvwxyz"]
+    parts = [script.query_kind(f"c:\\{letter * 200}") for letter in "abcdefghijklmnopqrstuvwxyz"]
     batches = list(script.scripts(parts))
     assert [part for batch in batches for part in batch] == parts
     assert len(batches) == 3
@@ -269,16 +269,20 @@ def test_a_script_has_the_functions_that_its_parts_use_and_no_other():
     def functions(text):
         return set(re.findall(r"^function (\w+)", text, re.MULTILINE))
 
-    assert functions(script.together([script.time()])) == {"EsPart"}
-    assert functions(script.together([script.kind_of("c:\\x")])) == {"EsPart", "EsKind"}
-    assert functions(script.together([script.time(), script.read_file("c:\\x")])) == {"EsPart", "EsKind", "EsRead"}
+    assert functions(script.together([script.query_time()])) == {"EsPart"}
+    assert functions(script.together([script.query_kind("c:\\x")])) == {"EsPart", "EsKind"}
+    assert functions(script.together([script.query_time(), script.read_file("c:\\x")])) == {
+        "EsPart",
+        "EsKind",
+        "EsRead",
+    }
 
 
 def test_no_text_has_a_cmdlet_that_could_take_a_path_for_a_pattern():
     """What takes wildcards in -Path or -Destination gets -LiteralPath; all else is .NET, which knows no wildcards."""
     texts = [
         script.replace([("c:\\a[1]", "c:\\b", "c:\\c")], keep=False),
-        *(script.remove("c:\\a[1]"), script.unpack("c:\\a", "0", "c:\\b"), script.permissions("c:\\a")),
+        *(script.remove("c:\\a[1]"), script.unpack("c:\\a", "0", "c:\\b"), script.query_permissions("c:\\a")),
         *(script.move("c:\\a", "c:\\b"), script.install("c:\\a", "c:\\b", ("c:\\a\\m", "x"), left=["c:\\c"])),
     ]
     for text in texts:
@@ -299,16 +303,19 @@ def test_no_text_has_a_cmdlet_that_could_take_a_path_for_a_pattern():
     ],
 )
 def test_the_number_of_an_error_is_that_of_winerror(value, expected):
-    assert answers.number(value) == expected
+    assert answers.parse_error(value) == expected
 
 
 def test_a_table_has_only_rows_that_are_whole():
     text = "5 1 c:\\a.exe --x y\0" + "6 5 \0" + "7\0x y z\0\u0661 1 z"
-    assert answers.table(base64.b64encode(text.encode()).decode()) == [["5", "1", "c:\\a.exe --x y"], ["6", "5", ""]]
+    assert answers.parse_table(base64.b64encode(text.encode()).decode()) == [
+        ["5", "1", "c:\\a.exe --x y"],
+        ["6", "5", ""],
+    ]
 
 
 def test_a_file_that_did_not_come_whole_is_refused():
-    assert answers.content("w6TDtg==") == "äö".encode()
+    assert answers.decode_content("w6TDtg==") == "äö".encode()
     for value in ("w6TDt", "w6TD\u00a0g==", "not base64!"):
         with pytest.raises(HostError, match="damaged"):
-            answers.content(value)
+            answers.decode_content(value)

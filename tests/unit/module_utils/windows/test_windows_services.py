@@ -112,6 +112,6 @@ def test_the_page_s_commands():
 
 
 def test_an_installer_that_did_nothing_is_explained():
-    error = str(services.not_installed("es", "x install", Ran(0, "Cannot start service from the command line")))
+    error = str(services.explain_not_installed("es", "x install", Ran(0, "Cannot start service from the command line")))
     for part in ("exited with 0", "Cannot start service", "KurrentDB issue 905", "logged-on", "x install"):
         assert part in error

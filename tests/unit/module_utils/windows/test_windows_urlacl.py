@@ -139,7 +139,7 @@ def test_no_url_brings_a_second_argument_along(tail):
 
 @pytest.mark.parametrize(("account", "sid"), TEST_ACCOUNTS)
 def test_accounts_of_every_windows_need_no_translation(account, sid):
-    assert urlacl.known_sid(account) == sid
+    assert urlacl.find_known_sid(account) == sid
 
 
 @pytest.mark.parametrize(("one", "other", "equal"), TEST_EQUAL)
@@ -228,7 +228,7 @@ TEST_CONFLICTS = [
 
 @pytest.mark.parametrize(("url", "sddl", "reason"), TEST_CONFLICTS)
 def test_other_prefixes_on_the_same_port_are_told(url, sddl, reason):
-    found = urlacl.conflicts(WANTED, LOCAL_SERVICE, entries((url, sddl)))
+    found = urlacl.find_conflicts(WANTED, LOCAL_SERVICE, entries((url, sddl)))
     assert [entry["url"] for entry in found] == ([url] if reason else [])
     if reason:
         assert found[0]["reason"].startswith(reason)

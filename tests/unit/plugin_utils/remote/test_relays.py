@@ -74,7 +74,7 @@ def test_the_reason_of_a_failed_login_is_kept_for_later_tasks(machine):
     refusing = machine("echo 'Permission denied (publickey).' >&2; echo 'Connection closed by UNKNOWN' >&2; exit 255")
     with pytest.raises(relays.Down, match=r"^Permission denied \(publickey\)$"):
         refusing.hello(60)
-    assert notes.why_down("es1") == "Permission denied (publickey)"
+    assert notes.read_down_reason("es1") == "Permission denied (publickey)"
 
 
 def test_a_login_that_hangs_is_ended(machine):
@@ -92,7 +92,7 @@ def test_a_limit_ends_the_program_and_leaves_the_timeout_of_the_task():
     signal.setitimer(signal.ITIMER_REAL, 1000)
     try:
         program = subprocess.Popen([sys.executable, "-c", "import time; time.sleep(600)"])
-        with pytest.raises(limits.TimeIsUp), limits.limited(0.2):
+        with pytest.raises(limits.TimeIsUp), limits.limit_time(0.2):
             os.waitpid(program.pid, 0)
         assert program.wait(30) == -signal.SIGTERM
         assert 900 < signal.getitimer(signal.ITIMER_REAL)[0] < 1000
@@ -114,4 +114,4 @@ def test_the_addresses_of_a_machine_are_those_that_the_kernel_delivers_to_it():
         |-- 192.168.1.255
            /32 link BROADCAST
 """
-    assert relay.local_addresses(table + table.replace("Main", "Local")) == ["192.168.1.11"]
+    assert relay.parse_local_addresses(table + table.replace("Main", "Local")) == ["192.168.1.11"]

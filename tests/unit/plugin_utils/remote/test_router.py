@@ -57,8 +57,8 @@ class Machine:
         if work == "knock":
             return [self.reach[endpoint] for endpoint in asked["endpoints"]]
         if work == "send":
-            return {"answer": relay.packed(client.Answer(200, "OK", {}, self.host.encode()))}
-        return [relay.packed(seen_by(self.host, self.reach, request.endpoint)) for request in asked["requests"]]
+            return {"answer": relay.pack_record(client.Answer(200, "OK", {}, self.host.encode()))}
+        return [relay.pack_record(seen_by(self.host, self.reach, request.endpoint)) for request in asked["requests"]]
 
 
 class Network:

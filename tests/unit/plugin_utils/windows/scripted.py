@@ -56,7 +56,7 @@ def refused(text: str, number: int, words: str = "denied", *, again: bool = Fals
 
 
 def kind(path: str, answer: str) -> Step:
-    return said(script.kind_of(path), answer)
+    return said(script.query_kind(path), answer)
 
 
 def content(path: str, text: str | bytes | None, written: str = "2026-11-23T08:00:00") -> Step:
@@ -86,7 +86,7 @@ def state(name: str | None, *, again: bool = False, service: str = "es") -> Step
 def process(pid: int, service: str = "es") -> Step:
     """Which process a service has; 0: it has none, and PowerShell says so in its way."""
     answer = f"PROCESS:{pid} 2026-11-23T08:51:30" if pid else "ERROR:-2146233079|No process."
-    return said(script.process_of(service), answer)
+    return said(script.query_process(service), answer)
 
 
 def registry(service: str = "es", **values: str) -> Step:

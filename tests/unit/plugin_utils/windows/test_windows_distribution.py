@@ -64,7 +64,7 @@ UNPACKED = f"{TEMPORARY}\\EventStore-v3.4.0"
 
 def coming(archive: pathlib.Path) -> list[Step]:
     """Until it came; what an older run has left goes before."""
-    free = said(script.free_bytes("c"), "FREE:1000000")
+    free = said(script.query_free_bytes("c"), "FREE:1000000")
     return [*NEW, free, kind(ROOT, "DIRECTORY"), *CLEAR, copied(archive, ZIP)]
 
 
@@ -122,7 +122,7 @@ def test_a_step_that_fails_leaves_nothing_that_looks_complete(archive: pathlib.P
 
 
 def test_too_little_room_is_told_before_anything_is_brought(archive: pathlib.Path) -> None:
-    steps = [*NEW, said(script.free_bytes("c"), "FREE:6")]
+    steps = [*NEW, said(script.query_free_bytes("c"), "FREE:6")]
     with Scripted(*steps) as there, pytest.raises(DistributionError, match="unpacks to 7 bytes, but 6 are free"):
         bring(there, src=archive)
 
@@ -220,7 +220,7 @@ def versions(**ages: str) -> list[Step]:
     """What is in the directory; no age: somebody else's."""
     paths = [f"C:\\EventStore\\{name.replace('_', '.').strip('v')}" for name in ages]
     strange = ["C:\\EventStore\\it\u2019s", "C:\\EventStore\\.es_distribution-3.0.0"]
-    steps = [said(script.directories(ROOT), f"DIRECTORIES:{texts(*paths, *strange)}")]
+    steps = [said(script.list_directories(ROOT), f"DIRECTORIES:{texts(*paths, *strange)}")]
     for path, age in zip(paths, ages.values()):
         marker = ntpath.join(path, ".es_distribution.json")
         steps.append(content(marker, marked("0") if age else None, written=f"2026-11-{age}T00:00:00"))
@@ -228,7 +228,7 @@ def versions(**ages: str) -> list[Step]:
 
 
 def using(*programs: str, services: t.Sequence[str] = ()) -> list[Step]:
-    return [ELEVATED, said(script.programs(), f"PROGRAMS:{texts(*programs)},{texts(*services)}")]
+    return [ELEVATED, said(script.list_programs(), f"PROGRAMS:{texts(*programs)},{texts(*services)}")]
 
 
 def removing(version: str) -> list[Step]:
@@ -284,7 +284,7 @@ def test_a_session_that_may_not_see_what_runs_removes_nothing(archive: pathlib.P
 
 
 def test_before_the_first_version_check_mode_finds_none(archive: pathlib.Path) -> None:
-    with Scripted(*NEW, said(script.directories(ROOT), "DIRECTORIES:"), check_mode=True) as there:
+    with Scripted(*NEW, said(script.list_directories(ROOT), "DIRECTORIES:"), check_mode=True) as there:
         assert bring(there, src=archive, keep_versions=1)["removed"] == []
 
 

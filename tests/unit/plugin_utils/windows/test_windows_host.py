@@ -211,7 +211,7 @@ def test_a_backup_is_the_file_that_was_there_under_a_name_with_the_time() -> Non
     kept = f"{P}.TIME~"
     replace = Step(Timed(script.replace([(NEW, P, kept)], keep=True)), "ES1:OK")
     for found, has_backup in (("FILE", True), ("ABSENT", False)):
-        look = Step(Timed(script.kind_of(kept)), f"ES1:{found}")
+        look = Step(Timed(script.query_kind(kept)), f"ES1:{found}")
         with Scripted(kind(P, found), put(NEW, b"x"), replace, look) as there:
             backup = files.write(there, {P: b"x"}, backup=True)[P]
             assert (backup is not None) == has_backup
@@ -232,7 +232,7 @@ def test_a_file_that_does_not_come_leaves_nothing(tmp_path) -> None:
 )
 def test_a_bom_and_carriage_returns_make_no_difference(data: bytes | None, text: str | None) -> None:
     with Scripted(content(P, data)) as there:
-        assert files.text_of(there, P) == text
+        assert files.read_file_text(there, P) == text
 
 
 def test_a_damaged_file_is_left_unless_it_may_be_replaced() -> None:
@@ -253,7 +253,7 @@ def test_lines_are_written_as_windows_has_them_and_no_file_where_one_has_no_dire
     both = [desired(P, "a: ü\nb: 2\n"), desired(other, "a: 1\n")]
     write = [kind(P, "ABSENT"), put(NEW, b"a: \xc3\xbc\r\nb: 2\r\n"), *done(REPLACE)]
     for who, managed, warnings in (("LS", True, 0), ("BA", True, 1), ("BA", False, 0)):
-        may = [said(script.permissions(P), f"SDDL:D:(A;;FA;;;{who})")] if managed else []
+        may = [said(script.query_permissions(P), f"SDDL:D:(A;;FA;;;{who})")] if managed else []
         with Scripted(kind(directory, "DIRECTORY"), *write, *may) as there:
             task = files.Task(there, {"backup": False, "version": "3.4.0" if managed else "24.10.4"})
             (result,) = files.replace(task, both[:1])
@@ -275,7 +275,7 @@ def test_lines_are_written_as_windows_has_them_and_no_file_where_one_has_no_dire
 )
 def test_a_file_that_the_service_may_not_read_is_told_with_what_to_type(sddl: str, warnings: int) -> None:
     steps = [kind("c:\\EventStore-Config", "DIRECTORY"), kind(P, "ABSENT"), put(NEW, b"a: 1\r\n"), *done(REPLACE)]
-    with Scripted(*steps, said(script.permissions(P), f"SDDL:{sddl}")) as there:
+    with Scripted(*steps, said(script.query_permissions(P), f"SDDL:{sddl}")) as there:
         task = files.Task(there, {"backup": False})
         files.replace(task, [desired(P, "a: 1\n")])
     told = 'icacls c:\\EventStore-Config /grant "*S-1-5-19:(OI)(CI)R"'

@@ -37,7 +37,7 @@ def planned(**variables: t.Any) -> dict[str, t.Any]:
 
 
 def free(drive: str, size: int = 10**12) -> Step:
-    return said(script.free_bytes(drive), f"FREE:{size}")
+    return said(script.query_free_bytes(drive), f"FREE:{size}")
 
 
 def listeners(*lines: str, http: str = "") -> list[Step]:
@@ -51,11 +51,11 @@ def queue(*urls: str, pid: int) -> str:
 
 
 def clock(text: str) -> Step:
-    return said(script.time(), f"TIME:{text}")
+    return said(script.query_time(), f"TIME:{text}")
 
 
 def dns(answer: str) -> Step:
-    return said(script.addresses_of("c.local"), answer)
+    return said(script.resolve_addresses("c.local"), answer)
 
 
 TEMPORARY, MARK = "d:\\DATALOSS_WARNING_README.txt", f"{CONFIG['database.yaml']}.3.4.0.full-stop"
@@ -63,7 +63,7 @@ TRUSTED = ("c:\\EventStore", "c:\\EventStore-Config")
 
 
 def missing(path: str) -> Step:
-    return said(script.permissions(path), "ERROR:-2146233087|Cannot find path.")
+    return said(script.query_permissions(path), "ERROR:-2146233087|Cannot find path.")
 
 
 # A bare machine that can run its part, in the order in which it is asked. The URL list is in a language of its own.
@@ -174,7 +174,7 @@ TEST_PROBLEMS: list[tuple[str, dict[str, t.Any], dict[str, list[Step]], str]] = 
     ("disk-full", {}, {"space": [free("d"), free("c", 2**20)]}, "drive c has 1 MiB left"),
     ("temporary-disk", {}, {"temporary": [kind(TEMPORARY, "FILE")]}, "loses all data"),
     ("other-version", {}, {"service": [state("STOPPED", service="es-cluster1"), registry("es-cluster1", ImagePath=MANAGER.replace("3.4.0", "3.3.0"))]}, "last ran 3.3.0"),  # noqa: E501
-    ("no-drive", {}, {"space": [said(script.free_bytes("d"), "ERROR:0|not ready"), free("c")]}, "not ready"),
+    ("no-drive", {}, {"space": [said(script.query_free_bytes("d"), "ERROR:0|not ready"), free("c")]}, "not ready"),
     ("dns-missing", {}, {"dns": [dns("ADDRESSES:192.168.1.12 192.168.1.11")]}, "192.168.1.13"),
     ("dns-extra", {}, {"dns": [dns(f"ADDRESSES:{ALL_IPS} 10.0.0.1")]}, "10.0.0.1"),
     ("dns-unresolved", {}, {"dns": [dns("ERROR:0|No such host")]}, "No such host Add one A record for each machine."),
@@ -308,7 +308,7 @@ ADVISED = "O:BAG:DUD:PAI(A;OICI;FA;;;BA)(A;OICI;FA;;;SY)(A;OICI;0x1200a9;;;LS)"
     ],
 )
 def test_what_the_services_account_could_replace_is_noted(sddl: str, is_told: bool) -> None:
-    answers = [said(script.permissions(TRUSTED[0]), f"SDDL:{sddl}"), missing(TRUSTED[1])]
+    answers = [said(script.query_permissions(TRUSTED[0]), f"SDDL:{sddl}"), missing(TRUSTED[1])]
     notes = look(planned(), permissions=answers)["notes"]
     assert ["icacls c:\\EventStore /inheritance:r" in note for note in notes] == [True] * is_told
 

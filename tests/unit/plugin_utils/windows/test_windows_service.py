@@ -16,7 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     ServiceError,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import readiness
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.task import cluster_of
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.task import make_stop_policy
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import joining
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import network, restarts, script, services
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import service
@@ -57,7 +57,7 @@ PARAMS: dict[str, t.Any] = {
 
 def bring(there: t.Any, state_: str, **params: t.Any) -> dict[str, t.Any]:
     given = {**PARAMS, "state": state_, **params}
-    return service.WindowsService(there, given).bring_to(state_, cluster_of(given))
+    return service.WindowsService(there, given).bring_to(state_, make_stop_policy(given))
 
 
 def look(name: str | None, values: dict[str, str] | None = None, *, pid: int = 0) -> list[Step]:
@@ -82,7 +82,7 @@ RUNS_NODE = f"{NODE_PID} {MANAGER} c:\\EventStore\\3.4.0\\EventStore.ClusterNode
 
 def processes(*rows: str) -> Step:
     table = "\0".join(rows or (RUNS_MANAGER,))
-    return said(script.processes(), f"PROCESSES:{base64.b64encode(table.encode()).decode()}")
+    return said(script.list_processes(), f"PROCESSES:{base64.b64encode(table.encode()).decode()}")
 
 
 NO_NODES = content(CONFIG, "IntIp: 192.168.1.11\nExtIp: 192.168.1.11\nEnableWatchdog: false\n")
@@ -282,7 +282,7 @@ def test_a_node_that_ends_to_cut_its_log_is_started_again_and_one_that_goes_on_e
 
     monkeypatch.setattr(readiness, "ask", ask)
     again_ = [step for number in range(ends) for step in (*look("STOPPED"), *([START] if number < 2 else []))]
-    task = [ran(*restarts.query("es"), out=restarts.definition("es"))] if comes_back else []
+    task = [ran(*restarts.query("es"), out=restarts.render_task("es"))] if comes_back else []
     with Scripted(*look("STOPPED"), NODE_FILE, *listening(), START, *look("RUNNING", pid=5), *again_, *task) as there:
         if comes_back:
             assert bring(there, "started", **NODE_SERVICE)["answer"] == {"version": "24.10.6"}
