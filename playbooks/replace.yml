@@ -15,7 +15,7 @@
   tasks:
     - name: Check that the lost machine is named
       ansible.builtin.fail:
-        msg: "Name the lost machine, if its disk is empty, or else the address of the node that never returns: -e replace_lost=<machine or address>"
+        msg: "Name the lost machine, if its disk is empty, or else the address of the node that never returns: -e replace_lost=<host or address>"
       when: replace_lost | default('') == ''
       run_once: true
 
@@ -24,5 +24,6 @@
         name: eventstore.cluster.scaling
         tasks_from: main.yml
       vars:
+        preflight_certificates: true
         scaling_lost: "{{ replace_lost }}"
         start_empty: "{{ replace_lost }}"

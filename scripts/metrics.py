@@ -54,11 +54,12 @@ with ``kurrentdb_``; alerts and dashboard find both.
      - projection, status
      - 24.10
      - 1 for the status of each projection; Faulted is told from 24.10.5 on. Only the leader's count: a former leader
-       can go on with old ones.
+       can go on with old ones. On 24.10, a faulted projection that was removed stays until the node restarts.
    * - ``…_persistent_sub_parked_messages``
      - event_stream_id, group_name
      - 24.10
-     - Messages that no consumer could process. Only the leader's count.
+     - Messages that no consumer could process. Only the leader's count. After an election it is 0 for a group that
+       has no checkpoint yet, although the messages are still parked.
    * - ``…_writer_flush_duration_max_seconds``
      - range
      - 24.10

@@ -861,6 +861,15 @@ codes:
     remedy: >-
       Check the host in `move_leader_to`. Start its node, wait until playbook `status` shows it in sync, and try again.
 
+  no-certificate-files:
+    severity: [preflight]
+    meaning: >-
+      The inventory sets `CertificateFile` itself, as after `adopt`, so the collection installs no certificates. The
+      files that the options name are not on this machine, which is usually a new one.
+    remedy: >-
+      Put the files there, readable by the account of the service. Or remove the options, and put the certificates into
+      `eventstore_certificates`.
+
   no-drive:
     severity: [preflight]
     meaning: >-
@@ -868,6 +877,13 @@ codes:
       queried.
     remedy: >-
       Bring the drive online, or set `eventstore_data_dir` or `eventstore_root` to another drive.
+
+  no-exec:
+    severity: [preflight]
+    meaning: >-
+      The directory of the software is on a file system that is mounted with `noexec`, so no node could start.
+    remedy: >-
+      Set `eventstore_root` to a directory on another file system, or mount this one without `noexec`.
 
   no-home:
     severity: [preflight]

@@ -30,12 +30,12 @@ groups:
             {{ $value }} elections in an hour, each with seconds without acknowledged writes
           description: Read in the managers' logs why nodes exit, and check the network between the machines.
       - alert: EventStoreNotWatched
-        expr: up{job="eventstore"} == 0
+        expr: up{job=~"eventstore(-nodes)?"} == 0
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: The manager or exporter {{ $labels.instance }} does not answer. If none does, no other alert fires
-          description: Check the machine and the service.
+          summary: Prometheus cannot scrape {{ $labels.instance }}. Without its metrics, other alerts cannot fire
+          description: Check the machine and the service, and the error on the page Targets of Prometheus.
       - alert: EventStoreNodeDead
         expr: max without (instance) (eventstore_cluster_node_alive) == 0
         for: 2m
@@ -206,6 +206,7 @@ groups:
           summary: The projection {{ $labels.projection }} is faulted
           description: >-
             Run the playbook eventstore.cluster.status: it says why, and enables it with -e enable_projections=true.
+            If the projection was removed, a node of 24.10 reports it until it restarts or another node leads.
       - alert: EventStoreParkedMessages
         expr: >-
           {__name__=~"(eventstore|kurrentdb)_persistent_sub_parked_messages"} > 0 and on (instance) (max by (instance)

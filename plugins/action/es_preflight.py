@@ -13,6 +13,7 @@ from ansible.errors import AnsibleError
 from ansible_collections.eventstore.cluster.plugins.filter.es_machine_problems import es_machine_problems
 from ansible_collections.eventstore.cluster.plugins.filter.es_running_plan import es_running_plan
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks import certificate_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import collect_preflight_results
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
@@ -87,6 +88,8 @@ class ActionModule(HostAction):
     def run_on_posix(self) -> Result:
         params = self.read_arguments(ARGUMENTS, **RULES)
         plan = _strip_secrets(params["plan"])
+        if params["certificates"] and not plan.get("certificates"):
+            plan["certificate_files"] = _list_certificate_files(params["plan"])
         result = self.run_module({"plan": plan, "controller_time": time.time()})
         if "python" in result:
             result["problems"] = [_describe_unfit_python(**result.pop("python")).facts()]
@@ -150,6 +153,15 @@ def _describe_unfit_python(path: str, version: str, is_old: bool) -> Problem:
         f"{path} has no PyYAML, which modules and manager need for configuration files",
         "Install PyYAML (python3-yaml on Debian and Ubuntu, python3-pyyaml on Red Hat)",
     )
+
+
+def _list_certificate_files(plan: Result) -> list[str]:
+    """Return the absolute paths of certificates in the options of the nodes that use TLS."""
+    paths = []
+    for node in plan.get("nodes") or []:
+        if not node["options"].get("Insecure"):
+            paths += [str(node["options"].get(name) or "") for name in certificate_files.OPTIONS]
+    return [path for path in dict.fromkeys(paths) if path.startswith("/")]
 
 
 def _strip_secrets(plan: Result) -> Result:

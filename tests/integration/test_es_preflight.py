@@ -701,3 +701,21 @@ def test_while_data_move_their_history_is_that_of_the_former_directory(machine, 
     data.note(config, str(former.path))
     history.record(config, str(former.path), history.make_mark("backup@1", "3.4.0"))
     assert look(given)["nodes"][0]["history"] == "backup@1"
+
+
+def test_all_missing_certificate_files_are_named(machine, look, tmp_path):
+    (tmp_path / "node.crt").touch()
+    files = [str(tmp_path / name) for name in ("node.crt", "node.key", "ca")]
+    (problem,) = look({**machine(), "certificate_files": files})["problems"]
+    assert problem["code"] == "no-certificate-files"
+    assert f"name {files[1]}, {files[2]}, which" in problem["text"]
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root mounts")
+def test_software_on_a_disk_with_noexec_is_refused(machine, look, tmp_path):
+    (tmp_path / "software").mkdir()
+    subprocess.run(["mount", "-t", "tmpfs", "-o", "noexec", "tmpfs", tmp_path / "software"], check=True)  # noqa: S607
+    try:
+        assert "no-exec" in [problem["code"] for problem in look(machine())["problems"]]
+    finally:
+        subprocess.run(["umount", tmp_path / "software"], check=True)  # noqa: S607

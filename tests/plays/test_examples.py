@@ -135,3 +135,11 @@ def test_the_targets_of_prometheus_are_the_addresses_with_metrics(tmp_path, mode
     (entry,) = json.loads(path.read_text())
     assert entry["targets"] == [f"{NET}.{number}:{port}" for number in (1, 2, 3)]
     assert entry["labels"] == {"cluster": "cluster1"}
+
+
+def test_prometheus_asks_nodes_with_tls_by_the_names_in_their_certificates(tmp_path):
+    path = tmp_path / "targets.json"
+    modern = {"eventstore_version": "26.1.2", "eventstore_advertise_host": "{{ inventory_hostname }}.example.test"}
+    done = run(tmp_path, "examples/prometheus/targets.yml", "-e", f"targets_file={path} targets_of=nodes", **modern)
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert json.loads(path.read_text())[0]["targets"] == [f"node{number}.example.test:2113" for number in (1, 2, 3)]

@@ -10,7 +10,7 @@ import time
 import typing as t
 import uuid
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import EVENTS
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import EVENTS, Unauthorized
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, Problem, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
@@ -37,6 +37,8 @@ def write_canary(nodes: t.Sequence[Target], admin: Admin) -> str:
     event = str(uuid.uuid4())  # a repeated one would be acknowledged without a write
     try:
         answer = _write(nodes[0], admin, event, WRITE_S)
+    except Unauthorized as error:
+        raise ServiceError.of(Problem("canary-unwritten", error.problem, error.hint, nodes[0].name)) from None
     except GossipError as error:
         raise _explain_unwritten(nodes[0], error.problem) from None
     if answer.status == 404:

@@ -43,6 +43,10 @@ class Change(t.NamedTuple):
     text: str
 
 
+class Unauthorized(GossipError):
+    """A node has answered 401."""
+
+
 class Admin:
     """One user of the database, whose name and password requests carry. The password is in no text and no repr.
 
@@ -163,7 +167,7 @@ class Admin:
         else:
             text = "this needs a user of the database"
             hint = "Set eventstore_admin_password, and eventstore_admin_user if the user is not admin"
-        return GossipError(text, where=target.label, hint=hint)
+        return Unauthorized(text, where=target.label, hint=hint)
 
 
 def fetch_versions(nodes: t.Sequence[Target], tls: ssl.SSLContext | None) -> list[str]:
@@ -175,4 +179,4 @@ def fetch_versions(nodes: t.Sequence[Target], tls: ssl.SSLContext | None) -> lis
     return found
 
 
-__all__ = ["EVENTS", "PLAIN", "TIMEOUT_S", "Admin", "Change", "fetch_versions"]
+__all__ = ["EVENTS", "PLAIN", "TIMEOUT_S", "Admin", "Change", "Unauthorized", "fetch_versions"]

@@ -15,7 +15,7 @@ import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import database, server_traits, space, versions
-from ansible_collections.eventstore.cluster.plugins.module_utils.checks import dotnet, peers
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks import certificate_files, dotnet, peers
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, watchdog
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, Problem, TopologyError
@@ -86,6 +86,7 @@ def inspect(machine: InspectedMachine, *, controller_time: float | None = None) 
         *dotnet.check_dotnet_needs(machine, last_versions),
         *_check_space(machine, installed=installed),
         *_check_files(machine),
+        *certificate_files.check_certificate_files(machine),
         *peers.check_cluster_dns(machine, peers.resolve),
         *peers.check_peer_names(machine, resolved),
         *_check_last_version(machine, last_versions),
@@ -249,6 +250,13 @@ def _report_foreign_files(
 
 def _check_software(machine: InspectedMachine, *, installed: bool) -> Problems:
     software = machine["software"]
+    nearest = _find_existing(software["home"])
+    if os.path.exists(nearest) and os.statvfs(nearest).f_flag & os.ST_NOEXEC:
+        yield Problem(
+            "no-exec",
+            f"{nearest} is mounted with noexec, so that no program in {software['home']} can start",
+            "Set eventstore_root to a directory on another file system",
+        )
     if not installed and software["package"] and not vendor.program():
         yield Problem(
             "no-repositories",

@@ -145,6 +145,7 @@ class Plan(t.TypedDict):
 
 class _Inspection(t.TypedDict, total=False):
     start_empty: bool
+    certificate_files: list[str]  # those that the operator puts on the machine
 
 
 class InspectedMachine(MachinePlan, _Inspection):

@@ -73,3 +73,14 @@ def test_a_pulse_that_no_one_has_acknowledged_measures_nothing(nodes: Nodes) -> 
     with canary.Pulse(find_living_nodes(nodes.endpoints, None), Admin(None, "", "")) as pulse:
         until("all are asked", lambda: len([each for each in nodes.asked if each.method == "POST"]) > 3)
     assert pulse.no_write_s is None
+
+
+def test_a_wrong_password_is_named_and_not_the_log_of_the_leader(nodes: Nodes, monkeypatch: pytest.MonkeyPatch) -> None:
+    admin = Admin(None, "admin", "wrong")
+
+    def refuse(_method: str, target: t.Any, *_more: object, **_named: object) -> None:
+        raise admin.refusal(target)
+
+    monkeypatch.setattr(admin, "send", refuse)
+    with pytest.raises(ServiceError, match=r"the password of user admin is wrong.* Correct eventstore_admin_password"):
+        canary.write_canary(find_living_nodes(nodes.endpoints, None), admin)
