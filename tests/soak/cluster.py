@@ -31,7 +31,6 @@ VERSIONS = {
 }
 VARIABLES = {
     "ansible_connection": "lab_machine",
-    "ansible_lab_machine_directory": "/run/lab-hosts/{{ inventory_hostname }}",
     "ansible_python_interpreter": "/usr/bin/python3",
     "eventstore_archive": f"{WORK}/EventStore-Lab-v{{{{ eventstore_version }}}}.zip",
     "eventstore_archive_checksum": "sha256:{{ lookup('ansible.builtin.file', eventstore_archive ~ '.sha256') }}",
@@ -113,7 +112,11 @@ class Cluster:
     def begin(self, playbook: str, *arguments: str, gate: Gate | None = None, operator: str = "first") -> Run:
         """Start a playbook. Another ``operator`` has another home directory, and so does not share the locks."""
         number = next(self.numbers)
-        hosts = {name: {"eventstore_int_ip": find_address(name), **own} for name, own in self.members.items()}
+        hosts = {}
+        for name, own in self.members.items():
+            # Not from inventory_hostname, which in a delegated task is the name of another machine.
+            directory = f"/run/lab-hosts/{name}"
+            hosts[name] = {"eventstore_int_ip": find_address(name), "ansible_lab_machine_directory": directory, **own}
         inventory = WORK / f"hosts-{number}.json"
         inventory.write_text(json.dumps({"eventstore": {"vars": self.variables, "hosts": hosts}}))
         (WORK / operator).mkdir(exist_ok=True)
