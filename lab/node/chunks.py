@@ -36,7 +36,7 @@ class Chunks:
     def __init__(self, directory: Path, written: int) -> None:
         """``written``: up to where the log goes."""
         self._directory = directory
-        names = sorted(path.name for path in directory.glob("chunk-*"))
+        names = sorted(path.name for path in directory.glob("chunk-" + "[0-9]" * 6 + ".??????"))
         self._size = int(os.environ.get(SIZE, DEFAULT_SIZE))
         if names:
             self._size = HEADER.unpack((directory / names[0]).read_bytes()[: HEADER.size])[2]

@@ -40,4 +40,5 @@ class ActionModule(HostAction):
         own = hostvars[self.host].get(name)
         if not own or "schedules" in self._task.args:
             return None
-        return [host for host in self.plan["hosts"] if hostvars[host].get(name) == own]
+        staying = [host for host, machine in self.plan["hosts"].items() if not machine.get("leaving")]
+        return [host for host in staying if hostvars[host].get(name) == own]

@@ -41,10 +41,10 @@
     - not ansible_check_mode
 
 # Its exporter, its timers, and what keeps the updates of the distribution away.
-- name: Set up what belongs to the nodes of new machines
-  eventstore.cluster.es_machine:
-    parts: [services]
-    cluster: "{{ scaling_step.after.cluster }}"
+- name: Set up what belongs to the nodes that stay
+  ansible.builtin.include_tasks: finish.yml
+  vars:
+    preflight_plan: "{{ scaling_step.after.hosts | list | eventstore.cluster.es_plan(hostvars) }}" # as site makes it, without the nodes that have left
   when:
     - scaling_step.action == ''
     - not preflight_plan.hosts[inventory_hostname].leaving
