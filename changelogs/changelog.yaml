@@ -364,6 +364,8 @@ releases:
       - es_preflight - names a Python older than 3.9, missing PyYAML and a read-only
         disk. It accepts stray files next to the data, and no longer causes warnings
         in the logs of running nodes.
+      - es_preflight - names a disk with ``noexec``. ``site`` and ``replace`` name all
+        missing files of your own certificates before they change anything.
       - es_service - a client with a source port from 61000 to 61999 is no longer
         taken for another stop, and a stop sees a backup or scavenge on its own machine.
         From 23.10 on, a service may write to its account's home.

@@ -5,7 +5,7 @@
 #   eventstore_turn: {patch: [tasks/my_updates.yml]}   runs these task files on each machine instead of the updates
 #   -e patch_reboot_timeout=<s>   for a machine that boots slowly (default: 600)
 #   -e break_lease=<owner>        releases the lease of a killed run; the error message shows the owner
-# A machine stays stopped until its update has finished, whoever else runs a playbook. It is stopped only if all other nodes are in sync; es_service checks that.
+# A machine stays stopped until its update has finished, whoever else runs a playbook. es_service stops it only if all other nodes are in sync.
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
   vars:
