@@ -353,7 +353,8 @@ releases:
       - certificates - creates no second CA while nodes use another one, signs with
         CAs of es-gencert-cli, accepts a wildcard certificate with DNS discovery from
         21.10.3 on, and respects a ``CertificateFile`` of your own.
-      - clean_logs - refuses a directory that contains a database.
+      - clean_logs - removes only the logs of nodes, and refuses days that are no
+        number. ``30d`` removed all logs.
       - drift, rolling_restart - changed seeds or a changed DNS name need no stop
         of the whole cluster.
       - es_config, es_plan - correct options and limits for 20.6.0, 21.6, 21.10.0,

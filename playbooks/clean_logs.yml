@@ -16,6 +16,12 @@
     clean_logs_nodes: "{{ preflight_plan.hosts[inventory_hostname].nodes }}"
     clean_logs_paths: "{{ clean_logs_nodes | map(attribute='log') | map('default', '/var/log/eventstore', true) | unique }}"
   tasks:
+    - name: Check the number of days
+      ansible.builtin.fail:
+        msg: "clean_logs_days is '{{ clean_logs_days }}', expected a whole number such as 30. Nothing was removed."
+      when: clean_logs_days | default(30) | string is not match('[0-9]+$')
+      run_once: true
+
     # Nodes do not hold their log files open, so they need no signal (measured on 3.4.0 and 4.1.4).
     - name: Find the directories of days before
       ansible.builtin.find:

@@ -24,8 +24,7 @@ options:
     elements: path
     required: true
   content:
-    description: With V(logs), the directories are removed with all their files. The module then fails if one of them
-      contains a database or a mount.
+    description: With V(logs), only the log files of nodes are removed, and the directories that are empty then.
     type: str
     choices: [database, logs]
     default: database
@@ -91,14 +90,19 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
 
 def remove_logs(module: AnsibleModule) -> dict[str, t.Any]:
     """Remove directories of logs, and return the result of the module."""
-    found = sorted(directory.path for directory in removal.look(module.params["directories"]))
-    for path in found:
-        gate.require_no_database(path)
+    removed, left = [], []
+    for path in sorted(directory.path for directory in removal.look(module.params["directories"])):
+        content = gate.survey_logs(path)
+        left += [os.path.join(path, name) for name in content.foreign]
+        if content.known or not content.foreign:
+            removed.append(path)
     if not module.check_mode:
-        for path in found:
-            gate.remove_without_database(path)
-    diff = {"before": {"logs": found}, "after": {"logs": []}}
-    return {"changed": bool(found), "removed": found, "kept": [], "left": [], "diff": diff}
+        for path in removed:
+            gate.remove_logs(path)
+    if left:
+        module.warn(f"These are not logs of a node, and stay: {gate.list_names(left)}")
+    diff = {"before": {"logs": removed}, "after": {"logs": []}}
+    return {"changed": bool(removed), "removed": removed, "kept": [], "left": left, "diff": diff}
 
 
 def run(module: AnsibleModule) -> dict[str, t.Any]:

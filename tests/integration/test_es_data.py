@@ -168,11 +168,8 @@ def test_of_several_directories_none_is_removed_if_one_cannot_be(place: Place) -
     assert refused.left == ["one", "one/writer.chk", "two"]
 
 
-def test_logs_go_with_all_their_files(place: Place) -> None:
-    assert place.remove("mkdir day; touch day/node.log", "day", content="logs").left == []
-
-
-def test_no_logs_go_if_one_of_their_directories_has_a_database(place: Place) -> None:
-    result, left = place.remove("mkdir -p a b/copy; touch a/node.log b/copy/writer.chk", "a", "b", content="logs")
-    assert "expected no database in it, found one in" in result["msg"]
-    assert left == ["a", "a/node.log", "b", "b/copy", "b/copy/writer.chk"]
+def test_of_a_day_only_the_logs_of_nodes_go(place: Place) -> None:
+    prepare = "mkdir a b; touch a/1-2113-cluster-node.log a/1-2113-cluster-node-stats.csv b/1-cluster-node-err.log"
+    result, left = place.remove(f"{prepare} b/invoices.csv b/writer.chk", "a", "b", content="logs")
+    assert left == ["b", "b/invoices.csv", "b/writer.chk"]
+    assert result["left"] == [f"{place.folder}/b/invoices.csv", f"{place.folder}/b/writer.chk"]

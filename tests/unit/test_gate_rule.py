@@ -11,7 +11,7 @@ CALL = re.compile(r"rmtree\(|\.unlink\(|os\.(?:remove|replace)\(|\.rename\(|\.rm
 UTILS = "plugins/module_utils"
 # File -> its number of such calls, and what they touch.
 ALLOWED = {
-    f"{UTILS}/files/gate.py": (4, "the gate"),
+    f"{UTILS}/files/gate.py": (5, "the gate"),
     f"{UTILS}/files/atomic.py": (2, "one named file, and its temporary twin"),
     f"{UTILS}/files/journal.py": (1, "the journal of configuration files"),
     f"{UTILS}/files/posix.py": (1, "a configuration file"),

@@ -13,6 +13,7 @@ from __future__ import annotations
 import contextlib
 import errno
 import os
+import re
 import stat
 import typing as t
 from pathlib import Path
@@ -28,6 +29,8 @@ if t.TYPE_CHECKING:
 
 _DIRECTORY = os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC
 SHOWN_NAMES = 5
+# As nodes up to 5.x name their logs, such as 10.0.0.1-2113-cluster-node-err.log; an operator may have compressed them.
+_LOG = re.compile(r".+-node(?:-err|-stats)?\.(?:log|json|csv)(?:\.gz|\.xz|\.zst)?")
 
 
 class Survey(t.NamedTuple):
@@ -70,9 +73,29 @@ def remove_scratch(directory: AnyPath) -> None:
 
 
 def remove_without_database(directory: AnyPath) -> None:
-    """Remove a directory of software or logs; DistributionError if someone has put a database or a mount there."""
+    """Remove a directory of software; DistributionError if someone has put a database or a mount there."""
     require_no_database(directory)
     _remove(directory, only_known=False)
+
+
+def survey_logs(directory: AnyPath) -> Survey:
+    """Sort the names in the directory of one day into the logs of nodes, and the rest."""
+    names = sorted(os.listdir(directory))
+    logs = [name for name in names if _LOG.fullmatch(name) and os.path.isfile(os.path.join(directory, name))]
+    return Survey(logs, [name for name in names if name not in logs])
+
+
+def remove_logs(directory: AnyPath) -> list[str]:
+    """Remove the logs of nodes, and their directory if it is empty then; return what was left alone."""
+    descriptor = os.open(directory, _DIRECTORY | os.O_NOFOLLOW)
+    try:
+        found = survey_logs(directory)
+        for name in found.known:
+            os.unlink(name, dir_fd=descriptor)
+    finally:
+        os.close(descriptor)
+    _remove_if_empty(directory)
+    return found.foreign
 
 
 def require_no_database(directory: AnyPath) -> None:
@@ -233,9 +256,11 @@ __all__ = [
     "remove_backup",
     "remove_database",
     "remove_file",
+    "remove_logs",
     "remove_scratch",
     "remove_without_database",
     "require_no_database",
     "require_unused",
     "survey",
+    "survey_logs",
 ]

@@ -10,7 +10,6 @@ import re
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import DistributionError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate
 
 log = logging.getLogger("es-manager")
@@ -42,10 +41,11 @@ def remove(directories: t.Iterable[Path], before: datetime.date) -> None:
 
 def _remove_day(path: Path) -> None:
     try:
-        gate.remove_without_database(path)
-    except DistributionError as refusal:
-        log.warning("%s", refusal)
-    else:
+        left = gate.remove_logs(path)
+    except OSError as error:
+        log.warning("%s cannot be removed: %s", path, error.strerror)
+        return
+    if not left:
         log.info("%s was removed, as it is older than LogDays", path)
 
 
