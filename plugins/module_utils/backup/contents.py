@@ -54,7 +54,8 @@ def open_without_links(path: Path) -> io.FileIO:
 def order_checkpoints(names: t.Iterable[str]) -> list[str]:
     """The files with positions, in the order in which they are read: chaser.chk must not be ahead of writer.chk."""
     order = {database.CHASER: 0, database.WRITER: 2}
-    return sorted((name for name in names if name.endswith(".chk")), key=lambda name: (order.get(name, 1), name))
+    checkpoints = [name for name in names if name.endswith(".chk") and database.LOG_FILE.fullmatch(name)]
+    return sorted(checkpoints, key=lambda name: (order.get(name, 1), name))
 
 
 def read_positions(db: Path) -> dict[str, int]:

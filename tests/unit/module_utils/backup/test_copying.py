@@ -16,7 +16,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, verify
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.store import Backup, Store, load
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
-from tests.doubles.database import TABLE, Database
+from tests.doubles.database import TABLE, Database, back_up
 from tests.kills import each_kill
 from tests.lab_site import ROOT
 
@@ -233,3 +233,11 @@ def test_a_backup_can_be_where_root_gives_no_file_away(tmp_path: Path) -> None:
     paths = os.pathsep.join(map(str, (ROOT, ROOT / "collections")))
     subprocess.run(command, env={**os.environ, "PYTHONPATH": paths}, check=True)
     assert (tmp_path / "backups/orders/1-es2-database/db/writer.chk").stat().st_uid == 0
+
+
+def test_files_of_others_among_the_data_are_no_part_of_a_backup(tmp_path: Path, source: Database) -> None:
+    for name in ("disk.chk", "chunk-sizes.csv"):
+        (source.path / name).touch()
+    made = back_up(source.path, tmp_path / "backups", "1")
+    assert "db/writer.chk" in made.files
+    assert not {"db/disk.chk", "db/chunk-sizes.csv"} & made.files.keys()
