@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import cProfile
 import dataclasses
 import json
 import os
@@ -363,10 +364,8 @@ def _for_long(values: str) -> str:
 
 
 def test_as_many_members_as_a_manager_lists_cost_little() -> None:
+    """Calls are counted, as the time depends on what else the computer does; 100,000 take about 20 ms."""
     many = facts(node(0, "Master"), *(node(number, "Slave") for number in range(1, 256)))
-    costs = []
-    for _try in range(5):
-        began = time.thread_time()
+    with cProfile.Profile() as profile:
         render(many)
-        costs.append(time.thread_time() - began)
-    assert min(costs) < 0.02
+    assert sum(entry.callcount for entry in profile.getstats()) < 100_000
