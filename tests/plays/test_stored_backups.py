@@ -16,25 +16,23 @@ ATOM = "Accept: application/vnd.eventstore.atom+json"
 
 
 @pytest.mark.slow  # that they open: unit/promises
-def test_each_is_listed_verified_and_restored(tmp_path: Path) -> None:
-    site = Site(tmp_path, "127.0.133", eventstore_backup_dir=f"{tmp_path}/backups/{{{{ inventory_hostname }}}}")
+@pytest.mark.parametrize("folder", STORED, ids=lambda folder: folder.parent.name)
+def test_it_is_listed_verified_and_restored(tmp_path: Path, folder: Path) -> None:
+    # Unlike the server, the stand-in has the addresses of its voters in its log.
+    voter = json.loads((folder / "db/ballot.chk").read_text().partition(" ")[2])["voted_for"]
+    site = Site(tmp_path, voter.rpartition(".")[0], eventstore_backup_dir=f"{tmp_path}/backups")
     site.need_stand_in("the backups are the stand-in's")
-    events = {}
-    for folder in STORED:
-        manifest = json.loads((folder / "backup.json").read_text())
-        name = f"{manifest['time']}-{manifest['node'].replace('/', '-')}"
-        shutil.copytree(folder, tmp_path / "backups/node2/cluster1" / name)
-        (tmp_path / "backups/node2/cluster1" / name / "index").mkdir()  # git keeps no empty directory
-        events[name] = manifest["event"].split()
-    assert len(events) == 2
+    manifest = json.loads((folder / "backup.json").read_text())
+    name = f"{manifest['time']}-{manifest['node'].replace('/', '-')}"
+    copy = shutil.copytree(folder, tmp_path / "backups/cluster1" / name)
+    (copy / "index").mkdir()  # git keeps no empty directory
+    path, event = manifest["event"].split()
     try:
         site.deploy()
-        listed = site.done("playbooks/backups.yml")
-        for name, (path, event) in events.items():
-            assert name in listed
-            assert path in site.done("playbooks/backup_verify.yml", "-e", f"backup_name={name}")
-            site.done("playbooks/restore.yml", "-e", f"backup_name={name}", "-e", "stop_cluster=cluster1")
-            for address in site.nodes:
-                assert event in as_needed(f"http://{address}{path}", "-H", ATOM)[1]
+        assert name in site.done("playbooks/backups.yml")
+        assert path in site.done("playbooks/backup_verify.yml", "--limit", "node1")
+        site.done("playbooks/restore.yml", "-e", f"backup_name={name}", "-e", "stop_cluster=cluster1")
+        for address in site.nodes:
+            assert event in as_needed(f"http://{address}{path}", "-H", ATOM)[1]
     finally:
         site.remove()
