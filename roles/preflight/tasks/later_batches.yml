@@ -8,7 +8,7 @@
   when: hostvars[item].preflight_look is undefined
   delegate_to: "{{ item }}"
   ignore_unreachable: true # its data are not known then
-  failed_when: false
+  failed_when: false # nor after a failure, which its own batch reports
   register: preflight_later
   run_once: true
 
