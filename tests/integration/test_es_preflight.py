@@ -202,6 +202,20 @@ def test_our_own_service_may_hold_its_ports(machine, look, form):
         assert result["running"] == wanted
 
 
+@pytest.mark.parametrize(("unit", "is_other"), [("es-staging-database", True), ("{}", False), ("{}-database", False)])
+def test_a_node_of_another_cluster_with_the_same_software_is_not_ours(machine, look, monkeypatch, unit, is_other):
+    given = machine()
+    name = unit.format(given["manager"]["service"])
+    monkeypatch.setattr(procfs, "unit", lambda _pid: f"{name}.service")
+    monkeypatch.setattr(systemd, "read_installed_command", lambda asked: ["node"] if asked == name else [])
+    with listener(given["nodes"][0]["listen"][0], f"{given['software']['root']}/3.3.0/eventstored"):
+        result = look(given)
+    if is_other:
+        assert only(result, "port-taken").startswith("es-staging-database, a service of another cluster")
+    else:
+        assert result["problems"] == []
+
+
 def test_an_editor_is_no_running_service(machine, look):
     given = machine()
     with listener(f"127.0.71.9:{free_ports('127.0.71.9', 1)[0]}", given["nodes"][0]["config"]):

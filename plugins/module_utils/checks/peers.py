@@ -21,7 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types impo
     list_machine_servers,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import group_by_statement
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import planned
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import planned, systemd
 
 Addresses = t.Mapping[str, t.Union[str, names.Unresolved]]
 # A lost packet is sent again after 1 s.
@@ -79,7 +79,7 @@ def has_other_node(machine: InspectedMachine) -> bool:
     endpoints = [Endpoint.parse(text) for service in list_machine_servers(machine) for text in service["listen"]]
     taken = [endpoint for endpoint in endpoints if procfs.refusal(endpoint) == errno.EADDRINUSE]
     for pid in procfs.find_holders(taken):
-        if pid is None or (not _is_ours(machine, procfs.command_line(pid)) and planned.explain_port_holder(pid)):
+        if pid is None or (not _is_ours(machine, pid) and planned.explain_port_holder(pid)):
             return True
     return False
 
@@ -88,16 +88,36 @@ def _describe_holder(machine: InspectedMachine, pid: int | None) -> tuple[str, s
     """Return the program that holds a port, and the remedy; both are "" if it is one of the planned services."""
     if pid is None:
         return procfs.describe(pid), "Run the playbook with --become, which sees whether it is one of the services"
-    if _is_ours(machine, procfs.command_line(pid)):
+    if _is_ours(machine, pid):
         return "", ""
+    if service := _find_service_of_other_cluster(machine, pid):
+        return (
+            f"{service}, a service of another cluster of this collection,",
+            "Check the inventory and its eventstore_cluster_name; or plan another port",
+        )
     return planned.explain_port_holder(pid) or (procfs.describe(pid), f"Stop process {pid}, or plan another port")
 
 
-def _is_ours(machine: InspectedMachine, command: t.Sequence[str]) -> bool:
+def _is_ours(machine: InspectedMachine, pid: int) -> bool:
     """Tell whether a process uses a planned configuration file, or a program of any version in ``software.root``."""
+    command = procfs.command_line(pid)
     configs = {service["config"] for service in list_machine_servers(machine)}
-    root = machine["software"]["root"].rstrip("/") + "/"
-    return any(word.partition("=")[2] in configs or word in configs or word.startswith(root) for word in command)
+    if any(word.partition("=")[2] in configs or word in configs for word in command):
+        return True
+    root = machine["software"]["root"].rstrip("/") + "/"  # the clusters of a machine share it
+    return any(word.startswith(root) for word in command) and not _find_service_of_other_cluster(machine, pid)
+
+
+def _find_service_of_other_cluster(machine: InspectedMachine, pid: int) -> str:
+    """Return the service of a process, if this collection has installed it for another cluster; else ""."""
+    name = procfs.unit(pid).removesuffix(".service")
+    if not name or not systemd.read_installed_command(name):
+        return ""
+    for server in list_machine_servers(machine):
+        # An upgrade can replace the manager es-orders with its node es-orders-database, and the other way round.
+        if f"{server['service']}-".startswith(f"{name}-") or name.startswith(f"{server['service']}-"):
+            return ""
+    return name
 
 
 def check_cluster_dns(machine: InspectedMachine, resolve: t.Callable[..., t.Sequence[str]]) -> t.Iterator[Problem]:

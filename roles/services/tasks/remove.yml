@@ -5,15 +5,16 @@
     name: eventstore.cluster.preflight
     tasks_from: plan
 
-- name: Remove the timers of this machine
-  eventstore.cluster.es_timers:
-    schedules: {}
-  when: __services_has_timers
-
+# First, because the stop can be refused: the node must then keep its backups.
 - name: Remove the services of this machine
   ansible.builtin.import_tasks: service.yml
   vars:
     services_state: absent
+
+- name: Remove the timers of this machine
+  eventstore.cluster.es_timers:
+    schedules: {}
+  when: __services_has_timers
 
 - name: Remove the exceptions of needrestart
   ansible.builtin.file:
