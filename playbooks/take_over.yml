@@ -14,6 +14,14 @@
   strategy: ansible.builtin.linear
   any_errors_fatal: true
   tasks:
+    - name: Check that take_over_back is not empty
+      ansible.builtin.fail:
+        msg: >-
+          take_over_back is empty. Nothing was changed. To return the nodes to the package, type the name of the cluster:
+          -e take_over_back={{ preflight_plan.cluster_name }}. To take them over, leave the variable out.
+      when: take_over_back is defined and take_over_back in ['', none]
+      run_once: true
+
     - name: Read the options of the running servers
       eventstore.cluster.es_servers:
         ip: "{{ eventstore_int_ip | default(ansible_host | default(inventory_hostname)) }}"
@@ -106,6 +114,14 @@
         update: false
         services: "{{ preflight_plan.hosts[inventory_hostname].nodes | map(attribute='service') }}"
       when: take_over_back is undefined
+
+    - name: Set up the exporter and the timers
+      eventstore.cluster.es_machine:
+        parts: [services]
+        cluster: "{{ preflight_plan.cluster }}"
+      when:
+        - take_over_back is undefined
+        - not ansible_check_mode # the package still runs the node
 
     - name: Wait until the cluster is stable
       ansible.builtin.import_role:

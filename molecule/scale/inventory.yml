@@ -4,6 +4,7 @@ eventstore:
   vars:
     eventstore_version: 4.1.4
     eventstore_discovery: seeds
+    eventstore_backup_schedule: "*-02-29 03:00" # each timer knows the machines that have one
   hosts:
     node1: {eventstore_int_ip: 192.168.1.11}
     node2: {eventstore_int_ip: 192.168.1.12}

@@ -6,6 +6,7 @@ packaged:
     packaged_version: 26.1.0
     packaged_next: [26.1.1]
     packaged_tls: false
+    packaged_slips: true
     packaged_options: {Db: /var/lib/kurrentdb, Index: /var/lib/kurrentdb/index, Log: /var/log/kurrentdb, EnableAtomPubOverHttp: true, RunProjections: None}
     packaged_environment:
       KURRENTDB_TELEMETRY_OPTOUT: "true"

@@ -56,6 +56,13 @@
       ansible.builtin.include_tasks: failures.yml
       when: owner_cluster.packaged_failures | default(false)
 
+    - name: Ask for backups
+      ansible.builtin.lineinfile:
+        path: "{{ owner_folder }}/orders.yml"
+        insertafter: "^ +eventstore_cluster_name:"
+        line: "    eventstore_backup_schedule: '*-02-29 03:00'"
+      when: owner_cluster.packaged_slips | default(false)
+
     - name: Take over the cluster, from where a killed run may have left it
       ansible.builtin.command: "{{ owner_play }}/take_over.yml"
       changed_when: true
@@ -65,6 +72,10 @@
       changed_when: true
       register: owner_site
       failed_when: owner_site.rc != 0 or owner_site.stdout is search('changed=[1-9]')
+
+    - name: Make the slips of a tired operator
+      ansible.builtin.include_tasks: slips.yml
+      when: owner_cluster.packaged_slips | default(false)
 
     - name: Upgrade the package, remove it, and install it again
       ansible.builtin.command: machine exec n1 sh -ec 'dpkg -i /root/next.deb; dpkg -r $(dpkg-deb -f /root/node.deb Package); dpkg -i /root/node.deb'
