@@ -1266,6 +1266,15 @@ codes:
     remedy: >-
       Set `eventstore_user` to the account in the message.
 
+  other-cluster:
+    severity: [preflight]
+    meaning: >-
+      A service that this collection has installed under another name uses a configuration file or a data directory of
+      the plan. Usually the inventory is a copy that still has the machines of another cluster.
+    remedy: >-
+      Correct the hosts or `eventstore_cluster_name`. To rename a cluster, set `eventstore_service_name` to the former
+      `es-<cluster name>`, so that its services keep their names.
+
   other-data:
     severity: [refusal]
     meaning: >-

@@ -7,6 +7,7 @@ packaged:
     packaged_next: [26.1.1]
     packaged_tls: false
     packaged_slips: true
+    packaged_changes: true # adopt copies no variable that it does not know
     packaged_options: {Db: /var/lib/kurrentdb, Index: /var/lib/kurrentdb/index, Log: /var/log/kurrentdb, EnableAtomPubOverHttp: true, RunProjections: None}
     packaged_environment:
       KURRENTDB_TELEMETRY_OPTOUT: "true"

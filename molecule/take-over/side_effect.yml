@@ -64,7 +64,7 @@
       when: owner_cluster.packaged_slips | default(false)
 
     - name: Take over the cluster, from where a killed run may have left it
-      ansible.builtin.command: "{{ owner_play }}/take_over.yml"
+      ansible.builtin.command: "{{ owner_play }}/take_over.yml {{ '-e take_over_changes=orders' if owner_cluster.packaged_changes | default(false) else '' }}"
       changed_when: true
 
     - name: Nothing is left to be done

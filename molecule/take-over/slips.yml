@@ -23,3 +23,11 @@
   changed_when: false
   register: owner_other
   failed_when: owner_other.rc == 0 or owner_other.stdout is not search('es-orders-database, a service of another cluster')
+
+- name: A copy of the inventory with another name does not replace their data
+  ansible.builtin.shell: |
+    sed 's/cluster_name: orders/cluster_name: staging\n    eventstore_clone_of: orders/' {{ owner_folder }}/orders.yml >{{ owner_folder }}/staging.yml
+    {{ owner_play | replace('orders.yml', 'staging.yml') }}/clone.yml -e stop_cluster=staging -e backup_name=any
+  changed_when: false
+  register: owner_copy
+  failed_when: owner_copy.rc == 0 or owner_copy.stdout is not search('other-cluster. n1. .* belongs to the service es-orders-database')

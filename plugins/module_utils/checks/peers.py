@@ -21,7 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types impo
     list_machine_servers,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import group_by_statement
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import planned, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import planned
 
 Addresses = t.Mapping[str, t.Union[str, names.Unresolved]]
 # A lost packet is sent again after 1 s.
@@ -90,7 +90,7 @@ def _describe_holder(machine: InspectedMachine, pid: int | None) -> tuple[str, s
         return procfs.describe(pid), "Run the playbook with --become, which sees whether it is one of the services"
     if _is_ours(machine, pid):
         return "", ""
-    if service := _find_service_of_other_cluster(machine, pid):
+    if service := planned.find_service_of_other_cluster(machine, pid):
         return (
             f"{service}, a service of another cluster of this collection,",
             "Check the inventory and its eventstore_cluster_name; or plan another port",
@@ -105,19 +105,7 @@ def _is_ours(machine: InspectedMachine, pid: int) -> bool:
     if any(word.partition("=")[2] in configs or word in configs for word in command):
         return True
     root = machine["software"]["root"].rstrip("/") + "/"  # the clusters of a machine share it
-    return any(word.startswith(root) for word in command) and not _find_service_of_other_cluster(machine, pid)
-
-
-def _find_service_of_other_cluster(machine: InspectedMachine, pid: int) -> str:
-    """Return the service of a process, if this collection has installed it for another cluster; else ""."""
-    name = procfs.unit(pid).removesuffix(".service")
-    if not name or not systemd.read_installed_command(name):
-        return ""
-    for server in list_machine_servers(machine):
-        # An upgrade can replace the manager es-orders with its node es-orders-database, and the other way round.
-        if f"{server['service']}-".startswith(f"{name}-") or name.startswith(f"{server['service']}-"):
-            return ""
-    return name
+    return any(word.startswith(root) for word in command) and not planned.find_service_of_other_cluster(machine, pid)
 
 
 def check_cluster_dns(machine: InspectedMachine, resolve: t.Callable[..., t.Sequence[str]]) -> t.Iterator[Problem]:

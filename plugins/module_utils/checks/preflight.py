@@ -81,6 +81,7 @@ def inspect(machine: InspectedMachine, *, controller_time: float | None = None) 
         *account,
         *_check_ownership(machine),
         *_check_software(machine, installed=installed),
+        *planned.find_other_clusters(machine),
         *peers.check_listening(machine),
         *([] if account else _check_directories(machine)),  # root can write to all of them
         *dotnet.check_dotnet_needs(machine, last_versions),

@@ -9,6 +9,7 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.store import DIRECTORY
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import units
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import join
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import read_service_name
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.operations.certificates import Files
@@ -41,10 +42,7 @@ def locate_program(machine: MachinePlan) -> str:
 
 def build_unit_prefix(machine: MachinePlan) -> str:
     """The first part of the names of the machine's units, which no node's unit has."""
-    if machine["manager"]:
-        return f"{machine['manager']['service']}-job"
-    node = machine["nodes"][0]
-    return f"{node['service'][: -len(node['name'])]}job"
+    return f"{read_service_name(machine)}-job"
 
 
 def build_settings(

@@ -179,6 +179,14 @@ def list_machine_servers(machine: MachinePlan) -> list[ServicePlan]:
     return [*machine["nodes"], *([machine["manager"]] if machine["manager"] else [])]
 
 
+def read_service_name(machine: MachinePlan) -> str:
+    """Return eventstore_service_name of a machine with servers: the names of all its services begin with it."""
+    if machine["manager"]:
+        return machine["manager"]["service"]
+    node = machine["nodes"][0]
+    return node["service"].removesuffix(f"-{node['name']}")
+
+
 def map_node_roles(plan: Plan) -> dict[str, str]:
     """Map the name of each node in the plan's endpoints to its role."""
     nodes = ((host, node) for host, machine in plan["hosts"].items() for node in machine["nodes"])
@@ -212,4 +220,5 @@ __all__ = [
     "list_machine_units",
     "list_voting_nodes",
     "map_node_roles",
+    "read_service_name",
 ]

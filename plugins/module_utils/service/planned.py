@@ -15,8 +15,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, Problem, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import MachinePlan, NodePlan
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, packaged, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
+    MachinePlan,
+    NodePlan,
+    list_machine_servers,
+    read_service_name,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, packaged, process_tree, systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import read_if_exists
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.packaged import Service
 
@@ -110,6 +115,56 @@ def find_service_conflicts(machine: MachinePlan) -> t.Iterator[Problem]:
             )
 
 
+def find_other_clusters(machine: MachinePlan) -> t.Iterator[Problem]:
+    """Yield the services of another cluster, running or not, that have a planned configuration file or database."""
+    servers = list_machine_servers(machine)
+    if not servers:
+        return
+    planned = {server["config"] for server in servers} | {locate_data(node).db for node in machine["nodes"]}
+    real = {os.path.realpath(path) for path in planned}
+    for name in systemd.list_installed_services():
+        if _is_of_this_cluster(name, machine):
+            continue
+        shared = [path for path in _list_paths(name, machine) if os.path.realpath(path) in real]
+        if shared:
+            yield Problem(
+                "other-cluster",
+                f"{shared[0]} belongs to the service {name}, and this inventory plans {servers[-1]['service']} there",
+                "Check the hosts and eventstore_cluster_name of the inventory. A cluster that you rename keeps its "
+                "services: set eventstore_service_name",
+            )
+
+
+def find_service_of_other_cluster(machine: MachinePlan, pid: int) -> str:
+    """Return the service of a process, if this collection has installed it for another cluster; else ""."""
+    name = systemd.find_installed_service(pid)
+    return "" if not name or _is_of_this_cluster(name, machine) else name
+
+
+def _is_of_this_cluster(service: str, machine: MachinePlan) -> bool:
+    """Tell whether the plan has this service, or had it with or without a manager.
+
+    Only whole names count: the services of the cluster orders-staging begin like those of orders.
+    """
+    prefix = read_service_name(machine)
+    own = [prefix, f"{prefix}-exporter", *(node["service"] for node in machine["nodes"])]
+    return service in own or service.startswith(f"{prefix}-job-")
+
+
+def _list_paths(service: str, machine: MachinePlan) -> list[str]:
+    """Return the configuration file of an installed service, and the data directories that are noted for it."""
+    config = process_tree.parse_config_argument(systemd.read_installed_command(service))
+    if not config:
+        return []
+    directory = os.path.dirname(config)
+    if os.path.realpath(directory) == os.path.realpath(machine["config_dir"]):  # the notes there can be our own
+        return [config]
+    try:
+        return [config, *sorted(data.read_noted_beside(config))]
+    except ServiceError:  # only root reads our directory
+        return [config]
+
+
 def find_second_services(nodes: t.Sequence[NodePlan]) -> list[Problem]:
     """Report services that would start a planned node a second time at boot. Needs no permission to read data."""
     known = packaged.list_services()
@@ -143,7 +198,7 @@ def _check_second_service(service: Service, node: NodePlan, known: t.Sequence[Se
             "second-service",
             f"{service.title} is enabled, and would start another node in place of {node['name']} at the next boot, "
             "in its own version",
-            f"Run systemctl disable {service.unit}{mask}",
+            f"Run systemctl disable {service.unit}{mask}. If you have given the node back to it, start it instead",
         )
     ]
 
@@ -171,9 +226,11 @@ __all__ = [
     "check_index_left_behind",
     "explain_port_holder",
     "find_foreign_services",
+    "find_other_clusters",
     "find_second_services",
     "find_service",
     "find_service_conflicts",
+    "find_service_of_other_cluster",
     "locate_data",
     "select_data_variables",
 ]

@@ -12,7 +12,7 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers, watchdog
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, process_tree, readiness
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, process_tree, readiness, systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.conditions import Stop
 
 if t.TYPE_CHECKING:
@@ -65,9 +65,11 @@ class Running:
     def _find_orphans(self, known: t.Container[int]) -> list[int]:
         """Find other processes with a file of the service that listen, or that have started a listener.
 
-        If a wrapper is killed, its node lives on, with another command line.
+        If a wrapper is killed, its node lives on, with another command line. A process of another service of ours is
+        no orphan: with the wrong inventory, it would be stopped under the guard of the wrong cluster.
         """
-        found = [pid for pid in self.find_with_same_files() if pid not in known]
+        unknown = (pid for pid in self.find_with_same_files() if pid not in known)
+        found = [pid for pid in unknown if systemd.find_installed_service(pid) in ("", self.definition.name)]
         if not found:  # as usual: the sockets of a busy machine are a long list
             return []
         listeners = {pid for pid, _endpoint in procfs.listening({*found, *procfs.list_descendants(found)})}

@@ -203,6 +203,25 @@ def read_installed_command(name: str) -> list[str]:
     return []
 
 
+def list_installed_services() -> list[str]:
+    """Return the services that this collection has installed, for whichever cluster."""
+    names = {path.name.partition(".service")[0] for path in UNITS.glob("*.service*")}
+    return [name for name in sorted(names) if _is_installed(name)]
+
+
+def find_installed_service(pid: int) -> str:
+    """Return the service of a process, if this collection has installed it; else ""."""
+    name = procfs.unit(pid).removesuffix(".service")
+    return name if name and _is_installed(name) else ""
+
+
+def _is_installed(name: str) -> bool:
+    try:
+        return bool(read_installed_command(name))
+    except (ServiceError, ValueError):  # everyone can read ours, and their quotes are closed
+        return False
+
+
 def show(unit: str, *properties: str) -> dict[str, str]:
     """Return properties of a unit as systemd knows it, empty where it has none."""
     lines = _run("systemctl", "show", f"--property={','.join(properties)}", unit).splitlines()
@@ -399,7 +418,9 @@ __all__ = [
     "BOOTED",
     "UNITS",
     "SystemdProvider",
+    "find_installed_service",
     "find_path_problem",
+    "list_installed_services",
     "quote_command",
     "read_installed_command",
     "render_environment",

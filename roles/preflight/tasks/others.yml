@@ -11,6 +11,7 @@
     preflight_looks: "{{ ansible_play_hosts | map('extract', hostvars, 'preflight_look') }}"
     preflight_harmless: "{{ preflight_looks | selectattr('has_other_node', 'defined') | rejectattr('has_other_node') }}" # Windows does not tell
     preflight_others: "{{ preflight_looks | reject('in', preflight_harmless) | map(attribute='problems') | flatten
-      | selectattr('code', 'equalto', 'port-taken') }}"
+      | selectattr('code', 'equalto', 'port-taken') + preflight_other_cluster }}"
+    preflight_other_cluster: "{{ preflight_looks | map(attribute='problems') | flatten | selectattr('code', 'equalto', 'other-cluster') }}"
   when: preflight_others | length > 0
   run_once: true

@@ -45,10 +45,23 @@
     state: absent
   when: __services_host.manager is mapping
 
-- name: Remove the built-in manager
-  ansible.builtin.file:
-    path: "{{ (__services_host.manager or __services_host.exporter or {}).program | default(__services_host.software.root ~ '/es-manager.pyz') }}"
-    state: absent
+- name: Remove the built-in manager, unless another cluster on this machine uses it
+  vars:
+    services_program: "{{ (__services_host.manager or __services_host.exporter or {}).program | default(__services_host.software.root ~ '/es-manager.pyz') }}"
   when:
     - __services_host.manager is mapping or __services_host.exporter is mapping or __services_has_timers
     - __services_host.platform == 'linux'
+  block:
+    - name: Look for services that run the built-in manager
+      ansible.builtin.find:
+        paths: /etc/systemd/system
+        patterns: "*.service"
+        contains: "ExecStart=.*{{ services_program | regex_escape }}"
+      when: preflight_plan.provider != 'process' and not ansible_check_mode # with --check, the cluster's own are still there
+      register: services_users
+
+    - name: Remove the built-in manager
+      ansible.builtin.file:
+        path: "{{ services_program }}"
+        state: absent
+      when: services_users.matched | default(0) == 0

@@ -3,6 +3,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from ansible_collections.eventstore.cluster.plugins.filter.es_machine_problems import FilterModule
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
 
@@ -74,3 +76,8 @@ def test_software_is_not_missing_where_a_take_over_brings_it():
     assert codes(node1=look) == ["port-taken"]
     assert codes(node1={**look, "others": {}}) == ["no-software", "port-taken"]
     assert codes(node1={**look, "problems": [missing]}) == ["no-software"]  # taken over before
+
+
+@pytest.mark.parametrize("code", ["other-cluster", "second-service"])
+def test_no_node_starts_in_the_place_of_another_service(code):
+    assert codes(node1={"problems": [{**TAKEN, "code": code}]}, only_version=True) == [code]

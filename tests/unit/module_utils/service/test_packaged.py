@@ -178,7 +178,7 @@ def test_a_unit_made_by_hand_is_a_second_service_too(
     found = planned.find_second_services(package.machine()["nodes"])
     assert [problem.code for problem in found] == ["second-service"] * is_second
     assert all(problem.text.startswith("orders.service ") for problem in found)
-    assert all(problem.hint == "Run systemctl disable orders.service" for problem in found)
+    assert all(problem.hint.startswith("Run systemctl disable orders.service. ") for problem in found)
 
 
 @contextlib.contextmanager
@@ -218,7 +218,8 @@ def test_a_service_for_the_data_of_a_node_that_runs_in_another_one_is_not_to_be_
     assert len(running.report_stopped_services()) == 2
     with node_on(db, monkeypatch):
         (problem,) = planned.find_service_conflicts(machine)
-        assert (problem.code, problem.hint) == ("second-service", "Run systemctl disable orders.service")
+        assert problem.code == "second-service"
+        assert problem.hint.startswith("Run systemctl disable orders.service. ")
         assert running.report_stopped_services() == []
 
 
