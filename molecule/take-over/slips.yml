@@ -31,3 +31,11 @@
   changed_when: false
   register: owner_copy
   failed_when: owner_copy.rc == 0 or owner_copy.stdout is not search('other-cluster. n1. .* belongs to the service es-orders-database')
+
+- name: A removal would take the timers of a schedule that was deleted from the inventory
+  ansible.builtin.shell: |
+    grep -v _schedule {{ owner_folder }}/orders.yml >{{ owner_folder }}/unscheduled.yml
+    {{ owner_play | replace('orders.yml', 'unscheduled.yml') }}/remove.yml --limit n3 --check --diff
+  changed_when: false
+  register: owner_unscheduled
+  failed_when: owner_unscheduled.stdout is not search('before. /etc/systemd/system/es-orders-job-backup.timer')

@@ -296,7 +296,14 @@ def _format_value(value: t.Any) -> str:
 def _report_missing_service(where: str, other: str, *, back: bool) -> Problem:
     if back:
         text = "no other service has run this node, or its package was removed"
-        return Problem("no-way-back", text, "Install the package of the version that runs, and run it again", where)
+        hint = "Install the package of the version that runs, and run it again"
+        if other:
+            text = f"the collection has no service for this node, and {other} does not run it"
+            hint = (
+                "If playbook remove has removed that service, run eventstore.cluster.site, then this again. If the "
+                f"node was never taken over: systemctl start {other}"
+            )
+        return Problem("no-way-back", text, hint, where)
     start = f"Start it: systemctl start {other}" if other else "Run it as a systemd service first"
     return Problem("not-running", "no systemd service runs this node", start, where)
 

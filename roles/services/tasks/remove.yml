@@ -14,7 +14,7 @@
 - name: Remove the timers of this machine
   eventstore.cluster.es_timers:
     schedules: {}
-  when: __services_has_timers
+  when: __services_has_timers or __services_may_have_timers
 
 - name: Remove the exceptions of needrestart
   ansible.builtin.file:
@@ -49,7 +49,7 @@
   vars:
     services_program: "{{ (__services_host.manager or __services_host.exporter or {}).program | default(__services_host.software.root ~ '/es-manager.pyz') }}"
   when:
-    - __services_host.manager is mapping or __services_host.exporter is mapping or __services_has_timers
+    - __services_host.manager is mapping or __services_host.exporter is mapping or __services_has_timers or __services_may_have_timers
     - __services_host.platform == 'linux'
   block:
     - name: Look for services that run the built-in manager

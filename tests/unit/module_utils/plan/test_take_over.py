@@ -305,6 +305,9 @@ def test_the_way_back_takes_only_what_was_taken_over(cluster: Cluster) -> None:
         ]
     found = cluster.plan(back="orders")
     assert (found["problems"], found["order"]) == ([], ["n2", "n1"])
+    servers, cluster.machines["n1"]["servers"] = cluster.machines["n1"]["servers"], []
+    assert "If playbook remove has removed that service, run eventstore.cluster.site" in cluster.said(back="orders")
+    cluster.machines["n1"]["servers"] = servers
     cluster.machines["n1"]["look"]["others"] = {}
     assert "n1/database: no other service has run this node, or its package was removed" in cluster.said(back="orders")
 
