@@ -1,0 +1,270 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A cluster on Windows: deployed, restarted, upgraded and removed while a client writes.
+
+    .venv/bin/python scripts/windows/job.py --connection psrp --password-file FILE --report DIR OLD NEW
+
+Runs in WSL 1 on a machine that prepare.ps1 has set up, as in .github/workflows/windows.yml. The three hosts of the
+inventory are all that machine. OLD and NEW are the folders of two packages in Chocolatey's lib.
+
+It ends at the first step that fails. No acknowledged event may be lost, and no two nodes may be down at once.
+"""
+
+from __future__ import annotations
+
+import argparse
+import contextlib
+import http.client
+import json
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import typing as t
+from pathlib import Path
+
+import yaml
+
+ROOT = Path(__file__).resolve().parents[2]
+sys.path[:0] = [str(ROOT), str(ROOT / "collections")]
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until  # noqa: E402 -- needs the path
+from scripts.windows import chocolatey, judge  # noqa: E402 -- needs the path
+from scripts.windows.judge import Failure, Node, expect  # noqa: E402 -- needs the path
+from tests.watcher import Watcher, Writer  # noqa: E402 -- needs the path
+
+CLUSTER = "ci"
+NODES = (Node("node1", "127.0.0.11"), Node("node2", "127.0.0.12"), Node("node3", "127.0.0.13"))
+USER = "deployer"  # as in prepare.ps1
+SECRET_VARIABLE = "ES_CI_PASSWORD"  # noqa: S105 -- the name of a variable
+CONNECTIONS = {
+    "winrm": {"ansible_winrm_scheme": "http", "ansible_winrm_transport": "ntlm"},
+    "psrp": {"ansible_psrp_protocol": "http", "ansible_psrp_auth": "ntlm"},
+}
+TIMEOUT_S = 180
+EVENTS = 20  # written before and after each operation
+# Between two requests. Windows keeps each closed connection in its table for minutes, and has 16,384 ports for them.
+PAUSE_S = 0.2
+
+
+class Job:
+    """The cluster, and what the steps do with it. ``package``: the one in the inventory; ``newer``: for the upgrade."""
+
+    def __init__(self, options: argparse.Namespace, folder: Path) -> None:
+        self._password = options.password_file.read_text("ascii").strip()
+        if not self._password:
+            raise Failure(f"{options.password_file}: expected a password, found an empty file. Run prepare.ps1 first")
+        self._connection: str = options.connection
+        self._folder = folder
+        self._acknowledged: list[str] = []
+        self.report: Path = options.report
+        self.report.mkdir(parents=True, exist_ok=True)
+        self.package = chocolatey.take_package(options.old, folder, self.report)
+        self.newer = chocolatey.take_package(options.new, folder, self.report)
+
+    def build_inventory(self) -> dict[str, t.Any]:
+        """Return the inventory. It names the password's environment variable, and does not contain the password."""
+        variables = {
+            "ansible_connection": self._connection,
+            **CONNECTIONS[self._connection],
+            "ansible_host": "127.0.0.1",
+            "ansible_port": 5985,
+            "ansible_user": USER,
+            "ansible_password": f"{{{{ lookup('ansible.builtin.env', '{SECRET_VARIABLE}') }}}}",
+            **self.package.list_variables(),
+            "eventstore_cluster_name": CLUSTER,
+            "eventstore_discovery": "seeds",
+            "eventstore_tls": "insecure",
+            "eventstore_service_timeout": TIMEOUT_S,
+            "eventstore_database_options": {"EnableAtomPubOverHttp": True},  # for the writer
+        }
+        hosts = {
+            node.name: {
+                "eventstore_int_ip": node.ip,
+                "eventstore_service_name": node.service_prefix,
+                "eventstore_root": node.root,
+                "eventstore_config_dir": node.locate("config"),
+                "eventstore_data_dir": node.locate("data"),
+                "eventstore_log_dir": node.locate("log"),
+            }
+            for node in NODES
+        }
+        return {"eventstore": {"vars": variables, "hosts": hosts}}
+
+    def play(self, playbook: str, *arguments: str, **variables: object) -> dict[str, int]:
+        """Run a playbook that has to succeed, and return how many tasks have changed each host."""
+        inventory = self._folder / "inventory.yml"
+        inventory.write_text(yaml.safe_dump(self.build_inventory()), encoding="utf-8")
+        program = str(Path(sys.executable).with_name("ansible-playbook"))
+        command = [program, f"playbooks/{playbook}.yml", "-i", str(inventory), "-e", json.dumps(variables), *arguments]
+        environment = {**os.environ, "ANSIBLE_NOCOLOR": "1", SECRET_VARIABLE: self._password}
+        pipes: dict[str, t.Any] = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
+        changed: dict[str, int] = {}
+        shows_password = False
+        with subprocess.Popen(command, cwd=ROOT, env=environment, text=True, errors="replace", **pipes) as process:
+            for line in process.stdout or ():
+                shows_password |= self._password in line
+                print(line.replace(self._password, "********"), end="", flush=True)
+                recap = re.match(r"(\S+) +: ok=\d+ +changed=(\d+)", line)
+                if recap:
+                    changed[recap[1]] = int(recap[2])
+        if shows_password:
+            raise Failure(f"{playbook} has printed the password of the connection, which is masked above")
+        expect(f"exit code of {playbook}", 0, process.returncode)
+        return changed
+
+    def check_cluster(self) -> None:
+        """Check that the cluster has one leader and two followers, and that each service is as planned."""
+        wanted = ["follower", "follower", "leader"]
+        states = wait_until(
+            lambda: sorted(judge.read_info(node, "state") for node in NODES),
+            lambda found: found == wanted,
+            timeout_s=TIMEOUT_S,
+        )
+        expect("states of the nodes", wanted, states.last)
+        for node in NODES:
+            judge.check_service(node, self.package.version, self.package.program)
+
+    @contextlib.contextmanager
+    def write_events(self, *, down: t.Iterable[Node]) -> t.Iterator[None]:
+        """Write during the block, in which exactly the nodes ``down`` must go down, one at a time, and return.
+
+        Afterwards each node must have each event that was acknowledged in this block or an earlier one.
+        """
+        addresses = [node.address for node in NODES]
+        with Writer(addresses, pause_s=PAUSE_S) as writer, Watcher(addresses, pause_s=PAUSE_S) as watcher:
+            _wait_for_events(writer)
+            yield
+            self.check_cluster()
+            _wait_for_events(writer)
+        if watcher.worst > 1:
+            raise Failure(f"expected at most one node down at once, found {', '.join(watcher.worst_nodes)}")
+        outages = {address for address, _since, _until in watcher.outages}
+        expect("nodes that went down and returned", sorted(node.address for node in down), sorted(outages))
+        self._acknowledged += writer.acknowledged
+        writer.acknowledged = self._acknowledged
+        for node in NODES:
+            _check_events(writer, node)
+        print(f"{len(self._acknowledged)} acknowledged events, none lost; longest pause: {writer.longest_gap_s:.1f} s")
+
+
+def _wait_for_events(writer: Writer) -> None:
+    """Wait until the cluster has acknowledged some more events."""
+    before = len(writer.acknowledged)
+    waited = wait_until(lambda: len(writer.acknowledged) - before, lambda count: count >= EVENTS, timeout_s=TIMEOUT_S)
+    if not waited.ok:
+        raise Failure(f"expected {EVENTS} acknowledged events within {TIMEOUT_S} s, got {waited.last}")
+
+
+def _check_events(writer: Writer, node: Node) -> None:
+    """Check that a node has all acknowledged events, as soon as it has caught up."""
+    try:
+        lost = wait_until(lambda: writer.lost(node.address), lambda events: not events, timeout_s=TIMEOUT_S).last
+    except (OSError, ValueError, KeyError, http.client.HTTPException) as error:
+        raise Failure(f"{node.address}: expected the events of the writer, got {error!r}") from error
+    expect(f"acknowledged events that {node.address} does not have", [], sorted(lost))
+
+
+# -- the steps ---------------------------------------------------------------------------------------------------------
+
+
+def check_modules(job: Job) -> None:
+    """Run windows_live_check, on one host only: all would use the same URL and files."""
+    job.play("windows_live_check", "--limit", NODES[0].name, windows_live_check="yes")
+
+
+def deploy(job: Job) -> None:
+    """Deploy the older package."""
+    job.play("site")
+    job.check_cluster()
+    for node in NODES:
+        judge.check_permissions(node)
+
+
+def deploy_again(job: Job) -> None:
+    """Run site, which must change nothing."""
+    with job.write_events(down=()):
+        expect("changed tasks of site", {node.name: 0 for node in NODES}, job.play("site"))
+
+
+def restart(job: Job) -> None:
+    """Restart each node."""
+    with job.write_events(down=NODES):
+        job.play("rolling_restart", rolling_all=CLUSTER)
+
+
+def upgrade(job: Job) -> None:
+    """Upgrade to the newer package."""
+    with job.write_events(down=NODES):
+        job.package = job.newer
+        job.play("rolling_upgrade", upgrade_accept=job.newer.version)
+
+
+def let_node_exit(job: Job) -> None:
+    """Let a follower exit with code 0, as it does to truncate its log. It must return without a playbook."""
+    job.check_cluster()
+    node = next(node for node in NODES if judge.read_info(node, "state") == "follower")
+    before = judge.find_pid(node)
+    with job.write_events(down=[node]):
+        expect(f"status of POST /admin/shutdown on {node.address}", 200, judge.send(node, "POST", "/admin/shutdown")[0])
+        pid = wait_until(lambda: judge.find_pid(node), lambda found: found not in (0, before), timeout_s=TIMEOUT_S)
+        if not pid.ok:
+            raise Failure(f"{node.service}: expected a new process within {TIMEOUT_S} s, found pid {pid.last}")
+
+
+def remove(job: Job) -> None:
+    """Remove the cluster without its data."""
+    job.play("remove", stop_cluster=CLUSTER)
+    for node in NODES:
+        judge.check_removed(node, job.package.version, job.package.program)
+
+
+# Each step begins with the cluster that the one before has left.
+STEPS: list[t.Callable[[Job], None]] = [
+    check_modules,
+    deploy,
+    deploy_again,
+    restart,
+    upgrade,
+    deploy_again,
+    let_node_exit,
+    remove,
+]
+
+
+def run_steps(job: Job) -> None:
+    """Run each step, and save the raw outputs of Windows after it, also if it has failed."""
+    for number, step in enumerate(STEPS, start=1):
+        folder = job.report / f"{number:02}-{step.__name__}"
+        folder.mkdir(exist_ok=True)
+        print(f"\n== Step {number} of {len(STEPS)}: {step.__name__}", flush=True)
+        try:
+            step(job)
+        except Failure as failure:
+            raise Failure(f"step {step.__name__}: {failure}. The outputs of Windows are in {folder}") from failure
+        finally:
+            judge.capture_outputs(NODES, folder)
+
+
+def main(arguments: t.Sequence[str] | None = None) -> int:
+    parser = argparse.ArgumentParser(
+        prog="python scripts/windows/job.py", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
+    parser.add_argument("--connection", required=True, choices=CONNECTIONS)
+    parser.add_argument("--password-file", required=True, type=Path, help="the file that prepare.ps1 has written")
+    parser.add_argument("--report", required=True, type=Path, help="directory for the raw outputs of Windows")
+    parser.add_argument("old", type=Path, metavar="OLD")
+    parser.add_argument("new", type=Path, metavar="NEW")
+    options = parser.parse_args(arguments)
+    try:
+        with tempfile.TemporaryDirectory() as folder:
+            run_steps(Job(options, Path(folder)))
+    except (Failure, OSError, subprocess.TimeoutExpired) as error:
+        print(f"FAILED: {error}", file=sys.stderr)
+        return 1
+    print(f"\nAll {len(STEPS)} steps have passed.")
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
