@@ -28,14 +28,17 @@ IN_SYNC = ("master", "slave", "leader", "follower")
 
 
 class Watcher:
-    """Samples every node every 50 ms, each in a thread of its own.
+    """Samples every node every ``pause_s``, each in a thread of its own.
 
     A node is down from the first connection that is refused or broken until it is in sync again. One that
     does not answer in time is not: this computer may just be busy. Neither is one in an election.
     """
 
-    def __init__(self, addresses: t.Sequence[str], tls: ssl.SSLContext | None = None) -> None:
+    def __init__(
+        self, addresses: t.Sequence[str], tls: ssl.SSLContext | None = None, pause_s: float = SAMPLE_S
+    ) -> None:
         self._tls = tls
+        self._pause_s = pause_s
         self.outages: list[tuple[str, float, float]] = []  # address, from, to
         self._down: dict[str, float] = {}
         self._lock = threading.Lock()
@@ -65,7 +68,7 @@ class Watcher:
             return self._down[address]
 
     def _watch(self, address: str) -> None:
-        while not self._over.wait(SAMPLE_S):
+        while not self._over.wait(self._pause_s):
             state = _state(address, self._tls)
             now = time.monotonic()
             with self._lock:
@@ -104,8 +107,9 @@ class Writer:
     ``tls``: for nodes with certificates. Nodes that want a user get admin with the password of every new cluster.
     """
 
-    def __init__(self, addresses: t.Sequence[str], tls: ssl.SSLContext | None = None) -> None:
+    def __init__(self, addresses: t.Sequence[str], tls: ssl.SSLContext | None = None, pause_s: float = 0.02) -> None:
         self._addresses = list(addresses)
+        self._pause_s = pause_s
         self._tls = tls
         self._user = _ADMIN if tls else {}
         self._over = threading.Event()
@@ -126,7 +130,7 @@ class Writer:
     def _write(self) -> None:
         last = time.monotonic()
         number = 0
-        while not self._over.wait(0.02):
+        while not self._over.wait(self._pause_s):
             event_id = str(uuid.uuid4())
             address = self._addresses[number % len(self._addresses)]
             number += 1

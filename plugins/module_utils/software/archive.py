@@ -14,6 +14,7 @@ import hashlib
 import itertools
 import lzma
 import os
+import re
 import shutil
 import stat
 import struct
@@ -39,6 +40,8 @@ REFUSED = (
 )
 MAX_LINK_HOPS = 40  # as Linux
 _REPACK = "Unpack it, and pack its files as tar.gz or zip"
+# The server's directory in the vendor's Chocolatey packages: eventstoredb-24.10.6-ee-windows.x64.
+_WINDOWS_RELEASE = re.compile(r"-([0-9]+\.[0-9]+\.[0-9]+)(?:-ee)?-windows\.")
 # The first bytes of a whole file that is not unpacked here -> what it is, and what to do.
 _OTHER_FORMATS = {
     b"\xed\xab\xee\xdb": (
@@ -107,8 +110,12 @@ class Archive:
         return sorted({f"{name}/" if name in directories else name for name in (e.path[0] for e in self.entries)})
 
     def require(self, executable: str) -> None:
-        """Refuse an archive without the program."""
+        """Refuse an archive without the program. In a Chocolatey package, the program's directory becomes ``top``."""
         wanted = tuple(executable.split("/"))
+        below = _find_chocolatey_directory(self.entries, wanted)
+        if below:
+            self.top = "/".join(filter(None, (self.top, *below)))
+            self.entries = _strip_top(below, self.entries)
         if not any(entry.path == wanted and entry.kind == "file" for entry in self.entries):
             raise DistributionError(
                 f"has no file {executable}; it contains {', '.join(self.top_level()[:20]) or 'nothing'}",
@@ -122,7 +129,9 @@ class Archive:
 
         ``version`` may be any name, and says nothing then; of a hotfix the directory may name what it is one of.
         """
-        wanted, found = parse_release(version), parse_release(self.top.rpartition("-v")[2])
+        of_windows = _WINDOWS_RELEASE.search(self.top)
+        named = of_windows[1] if of_windows else self.top.rpartition("-v")[2]
+        wanted, found = parse_release(version), parse_release(named)
         if wanted and found and wanted[:3] != found[:3]:
             raise DistributionError(
                 f"is the archive of another version: expected {version}, found {self.top}",
@@ -313,6 +322,15 @@ def _find_top(entries: list[Entry]) -> tuple[str, ...]:
     if len(tops) != 1 or any(len(entry.path) == 1 and entry.kind != "directory" for entry in entries):
         return ()
     return tops.pop()
+
+
+def _find_chocolatey_directory(entries: list[Entry], program: tuple[str, ...]) -> tuple[str, ...]:
+    """Return the one directory of a Chocolatey package that has the program; empty for any other archive."""
+    files = [entry.path for entry in entries if entry.kind == "file"]
+    if not any(len(path) == 1 and path[0].endswith(".nuspec") for path in files):
+        return ()
+    found = [path[: -len(program)] for path in files if path[-len(program) :] == program]
+    return found[0] if len(found) == 1 else ()
 
 
 def _strip_top(top: tuple[str, ...], entries: list[Entry]) -> list[Entry]:

@@ -168,7 +168,7 @@ class Distribution:
         installed.require_room(size, free, where=f"{host.name}, drive {parent[0]}")
         temporary = self._name_temporary(self._home)
         copied = f"{temporary}.zip"
-        unpacked = ntpath.join(temporary, top) if top else temporary
+        unpacked = ntpath.join(temporary, *top.split("/")) if top else temporary
         marker = script.check_path(ntpath.join(unpacked, MARKER), where="path")
         new = [parent] if host.kind_of(parent) == ABSENT else []
         # First what an interrupted run has left.

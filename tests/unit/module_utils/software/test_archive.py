@@ -346,6 +346,36 @@ def test_the_version_that_an_archive_says_it_is(tmp_path: Path, top: str, versio
     assert "eventstore_version" in str(error.value)
 
 
+NUGET = [Item("[Content_Types].xml"), Item("_rels/.rels"), Item("kurrentdb.nuspec"), Item("tools/install.ps1")]
+
+
+@pytest.mark.parametrize(
+    "top", ["kurrentdb-26.1.0-windows.x64", "eventstoredb-26.1.0-ee-windows.x64", "tools/kurrentdb-26.1.0-windows.x64"]
+)
+def test_of_a_chocolatey_package_only_the_directory_of_the_program_counts(tmp_path: Path, top: str) -> None:
+    path = write_zip(tmp_path / "a.nupkg", [*NUGET, Item(f"{top}/KurrentDB.exe"), Item(f"{top}/web/x")])
+    with open_archive(str(path)) as opened:
+        opened.require("KurrentDB.exe")
+        assert (opened.top, opened.top_level()) == (top, ["KurrentDB.exe", "web/"])
+        opened.require_version("26.1.0")
+        with pytest.raises(DistributionError, match=rf"expected 26\.1\.2, found {top}"):
+            opened.require_version("26.1.2")
+    with open_archive(str(path)) as opened:  # an inventory that names the whole path keeps its layout
+        opened.require(f"{top}/KurrentDB.exe")
+        assert opened.top == ""
+
+
+@pytest.mark.parametrize(
+    "items",
+    [[*NUGET, Item("x64/KurrentDB.exe"), Item("arm/KurrentDB.exe")], [Item("README"), Item("x64/KurrentDB.exe")]],
+    ids=["two programs", "no package"],
+)
+def test_the_directory_of_the_program_is_not_guessed(tmp_path: Path, items: list[Item]) -> None:
+    path = write_zip(tmp_path / "a.nupkg", items)
+    with open_archive(str(path)) as opened, pytest.raises(DistributionError, match=r"has no file KurrentDB\.exe"):
+        opened.require("KurrentDB.exe")
+
+
 def test_an_archive_without_a_top_directory_says_no_version(tmp_path: Path) -> None:
     with open_archive(str(write_zip(tmp_path / "a.zip", [Item("eventstored"), Item("x-v4.1.4")]))) as opened:
         opened.require_version("4.1.3")
