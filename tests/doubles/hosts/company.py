@@ -173,14 +173,16 @@ class Company:
         assert played.status == status, played.text
         return played
 
-    def deploy_the_sample(self) -> str:
-        """Follow the README of examples/production, as it was installed; returns the inventory."""
+    def deploy_the_sample(self, more: str = "") -> str:
+        """Follow the README of examples/production, as it was installed, with ``more`` YAML; return the inventory."""
         sample = HOME / ".ansible/collections/ansible_collections/eventstore/cluster/examples/production"
         shutil.copytree(sample, HOME / "production")
         variables = HOME / "production/group_vars/eventstore/cluster.yml"
         version = variables.read_text().partition("eventstore_version: ")[2].split()[0]
         _path, checksum = self.package(version, "production/files")
         variables.write_text(variables.read_text().replace(f"sha256:{'0' * 64}", checksum))
+        if more:
+            self.write("production/group_vars/eventstore/writer.yml", more)
         inventory = "production/hosts.yml"
         self.play(inventory, "certificates", "-e", "new_authority=true")
         for playbook in ("site", "definitions"):

@@ -33,6 +33,7 @@ from tests.watcher import Writer, trusting
 
 ADMIN_PASSWORD = "example-admin-password"  # noqa: S105 (as in the vault of examples/production)
 STATUS_S = 30.0
+FOR_THE_WRITER = "eventstore_database_options: {RunProjections: All, EnableAtomPubOverHttp: true}\n"
 CONNECTION = {
     "ansible_user": "deploy",
     "ansible_ssh_common_args": f"-o ProxyJump=deploy@jump.{DOMAIN}",
@@ -128,10 +129,18 @@ def a_running_cluster(company: Company) -> None:
 
 
 def the_sample(company: Company) -> None:
-    """A new cluster from examples/production, its operation, and its outages."""
-    inventory = company.deploy_the_sample()
-    operate(company, inventory)
-    lose_machines(company, inventory)
+    """A new cluster from examples/production, and its operation."""
+    operate(company, company.deploy_the_sample())
+    require_nothing_left()
+
+
+def outages(company: Company) -> None:
+    """The same cluster with a hung machine, and without its nodes. The time limit needs a computer that is not busy."""
+    lose_machines(company, company.deploy_the_sample(FOR_THE_WRITER))
+    require_nothing_left()
+
+
+def require_nothing_left() -> None:
     for name in ADDRESSES:
         assert not on(name, f"grep -rlsF {ADMIN_PASSWORD} /home /tmp /var/tmp /root /var/log /run/log || true")
         assert not on(name, "pgrep -u deploy python || true")
@@ -139,8 +148,7 @@ def the_sample(company: Company) -> None:
 
 def operate(company: Company, inventory: str) -> None:
     assert company.play(inventory, "definitions").says("The database has everything that the inventory defines")
-    options = {"eventstore_database_options": {"RunProjections": "All", "EnableAtomPubOverHttp": True}}
-    company.write("production/group_vars/eventstore/writer.yml", yaml.safe_dump(options))
+    company.write("production/group_vars/eventstore/writer.yml", FOR_THE_WRITER)
     company.play(inventory, "site")
     assert company.play(inventory, "rolling_restart").says("which can be stopped now")
     trust = trusting(HOME / "production/certificates/ca")
@@ -155,7 +163,7 @@ def operate(company: Company, inventory: str) -> None:
     with writing(trust, ADMIN_PASSWORD):
         company.play(inventory, "backup")
     (name,) = {
-        line for each in ADDRESSES for line in on(each, "ls /var/backups/eventstore/orders 2>/dev/null || true").split()
+        line for host in ADDRESSES for line in on(host, "ls /var/backups/eventstore/orders 2>/dev/null || true").split()
     }
     restored = company.play(inventory, "restore", "-e", f"backup_name={name}", "-e", "stop_cluster=orders")
     assert not restored.says("hand-over"), restored.text
@@ -192,7 +200,7 @@ def lose_machines(company: Company, inventory: str) -> None:
         until("all nodes are back", is_whole)
 
 
-STORIES = {"a-running-cluster": a_running_cluster, "the-sample": the_sample}
+STORIES = {"a-running-cluster": a_running_cluster, "the-sample": the_sample, "outages": outages}
 
 if __name__ == "__main__":
     STORIES[sys.argv[1]](Company(es2="192.168.2.12"))
