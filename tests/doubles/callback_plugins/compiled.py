@@ -30,4 +30,5 @@ class CallbackModule(CallbackBase):
                 return importlib.machinery.SourceFileLoader(name, path).get_code(name)
             return compile_source(loader, name)
 
-        _AnsibleCollectionPkgLoaderBase.get_code = get_code  # type: ignore[method-assign,assignment]
+        loader_class = _AnsibleCollectionPkgLoaderBase
+        loader_class.get_code = get_code  # type: ignore[method-assign,assignment]  # Ansible has no hook for this

@@ -13,7 +13,7 @@ import types
 import zipimport
 
 CACHE = "/var/cache/compile-once"
-_compile_source = zipimport._compile_source  # type: ignore[attr-defined]
+_compile_source = zipimport._compile_source  # type: ignore[attr-defined]  # private, so the stubs lack it
 
 
 def compile_once(path: str, source: bytes) -> types.CodeType:
@@ -27,8 +27,8 @@ def compile_once(path: str, source: bytes) -> types.CodeType:
             with open(f"{kept}.{os.getpid()}", "wb") as copy:
                 marshal.dump(code, copy)
             os.replace(copy.name, kept)
-    _imp._fix_co_filename(code, path)  # type: ignore[attr-defined]
+    _imp._fix_co_filename(code, path)  # type: ignore[attr-defined]  # private, so the stubs lack it
     return code
 
 
-zipimport._compile_source = compile_once  # type: ignore[attr-defined]
+zipimport._compile_source = compile_once  # type: ignore[attr-defined]  # private, so the stubs lack it

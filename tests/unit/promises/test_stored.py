@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import shutil
+import subprocess
 import types
 import typing as t
 from pathlib import Path
@@ -11,15 +12,27 @@ from pathlib import Path
 import pytest
 import yaml
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, listing, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.operations import results
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations import moving, results
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, exchange, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import (
+    boot,
+    data,
+    exchange,
+    history,
+    holds,
+    systemd,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.daemon import Record
 from ansible_collections.eventstore.cluster.plugins.module_utils.software import installed
-from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.last_version import parse_command_version
+from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.last_version import (
+    locate_full_stop_mark,
+    parse_command_version,
+    read_last_versions,
+)
 from es_manager import jobs
 from es_manager.state import State
 from lab.node.log import FileLog
@@ -28,36 +41,41 @@ STORED = Path(__file__).parent / "stored"
 BOOT = "00000000-0000-4000-8000-000000000000"
 EVENTS = 9
 LATEST = "2.1.0-dev"  # commit 7969b57d
+# Of release 2.1.0: its backup, an earlier one of which only notes are stored, and the mark of the restored data.
+BACKUP, EARLIER_BACKUP = "20261226T062500Z-node1-database", "20261225T062500Z-node1-database"
+MARK = history.Mark("5cf43636ea354f059d0b45713a92b58c", BACKUP, "3.4.0")
 
 
-def unit(path: Path) -> None:
+def open_unit(path: Path) -> None:
     systemd.UNITS = path.parent
     assert parse_command_version(systemd.read_installed_command(path.stem)) == "3.9.4"
 
 
-def drop_in(path: Path) -> None:
+def open_drop_in(path: Path) -> None:
     systemd.UNITS = path.parents[1]
     assert parse_command_version(systemd.read_installed_command(path.parent.name.partition(".")[0])) == "3.9.4"
 
 
-def pid_file(path: Path) -> None:
+def open_pid_file(path: Path) -> None:
     record = Record.read(path)
     assert record
     assert parse_command_version(record.argv) == "3.4.0"
 
 
-def nodes_of_a_manager(path: Path) -> None:
+def open_manager_state(path: Path) -> None:
     (node,) = State(path).load()
     assert node.command[1:] == ("--config", "/srv/lab/node1/config/database.yaml")
 
 
-def software(path: Path) -> None:
+def open_software_marker(path: Path) -> None:
     assert installed.read_marker(path.read_bytes(), where="", home="").startswith("sha256:")
 
 
-def log(path: Path) -> None:
+def open_log(path: Path) -> None:
     """Of the lab's node; opened twice, as the first time can change it."""
-    stream, count = (b"eventstore.cluster-canary", 1) if LATEST in path.parts else (b'"orders"', EVENTS)
+    stream, count = (
+        (b"eventstore.cluster-canary", 1) if BACKUP in path.parts or LATEST in path.parts else (b'"orders"', EVENTS)
+    )
     for _time in range(2):
         opened = FileLog(path.parent)
         events = [entry for entry in opened.read(1, 2**20) if stream in entry.payload]
@@ -65,42 +83,109 @@ def log(path: Path) -> None:
         assert len(events) == count
 
 
-def backup(path: Path) -> None:
-    copying.require_whole(store.load(path.parent))
+def open_backup(path: Path) -> None:
+    opened = store.load(path.parent)
+    copying.require_whole(opened)
+    if opened.name == BACKUP:
+        entry = store.read_entry(path.parent)
+        size = sum(file.stat().st_size for file in path.parent.glob("db/*"))
+        assert (entry.database, entry.sequence, entry.size) == ("f9d2392e-84de-4e72-885c-5ca23360d23a", 1, size)
 
 
-def data_note(path: Path) -> None:
+def open_backup_notes(path: Path) -> None:
+    backups = store.Store.around(path.parent)
+    (listed,) = listing.describe(backups)
+    assert [kind for kind in ("due", "verified", "sent", "failed") if listed[kind]] == ["due", "verified"]
+    assert backups.noted(EARLIER_BACKUP, store.SENT)
+    assert backups.damaged_files(EARLIER_BACKUP) == ["db/writer.chk"]
+
+
+def open_history_mark(path: Path) -> None:
+    assert history.read_mark(str(path.parent)) == MARK
+    assert gate.survey(path.parent).foreign == []
+
+
+def open_history_note(path: Path) -> None:
+    """The node may start with the data of the same release, and not with others; the unit's shell says the same."""
+    config, directory = str(path.with_suffix("")), path.parents[1] / "data"
+    holds.release(config)
+    data.note(config, str(directory))
+    (directory / "writer.chk").touch()
+    assert history.read_noted(config) == [MARK]
+    assert history.read_history(config, str(directory)) == BACKUP
+    assert subprocess.run(boot.make_check(config), check=False).returncode == 0
+    (directory / "log-history").unlink()
+    assert history.is_exchanged(config, str(directory))
+    assert subprocess.run(boot.make_check(config), check=False).returncode == 1
+
+
+def open_hold(path: Path) -> None:
+    assert "held by playbook restore of alice@controller:4242:node1 since 2026-12-26" in boot.find_obstacle(
+        str(path.with_suffix(""))
+    )
+
+
+def open_unfinished_restore(path: Path) -> None:
+    assert history.read_unfinished(str(path.with_suffix(""))) == BACKUP
+
+
+def open_full_stop_mark(path: Path) -> None:
+    """Without a unit and a pid file, only this file tells the version that the node ran before the full stop."""
+    places = {f"eventstore_{name}": str(path.parent) for name in ("config_dir", "run_dir", "root")}
+    given = {"eventstore_version": "4.0.3", "eventstore_cluster_mode": "nodes", "eventstore_discovery": "seeds"}
+    made = plan(
+        {f"node{number}": {**given, **places, "eventstore_int_ip": f"192.0.2.{number}"} for number in (1, 2, 3)}
+    )
+    machine: t.Any = {**made["hosts"]["node1"], "provider": "process"}
+    assert locate_full_stop_mark(machine) == path
+    assert read_last_versions(machine) == {"es-cluster1-database": "3.4.0"}
+
+
+def open_data_note(path: Path) -> None:
     assert data.noted(str(path.with_suffix(""))) == "/srv/lab/node1/data"
 
 
-def inventory(path: Path) -> None:
+def open_inventory(path: Path) -> None:
     group = yaml.safe_load(path.read_text("utf-8"))["eventstore"]
     made = plan({host: {**group["vars"], **variables} for host, variables in group["hosts"].items()})
     assert made["problems"] == []
     assert made["hosts"]["node1"]["config_dir"] == "/srv/lab/node1/config"
 
 
-def jobs_of_timers(path: Path) -> None:
+def open_job_settings(path: Path) -> None:
     """The job sends a backup of the same release, and its result follows the old note."""
     release = path.parent
     path.write_text(path.read_text("utf-8").replace("/srv/lab", str(release)))
     backups = store.Store(f"{release}/backups", "cluster1")
-    name = store.load(release / "backup").name
-    shutil.copytree(release / "backup", backups.path / name)
+    if not backups.path.exists():
+        shutil.copytree(release / "backup", backups.path / store.load(release / "backup").name)
+    (name,) = [entry.name for entry in backups.all()]
     assert jobs.main(["send", "--config", str(path)]) == 0
     assert (release / "sent").read_text() == f"{name}\n"
     assert set(results.read_results(release / "data")) == {"backup", "send"}
 
 
-def result_of_a_job(path: Path) -> None:
+def open_job_result(path: Path) -> None:
     assert results.read_results(path.parent)["backup"]["code"] == "lease-held"
 
 
-def origin_of_moved_data(path: Path) -> None:
+def open_move_origin(path: Path) -> None:
+    """A move that was interrupted goes on, unless the second line names the data of another node."""
     assert gate.survey(path.parent).foreign == []
+    if path.parent.name != "moved":  # earlier releases have stored no directory to move
+        return
+    release, config = path.parents[1], str(path.parents[1] / "config/database.yaml")
+    path.write_text(path.read_text("utf-8").replace("/srv/lab", str(release)))
+    shutil.copytree(release / "backups/cluster1" / BACKUP / "db", release / "data", dirs_exist_ok=True)
+    shutil.copy(release / "data/chaser.chk", path.parent)
+    old, new = (data.Place(config, str(db), f"{db}/index", False, "Db") for db in (release / "data", path.parent))
+    moving.Mover(old, new).look()
+    history.record(config, old.db, history.make_mark(BACKUP, "3.4.0"))
+    with pytest.raises(ServiceError, match="files that the move would replace"):
+        moving.Mover(old, new).look()
 
 
-def take_over(path: Path) -> None:
+def open_take_over_drop_in(path: Path) -> None:
     systemd.UNITS = path.parents[1]
     service = types.SimpleNamespace(definition=types.SimpleNamespace(name="eventstore"))
     assert exchange.Others.is_barred(service)
@@ -109,19 +194,25 @@ def take_over(path: Path) -> None:
 
 # The end of a path -> what opens it. The other files are read together with one of these.
 OPENED: dict[str, t.Callable[[Path], None]] = {
-    ".service": unit,
-    "es_service.conf": drop_in,
-    ".pid": pid_file,
-    ".state": nodes_of_a_manager,
-    ".es_distribution.json": software,
-    "writer.chk": log,
-    "backup.json": backup,
-    ".yaml.data": data_note,
-    "adopted.yml": inventory,
-    "jobs.json": jobs_of_timers,
-    "last-run-backup": result_of_a_job,
-    "moved-from": origin_of_moved_data,
-    "es_taken_over.conf": take_over,
+    ".service": open_unit,
+    "es_service.conf": open_drop_in,
+    ".pid": open_pid_file,
+    ".state": open_manager_state,
+    ".es_distribution.json": open_software_marker,
+    "writer.chk": open_log,
+    "backup.json": open_backup,
+    ".yaml.data": open_data_note,
+    "adopted.yml": open_inventory,
+    "jobs.json": open_job_settings,
+    "last-run-backup": open_job_result,
+    "moved-from": open_move_origin,
+    "es_taken_over.conf": open_take_over_drop_in,
+    "log-history": open_history_mark,
+    ".yaml.history": open_history_note,
+    ".yaml.hold": open_hold,
+    ".yaml.restore": open_unfinished_restore,
+    ".full-stop": open_full_stop_mark,
+    **dict.fromkeys((".due", ".verified", ".sent", ".failed"), open_backup_notes),
 }
 TOGETHER = ("ballot.chk", "chaser.chk", "epoch.chk", "events.log", "chunk-000000.000000")
 FILES = sorted(path for path in STORED.rglob("*") if path.is_file() and path.name not in TOGETHER)
@@ -133,5 +224,5 @@ def test_what_a_release_has_stored_is_opened(path: Path, tmp_path: Path, monkeyp
     monkeypatch.setattr(procfs, "is_running", lambda _pid, _started: True)
     monkeypatch.setattr(systemd, "UNITS", systemd.UNITS)
     release = shutil.copytree(STORED / path.relative_to(STORED).parts[0], tmp_path / path.relative_to(STORED).parts[0])
-    (opener,) = [each for end, each in OPENED.items() if path.name.endswith(end)]
+    (opener,) = [function for end, function in OPENED.items() if path.name.endswith(end)]
     opener(release.joinpath(*path.relative_to(STORED).parts[1:]))
