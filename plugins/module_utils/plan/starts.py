@@ -131,10 +131,16 @@ def _check_overrides(
             )
 
 
+def _find_enabling_variable(effective: layers.Effective, option: str) -> str:
+    """Return the variable of the inventory that enables an option; empty if it is off, or the node is insecure."""
+    if option not in effective or not effective.value(option) or effective.value("Insecure"):
+        return ""
+    return ENVIRONMENT if "Environment" in effective[option].source else OPTIONS
+
+
 def _check_dev_mode(effective: layers.Effective, label: str) -> t.Iterator[Problem]:
     """Refuse Dev in a cluster: with it, a node makes a certificate for localhost, and trusts no other node."""
-    if "Dev" in effective and effective.value("Dev") and not effective.value("Insecure"):
-        variable = ENVIRONMENT if "Environment" in effective["Dev"].source else OPTIONS
+    if variable := _find_enabling_variable(effective, "Dev"):
         text = "Dev is true, with which a node ignores its certificate and finds no other node"
         hint = f"Remove Dev from {variable}. To run without certificates, set eventstore_tls: insecure"
         yield Problem("dev-mode", text, hint, label)
@@ -149,8 +155,7 @@ def _check_licence(version: str, service: ServicePlan, label: str) -> t.Iterator
 
 def _check_disable_tls(effective: layers.Effective, label: str) -> t.Iterator[Problem]:
     """Refuse DisableTls: from 20.6 on the collection sends passwords over TLS only, so it cannot operate the node."""
-    if "DisableTls" in effective and effective.value("DisableTls") and not effective.value("Insecure"):
-        variable = ENVIRONMENT if "Environment" in effective["DisableTls"].source else OPTIONS
+    if variable := _find_enabling_variable(effective, "DisableTls"):
         text = "DisableTls is true, with which a node wants passwords over plain HTTP; this collection sends none there"
         hint = f"Remove DisableTls from {variable}. To run without certificates and users, set eventstore_tls: insecure"
         yield Problem("wrong-option", text, hint, label)
