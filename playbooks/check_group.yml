@@ -16,14 +16,18 @@
       ansible.builtin.set_fact:
         preflight_plan: "{{ {'problems': check_problems} if check_problems else groups[check_group] | eventstore.cluster.es_plan(hostvars)
           | eventstore.cluster.es_plan_for(check_playbook | default(''), ansible_play_hosts_all) }}"
-      changed_when: preflight_plan.problems | length > 0 # only a change notifies, so the recap of a refused plan has one
-      notify: Refuse a plan with problems # a handler that does not run prints nothing
       when: check_plan or check_problems | length > 0
       run_once: true
       no_log: true # the plan holds every option, secret ones too
       tags: always
-  handlers:
+
+    - name: Go on if the plan has no problem
+      ansible.builtin.meta: end_play
+      when: not (check_plan or check_problems | length > 0) or preflight_plan.problems | length == 0
+      tags: always
+
     - name: Refuse a plan with problems
       ansible.builtin.fail:
         msg: "{{ preflight_plan.problems | eventstore.cluster.es_problems }}"
       run_once: true
+      tags: always

@@ -67,6 +67,8 @@ def test_without_the_group_a_playbook_fails_and_says_so(play: Play, playbook: st
     done = play(playbook, {"mine": A})
     assert done.returncode == 2, done.stdout
     assert "the group eventstore is not in the inventory. Groups of the inventory: mine" in text(done)
+    assert done.stdout.count("FAILED!") == 1
+    assert "changed=1" not in done.stdout
 
 
 def test_status_shows_the_cluster_also_with_a_mistake_in_the_plan(play: Play) -> None:
@@ -126,7 +128,21 @@ def test_two_clusters_are_refused_together_and_each_is_planned_alone(play: Play,
     assert seeds == ["127.0.65.12:30777", "127.0.65.13:30777"]
 
 
-@pytest.mark.slow  # the test before it
+@pytest.mark.slow
+def test_after_a_playbook_the_machines_of_another_cluster_get_their_own_plan(
+    play: Play, tmp_path: pathlib.Path
+) -> None:
+    planned = {"ansible.builtin.import_role": {"name": "eventstore.cluster.preflight", "tasks_from": "plan"}}
+    shown = {"ansible.builtin.debug": {"msg": "{{ inventory_hostname }} in {{ preflight_plan.hosts | join('+') }}"}}
+    second = {"hosts": "billing", "gather_facts": False, "vars": {"eventstore_inventory_group": "billing"}}
+    plays = [{"ansible.builtin.import_playbook": "eventstore.cluster.render"}, {**second, "tasks": [planned, shown]}]
+    (tmp_path / "both.yml").write_text(json.dumps(plays))
+    done = play("both.yml", {"eventstore": A, "billing": B})
+    assert done.returncode == 0, done.stdout
+    assert "b2 in b1+b2+b3" in done.stdout
+
+
+@pytest.mark.slow  # the test of two clusters
 def test_render_writes_to_a_folder_here_and_says_where(play: Play, tmp_path: pathlib.Path) -> None:
     done = play("render", {"eventstore": A})
     assert done.returncode == 0, done.stdout

@@ -12,7 +12,7 @@ import pytest
 
 from tests.lab_site import BIN, ROOT, Site, changed
 
-STATUS, AGAIN, IDLE = 23, 30, 38  # a roll: test_rolling.py
+STATUS, AGAIN, IDLE = 23, 32, 40  # a roll: test_rolling.py
 
 
 def play(site: Site, playbook: str, *arguments: str) -> list[str]:
