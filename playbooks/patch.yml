@@ -48,26 +48,24 @@
         quorum_done: patched
         quorum_show: "{{ ansible_check_mode }}"
 
-- name: Update each machine that needs it, except the leader's
-  hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
+- name: Update each machine that needs it, the leader's last
+  hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_leader_last(groups, hostvars | default({})) }}"
   strategy: ansible.builtin.linear
   gather_facts: false
   serial: 1
-  vars: *needed
-  tasks: &turn
-    - name: End the play if nothing is changed
-      ansible.builtin.meta: end_play
-      when: ansible_check_mode
-
-    - name: Update this machine if it needs it
+  vars:
+    <<: *needed
+    rolling_last_turn: "{{ inventory_hostname == ansible_play_hosts_all | last }}"
+  tasks:
+    - &turn
+      name: Update this machine if it needs it
       ansible.builtin.import_role:
         name: eventstore.cluster.rolling
-        tasks_from: patch
-        rolespec_validate: false # it would be printed for each machine
+        tasks_from: update
       vars:
         rolling_patch: "{{ patch_needed }}"
 
-- name: Update the leader's machine
+- name: Update a machine whose node has become leader in the meantime
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   strategy: ansible.builtin.linear
   gather_facts: false
@@ -75,23 +73,25 @@
   vars:
     <<: *needed
     rolling_last_turn: true
-  tasks: *turn
+  tasks:
+    - name: End the play if no machine is left
+      ansible.builtin.meta: end_play
+      when: ansible_play_hosts_all | map('extract', hostvars) | selectattr('services_patched.postponed', 'defined') | length == 0
+
+    - *turn
 
 - name: Show the cluster
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   strategy: ansible.builtin.linear
   gather_facts: false
   tasks:
-    - name: End the play if nothing was changed
-      ansible.builtin.meta: end_play
-      when: ansible_check_mode
-
     - name: Check that the machine runs what it has installed
       eventstore.cluster.es_patch:
         update: false
         verify: true
       check_mode: true
       changed_when: false
+      when: not ansible_check_mode
 
     - name: Wait until the cluster is stable
       ansible.builtin.import_role:
@@ -100,3 +100,4 @@
       vars:
         quorum_until: steady
         quorum_done: patched, where that was needed,
+      when: not ansible_check_mode

@@ -15,35 +15,33 @@
   gather_facts: false
   max_fail_percentage: 0
   tasks:
-    - name: Plan the hop
+    - name: Check the machines
+      ansible.builtin.import_role:
+        name: eventstore.cluster.preflight
+        tasks_from: machines
+      vars:
+        preflight_other_version: true
+        preflight_certificates: true
+
+    - name: Plan the hop, install the new version, and start stopped machines
       ansible.builtin.import_role:
         name: eventstore.cluster.upgrade
-        tasks_from: main.yml
+        tasks_from: prepare.yml
 
-    - name: Install the new version next to the old one
-      ansible.builtin.import_role:
-        name: eventstore.cluster.upgrade
-        tasks_from: stage.yml
-
-    # An interrupted run may have left a machine stopped: until it runs, no other node can be stopped.
-    - name: Start stopped machines
-      ansible.builtin.import_role:
-        name: eventstore.cluster.upgrade
-        tasks_from: back.yml
-
-- name: Upgrade the machines without the leader, one by one
-  hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
+- name: Upgrade one machine after the other, the leader's last
+  hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_leader_last(groups, hostvars | default({})) }}"
   strategy: ansible.builtin.linear
   gather_facts: false
   serial: 1
   tasks:
-    - name: Upgrade this machine, unless it runs the leader
+    - name: Upgrade this machine
       ansible.builtin.import_role:
         name: eventstore.cluster.upgrade
-        tasks_from: turn.yml
-        rolespec_validate: false # it would be printed for each machine
+        tasks_from: next.yml
+      vars:
+        upgrade_last_turn: "{{ inventory_hostname == ansible_play_hosts_all | last }}"
 
-- name: Upgrade the machine of the leader
+- name: Upgrade a machine whose node has become leader in the meantime
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   strategy: ansible.builtin.linear
   gather_facts: false
@@ -52,8 +50,7 @@
     - name: Upgrade this machine
       ansible.builtin.import_role:
         name: eventstore.cluster.upgrade
-        tasks_from: turn.yml
-        rolespec_validate: false # it would be printed for each machine
+        tasks_from: rest.yml
       vars:
         upgrade_last_turn: true
 

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Deploys the cluster of the inventory, and waits until it has quorum. The next run changes only what differs, and restarts no running node.
+# If an option must change on all nodes together, it only stages the files: playbooks stop and start then deploy them.
 #   -e start_empty=<host>           starts a machine without its data, if the other nodes have quorum
 #   -e new_cluster=<cluster name>   lets new machines form a cluster although others may have data, which they lose when they return
 - name: Check the plan
@@ -17,13 +18,14 @@
         tasks_from: machines
       vars:
         preflight_certificates: true
+        preflight_may_stage: true
 
     - name: Install the software, write the files and start the services
       ansible.builtin.import_role:
         name: eventstore.cluster.services
         tasks_from: deploy
       vars:
-        services_parts: [software, certificates, files, services]
+        services_parts: "{{ ['staged'] if preflight_together.staging else ['software', 'certificates', 'files', 'services'] }}"
 
     - name: Wait until the cluster is healthy
       ansible.builtin.import_role:
@@ -32,4 +34,5 @@
       vars:
         quorum_until: healthy
         quorum_version: true
-        quorum_done: deployed
+        quorum_done: "{{ 'staged' if preflight_together.staging else 'deployed' }}"
+        quorum_outcome: "{{ [preflight_together.staging] | select }}"

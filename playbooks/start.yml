@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Starts stopped services with their current files, on all machines at once, and waits until the cluster has quorum. If machines are missing or nodes have lost
-# data, use playbook recover.
+# data, use playbook recover. If all servers are stopped, it first deploys the changes that playbook site has staged.
 #   -e start_empty=<host>      starts a machine without its data, if the other nodes have quorum
 #   -e release_hold=<host>     starts a machine that a killed run of patch, move_data, restore, clone or full_stop_upgrade still holds
 - name: Check the plan
@@ -18,6 +18,12 @@
         tasks_from: machines
       vars:
         preflight_only_version: true
+
+    - name: Deploy the changes that playbook site has staged
+      ansible.builtin.include_role:
+        name: eventstore.cluster.services
+        tasks_from: staged.yml
+      when: ansible_play_hosts | map('extract', hostvars, 'preflight_look') | map(attribute='staged_files', default=[]) | select | length > 0
 
     - name: Start stopped services
       ansible.builtin.import_role:

@@ -18,8 +18,9 @@ import typing as t
 
 from ansible.plugins.filter.core import to_nice_yaml
 
-from ansible_collections.eventstore.cluster.plugins.action import es_service
+from ansible_collections.eventstore.cluster.plugins.action import es_patch, es_service
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import settings
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.in_use import STAGED_SUFFIX
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.services import (
     build_config_entries,
     build_service_entries,
@@ -53,9 +54,12 @@ class ActionModule(Action):
             "certificates": self._install_certificates,
             "files": lambda: self._write_files(params["suffix"]),
             "services": lambda: self._start_services(params["cluster"], start_empty=params["start_empty"]),
+            "staged": self._stage_files,
+            "updates": lambda: self._install_updates(params),
+            "rejoin": lambda: self._rejoin(params["cluster"], start_empty=params["start_empty"]),
         }
         try:
-            if "certificates" in params["parts"]:
+            if "certificates" in params["parts"] and not params["suffix"]:  # no node starts with staged files
                 self._require_trust()
             for name in params["parts"]:
                 result.update(parts[name]() or {})
@@ -190,6 +194,10 @@ class ActionModule(Action):
             )
             raise _PartFailed({"failed": True, "msg": text})
 
+    def _stage_files(self) -> Result:
+        self._write_files(STAGED_SUFFIX)
+        return {"already_staged": not _combine(self._results)["changed"]}
+
     def _write_files(self, suffix: str) -> None:
         if build_service_entries(self._machine):
             given = {
@@ -203,15 +211,7 @@ class ActionModule(Action):
 
     def _start_services(self, cluster: Result | None, *, start_empty: bool) -> Result:
         """Start the services, reload what needs no restart, and set up the exporter and the timers."""
-        common = {
-            "provider": self.plan["provider"],
-            "version": self.plan["version"],
-            "user": self._machine["user"] or None,
-            "group": self._machine["group"] or None,
-            "run_dir": self._machine["run_dir"] or None,
-            "timeout": self._machine["timeout"],
-            "cluster": cluster,
-        }
+        common = self._build_common_arguments(cluster)
         results = []
         for service in build_service_entries(self._machine):
             given = {name: value for name, value in service.items() if name != "files"}
@@ -219,6 +219,8 @@ class ActionModule(Action):
             if done.get("reload_needed"):
                 done = {**done, **self._call("es_service", {**common, **given, "state": "reloaded"})}
             results.append({**done, "item": service["name"]})
+        for path in (self.variables.get("preflight_look") or {}).get("staged_files", ()):
+            self._call("es_config", {"path": path, "state": "absent"})
         if self._machine["exporter"]:
             self._set_up_exporter(self._machine["exporter"], {**common, "version": EXPORTER_VERSION, "cluster": None})
         if results and self._read_schedules():
@@ -229,6 +231,52 @@ class ActionModule(Action):
         # Keep automatic updates from restarting these services.
         patched = self._call("es_patch", {"update": False, "services": units})
         return {"results": results, "unattended_reboot": patched.get("unattended_reboot", "")}
+
+    def _build_common_arguments(self, cluster: Result | None) -> Result:
+        """Return the arguments of es_service that all services of the machine share."""
+        return {
+            "provider": self.plan["provider"],
+            "version": self.plan["version"],
+            "user": self._machine["user"] or None,
+            "group": self._machine["group"] or None,
+            "run_dir": self._machine["run_dir"] or None,
+            "timeout": self._machine["timeout"],
+            "cluster": cluster,
+        }
+
+    def _bring_services_to(self, state: str, cluster: Result | None, **more: object) -> list[Result]:
+        """Call es_service for each service, also after one has failed, and return the results."""
+        results = []
+        for service in build_service_entries(self._machine):
+            given = {**self._build_common_arguments(cluster), **service, **more, "state": state, "files": None}
+            done = self.run_step("es_service", {name: value for name, value in given.items() if value is not None})
+            results.append({**done, "item": service["name"]})
+        for result in results:
+            _require_success(result)
+        self._results += results
+        return results
+
+    def _install_updates(self, params: Result) -> Result:
+        """Stop the services, install the updates of the distribution, and reboot the machine if it needs that."""
+        if params["spare_leader"]:
+            found = self._run_alone("es_gossip_facts", {"cluster": self.plan["cluster"], "await_election": True})
+            if (found["ansible_facts"]["es_gossip"]["master"] or {}).get("host") == self.host:
+                return {"postponed": True}
+        # It fails before the stop if a source of packages does not answer, or another update runs.
+        _require_success(self.run_step("es_patch", {}, check=True, make=_SilentPatch))
+        self._bring_services_to("stopped", params["cluster"])
+        if self._run_alone("es_patch", {"update": True})["reboot"]:
+            # A reboot is a stop. If someone has started the node in the meantime, es_service decides again.
+            self._bring_services_to("stopped", params["cluster"])
+            self._run_alone("ansible.builtin.reboot", {"reboot_timeout": params["reboot_timeout"]})
+        return {}
+
+    def _rejoin(self, cluster: Result | None, *, start_empty: bool) -> Result:
+        """Start the services, and wait until all nodes are in sync."""
+        results = self._bring_services_to("started", cluster, start_empty=start_empty)
+        wait = {"until": "steady", "settle": 2, "wait_timeout": 600}  # es_service has waited until the node answers
+        self._run_alone("es_gossip_facts", {"cluster": self.plan["cluster"], **wait})
+        return {"results": results}
 
     def _set_up_exporter(self, exporter: ManagerPlan, common: Result) -> None:
         """Start the exporter of metrics, or remove it where it has no port."""
@@ -282,6 +330,14 @@ class _MergedAction(es_service.ActionModule):
         steps = json.dumps({**self._queued, "es_service": self._task.args})
         given = {"parts": ["services"], "steps": steps}
         return super().run_module(given, module_name="eventstore.cluster.es_machine", **how)
+
+
+class _SilentPatch(es_patch.ActionModule):
+    """The action of es_patch, without its line about the updates."""
+
+    def describe(self, result: Result) -> t.Iterator[str]:
+        del result
+        return iter(())
 
 
 class _PartFailed(Exception):

@@ -48,18 +48,20 @@ class ActionModule(HostAction):
         given, plan = params["together"], self.plan
         hosts, hostvars = self.variables["ansible_play_hosts_all"], self.variables["hostvars"]
         self._refuse_holds(given.pop("hold"), given.pop("release_hold"))
-        warnings = []
+        may_stage, staging, warnings = given.pop("may_stage"), "", []
         if given.pop("certificates") and any(machine["certificates"] for machine in plan["hosts"].values()):
             warnings = self.run_step("es_certificates", {"state": "checked"})["warnings"]
         cluster = es_running_plan(plan, hostvars)["cluster"]
         found = self.run_step("es_gossip_facts", {"cluster": cluster, "await_election": True})
         if not found.get("failed"):
-            problems = es_machine_problems(found["ansible_facts"]["es_gossip"], plan, hosts, hostvars, **given)
-            if problems:
-                raise TaskFailure(
-                    "\n".join(format_problem_lines(problems)), codes=[problem["code"] for problem in problems]
-                )
-        return {**found, "warnings": warnings}
+            gossip, looks = found["ansible_facts"]["es_gossip"], collect_preflight_results(hosts, hostvars)
+            problems = es_machine_problems(gossip, plan, hosts, hostvars, **given)
+            codes = [problem["code"] for problem in problems]
+            if may_stage and codes == [in_use.CHANGES_TOGETHER] and in_use.can_stage(plan, looks, gossip):
+                staging = in_use.explain_staging(plan, looks)
+            elif problems:
+                raise TaskFailure("\n".join(format_problem_lines(problems)), codes=codes)
+        return {**found, "warnings": warnings, "staging": staging}
 
     def _refuse_holds(self, operation: str, release_hold: str) -> None:
         """Raise TaskFailure if another operation, or another run of this one, keeps a node of the play stopped."""

@@ -17,10 +17,13 @@ description:
 options:
   parts:
     description: What to do, in this order. V(software) also creates the account and the directories. V(services) starts
-      stopped services, restarts none, and sets up the exporter of metrics and the timers.
+      stopped services, restarts none, and sets up the exporter of metrics and the timers. V(staged) only writes staged
+      files, for a change that needs a stop of all nodes. V(updates) stops the services, runs
+      M(eventstore.cluster.es_patch), and reboots the machine if it needs that. V(rejoin) then starts the services, and
+      waits until the cluster is stable.
     type: list
     elements: str
-    choices: [software, certificates, files, services]
+    choices: [software, certificates, files, services, staged, updates, rejoin]
     required: true
   copy_of:
     description: As for M(eventstore.cluster.es_distribution), if the plan has no archive.
@@ -36,6 +39,16 @@ options:
     description: As for M(eventstore.cluster.es_service).
     type: bool
     default: false
+  spare_leader:
+    description: Whether V(updates) does nothing on the machine of the leader.
+    type: bool
+    default: false
+    version_added: 2.2.0
+  reboot_timeout:
+    description: Seconds for which V(updates) waits for the machine after its reboot.
+    type: int
+    default: 600
+    version_added: 2.2.0
   steps:
     description: The arguments of the modules that run in one process, as JSON. Set by the action plugin.
     type: str
@@ -54,9 +67,19 @@ EXAMPLES = r"""
 RETURN = r"""
 results:
   description: For each service, its name as C(item), and what M(eventstore.cluster.es_service) returned.
-  returned: with V(services) in O(parts)
+  returned: with V(services) or V(rejoin) in O(parts)
   type: list
   elements: dict
+already_staged:
+  description: Whether the staged files were as planned before this task.
+  returned: with V(staged) in O(parts)
+  type: bool
+  version_added: 2.2.0
+postponed:
+  description: V(true), as the machine runs the leader and was left as it is.
+  returned: if O(spare_leader) has applied
+  type: bool
+  version_added: 2.2.0
 unattended_reboot:
   description: As for M(eventstore.cluster.es_patch).
   returned: with V(services) in O(parts), for services of systemd
@@ -76,13 +99,15 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "parts": {
         "type": "list",
         "elements": "str",
-        "choices": ["software", "certificates", "files", "services"],
+        "choices": ["software", "certificates", "files", "services", "staged", "updates", "rejoin"],
         "required": True,
     },
     "copy_of": {"type": "path"},
     "suffix": {"type": "str", "default": ""},
     "cluster": {"type": "dict"},
     "start_empty": {"type": "bool", "default": False},
+    "spare_leader": {"type": "bool", "default": False},
+    "reboot_timeout": {"type": "int", "default": 600},
 }
 
 

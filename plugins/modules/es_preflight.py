@@ -54,6 +54,12 @@ options:
         type: bool
         default: false
       only_version: *flag
+      may_stage:
+        description: Whether to return RV(staging) instead of failing, if options must change on all nodes together.
+          That needs a healthy cluster on Linux, with all of its machines in the play.
+        type: bool
+        default: false
+        version_added: 2.2.0
   controller_time:
     description: Unix time of the controller, to compare the machine's clock with. Set by the action plugin.
     type: float
@@ -176,6 +182,18 @@ stop_all_needed:
   elements: str
   sample: [IntHttpPort]
   version_added: 2.1.0
+staged_files:
+  description: The configuration files that playbook C(site) has staged for the next start of the whole cluster.
+  returned: on Linux
+  type: list
+  elements: str
+  sample: [/etc/eventstore/database.yaml.staged]
+  version_added: 2.2.0
+staging:
+  description: Why the play may only stage its files, and how they are deployed; empty if it may write them.
+  returned: with O(together)
+  type: str
+  version_added: 2.2.0
 last_versions:
   description: The version that each planned service runs or last ran, from its unit or pid file. For a service with
     data but without such a file, the installed version, if it is not the planned one. Services whose version is unknown
@@ -213,6 +231,7 @@ ARGUMENTS: "dict[str, dict[str, t.Any]]" = {
             "last_version": {"type": "str", "default": ""},
             "other_version": {"type": "bool", "default": False},
             "only_version": {"type": "bool", "default": False},
+            "may_stage": {"type": "bool", "default": False},
             "accepted": {"type": "str", "default": ""},
             "new_cluster": {"type": "str", "default": ""},
             "hold": {"type": "str", "default": ""},

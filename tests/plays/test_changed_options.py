@@ -8,15 +8,17 @@ from __future__ import annotations
 
 import json
 
+import psutil
 import pytest
 
-from tests.lab_site import Site, has_full_cluster, wait_for
+from tests.lab_site import Site, has_full_cluster, lose_power, wait_for
 from tests.watcher import Watcher
 
 NET = "127.0.92"
 HOSTS = ("node1", "node2", "node3")
 NODES = [f"{NET}.{last}:2113" for last in (11, 12, 13)]
 PENDING = "is pending"
+STOP = ("playbooks/stop.yml", "-e", "stop_cluster=cluster1")
 pytestmark = pytest.mark.slow
 
 
@@ -82,12 +84,42 @@ def test_an_option_that_was_changed_back_takes_no_restart(site: Site) -> None:
     assert pids(site) == before
 
 
-def test_an_option_of_the_whole_cluster_is_not_written_while_nodes_run(site: Site) -> None:
-    before = pids(site)
+def listen_on(port: int) -> int:
+    """Count the nodes that listen on a port."""
+    sockets = psutil.net_connections("tcp4")
+    return sum(held.status == "LISTEN" and held.laddr.port == port and NET in held.laddr.ip for held in sockets)
+
+
+def test_an_option_of_the_whole_cluster_waits_in_staged_files_until_all_nodes_start(site: Site) -> None:
+    before, files = pids(site), site.files()
     changed = options(StatsPeriodSec=77, IntTcpPort=1212)
-    assert "IntTcpPort must change on all nodes together" in site.refused("playbooks/site.yml", *changed)
+    assert "changes-together: IntTcpPort must" in site.refused("playbooks/site.yml", *changed, "--limit", "node1")
+    said = site.done("playbooks/site.yml", *changed)
+    assert "NOT deployed yet: IntTcpPort must change on all nodes together" in said
+    assert "deployed on" not in said
+    assert {path: content for path, content in site.files().items() if not path.endswith(".staged")} == files
     assert pids(site) == before
-    site.done("playbooks/stop.yml", "-e", "stop_cluster=cluster1")
-    site.deploy(*changed)
+
+    lose_power(site, "node2")  # it must come back with the port of the others
+    assert "NOT deployed, because servers still run" in site.done("playbooks/start.yml", *changed)
     wait_for(lambda: has_full_cluster(NET))
-    assert PENDING not in site.deploy(*changed).stdout
+    assert listen_on(1212) == 0
+
+    site.done(*STOP, *changed)
+    site.settled("playbooks/start.yml", *changed)
+    wait_for(lambda: has_full_cluster(NET))
+    assert listen_on(1212) == 3
+    assert not list(site.lab.glob("node*/config/*.staged"))
+
+
+def test_staged_files_that_the_inventory_no_longer_wants_are_not_deployed(site: Site) -> None:
+    """Then the other order, stop and site, deploys another change, and removes them."""
+    running = options(StatsPeriodSec=77, IntTcpPort=1212)
+    site.done("playbooks/site.yml", *options(StatsPeriodSec=77, IntTcpPort=1312))
+    site.done(*STOP, *running)
+    assert "NOT deployed, because they differ from the inventory" in site.done("playbooks/start.yml", *running)
+    assert listen_on(1212) == 3
+    site.done(*STOP, *running)
+    site.deploy(*options(StatsPeriodSec=77, IntTcpPort=1412))
+    assert listen_on(1412) == 3
+    assert not list(site.lab.glob("node*/config/*.staged"))

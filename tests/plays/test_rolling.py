@@ -22,6 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.conditions import Stop
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.lease import LeaseClient
 from tests.lab_site import HOSTS, Site, changed, curl, has_full_cluster, wait_for
+from tests.plays.roll_output import check_length
 from tests.watcher import Watcher, Writer
 
 RESTART = """
@@ -32,7 +33,6 @@ RESTART = """
       vars: {services_state: restarted}
 """
 STOP = RESTART.replace("restarted", "stopped").replace("Restart", "Stop")
-MOST_LINES = 112
 
 
 def write(site: Site, name: str, keywords: str, tasks: str) -> str:
@@ -84,8 +84,7 @@ def test_a_changed_option_is_rolled_out_under_appends_with_the_master_last(clust
 def check_lines(lines: list[str], cluster: Site) -> None:
     """A line for each turn, and all turns in a table."""
     text = "\n".join(lines)
-    # On a busy computer a restart takes longer, and says what it waits for.
-    assert len([line for line in lines if " is silent" not in line]) <= MOST_LINES, text
+    check_length(text)
     took = r"was caught up (\d+\.\d) s after its stop, (\d+ B|[\d.]+ KiB) copied, leader is node\d/"
     turn = re.compile(rf"(node\d): {cluster.service} {took}")
     turns = [found for line in lines if (found := turn.match(line))]

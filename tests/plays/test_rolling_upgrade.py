@@ -11,6 +11,7 @@ import zipfile
 import pytest
 
 from tests.lab_site import Site, changed, curl, has_full_cluster, wait_for
+from tests.plays.roll_output import check_length
 from tests.watcher import Watcher, Writer
 
 NET = "127.0.98"
@@ -99,6 +100,8 @@ def test_what_is_only_said(site: Site, arguments: tuple[str, ...], status: int, 
     assert done.returncode == status, done.stdout + done.stderr
     for word in words:
         assert word in text(done.stdout), done.stdout
+    assert done.stdout.count("FAILED!") == int(status != 0)
+    assert status == 0 or set(changed(done.stdout).values()) == {0}
     assert state(site) == before
 
 
@@ -203,6 +206,7 @@ def test_the_roll_takes_the_master_last_goes_on_where_it_stopped_and_loses_nothi
         assert failed.returncode != 0
         order = [HOSTS[NODES.index(address)] for address, _from, _to in watcher.outages]
         assert (order[0], order[-1]) == (slave, master)
+        assert f"NOT upgraded to {NEW} on {master}:" in text(failed.stdout)
         assert versions() == {host: "4.0.3.0" if host == master else "4.1.4.0" for host in HOSTS}
         done_before = {host: site.node(host).pid for host in HOSTS if host != master}
         (site.lab / master / "data/lab-refuses").unlink()
@@ -240,3 +244,15 @@ def test_a_rolling_restart_without_managers(site: Site) -> None:
     assert done.returncode == 0, done.stdout + done.stderr
     assert watcher.worst == 1, watcher.worst_nodes
     assert all(site.node(host).pid != pid for host, pid in before.items())
+
+
+def test_a_whole_roll_is_short_and_takes_the_leader_last(site: Site) -> None:
+    site.build("5.0.11")
+    leader = site.master()
+    with Watcher(NODES) as watcher:
+        done = site.play(UPGRADE, "-e", "eventstore_version=5.0.11", "-e", "upgrade_accept=5.0.11")
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert set(versions().values()) == {"5.0.11.0"}
+    assert (watcher.worst, watcher.outages[-1][0]) == (1, leader)
+    assert "cluster1: upgraded to 5.0.11 on node1, node2, node3" in done.stdout
+    check_length(done.stdout)

@@ -126,6 +126,7 @@ def test_no_playbook_ends_well_without_a_machine(playbook: Path) -> None:
     assert first["ansible.builtin.import_playbook"] == "check_group.yml"
     assert plays[0]["hosts"] == group
     made = {"rolling_last", "recover_first", "recover_last", "take_over_turns"}
+    made.add(f"{group[:-2]}| eventstore.cluster.es_leader_last(groups, hostvars | default({{}})) }}}}")
     assert {play["hosts"] for play in plays if "hosts" in play} <= {group, *made}
 
 

@@ -13,6 +13,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.options 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 
+CHANGES_TOGETHER = "changes-together"
+# Of the files that playbook site writes in place of those in use, while a change waits for a stop of all nodes.
+STAGED_SUFFIX = ".staged"
+
 
 def read_file_cluster_size(text: str | None) -> int | None:
     """Return the ClusterSize of a node with this configuration file; None if the text cannot be read."""
@@ -47,12 +51,27 @@ def check_cluster_wide_changes(plan: Plan, looks: t.Mapping[str, t.Mapping[str, 
     names = dict.fromkeys(name for found in changes.values() for name in found)
     if changes:
         yield Problem(
-            "changes-together",
+            CHANGES_TOGETHER,
             f"{', '.join(names)} must change on all nodes together, but servers run on {', '.join(changes)}. One that "
             "restarts alone would not find the others",
             f"Nothing was changed. Run playbook eventstore.cluster.stop with -e stop_cluster={plan['cluster_name']}, "
-            "then this one again: no client can read or write until the end",
+            "then eventstore.cluster.site: no client can read or write until the end",
         )
+
+
+def can_stage(plan: Plan, looks: t.Mapping[str, t.Mapping[str, t.Any]], gossip: t.Mapping[str, t.Any]) -> bool:
+    """Tell whether such changes can wait in staged files: all machines get them, and the cluster runs without them."""
+    return bool(gossip["healthy"]) and all("staged_files" in looks.get(host, {}) for host in plan["hosts"])
+
+
+def explain_staging(plan: Plan, looks: t.Mapping[str, t.Mapping[str, t.Any]]) -> str:
+    """Say why files were only staged, and how to deploy them."""
+    names = dict.fromkeys(name for look in looks.values() for name in look.get("stop_all_needed", ()))
+    return (
+        f"NOT deployed yet: {', '.join(names)} must change on all nodes together, so all changes wait in staged files. "
+        f"Run playbook eventstore.cluster.stop with -e stop_cluster={plan['cluster_name']}, then "
+        "eventstore.cluster.start: no client can read or write in between."
+    )
 
 
 def _read_value(text: str | None, option: Option) -> object:
@@ -69,8 +88,12 @@ def _read_value(text: str | None, option: Option) -> object:
 
 
 __all__ = [
+    "CHANGES_TOGETHER",
+    "STAGED_SUFFIX",
+    "can_stage",
     "check_cluster_wide_changes",
     "compare_cluster_wide_options",
+    "explain_staging",
     "list_cluster_wide_options",
     "read_file_cluster_size",
     "read_file_insecure",

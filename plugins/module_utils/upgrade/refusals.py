@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import functools
 import typing as t
 from dataclasses import dataclass
 
@@ -49,17 +50,27 @@ def check(gossip: ClusterFacts, plan: Plan, looks: t.Mapping[str, Facts], asked:
     # In a full stop any node may be silent: an unhealthy cluster is refused, and all nodes are stopped anyway.
     silent = looks if asked.stop_all else list_stopped_machines(looks)
     last = {host: looks[host].get("last_versions", {}) for host in silent}
-    way = report.plan_upgrade_route(
-        gossip, plan, plan["version"], stopped=last, start=asked.start, shortest=asked.shortest
+    plan_route = functools.partial(
+        report.plan_upgrade_route,
+        gossip,
+        plan,
+        plan["version"],
+        stopped=last,
+        start=asked.start,
+        shortest=asked.shortest,
     )
+    way = plan_route()
     only_tls = {} if way["hops"] or way["problems"] else encryption.plan_tls_hop(plan, looks)
     if only_tls:
         first = f"{plan['cluster_name']} {'gets' if plan['tls'] else 'loses'} TLS, {report.MODES[STOP_ALL]}"
         way = {"hops": [only_tls], "lines": [first, *report.format_hop_lines(only_tls, plan)], "problems": []}
+    refusal = find_upgrade_refusal(gossip, plan, looks, asked, way)
+    if not (refusal or asked.check or asked.stop_all or only_tls):
+        way = plan_route(brief=True)
     return {
         "hop": next(iter(way["hops"]), {}),
         "lines": [line for line in way["lines"] if line != report.ONLY_PLANNED],
-        "refusal": find_upgrade_refusal(gossip, plan, looks, asked, way),
+        "refusal": refusal,
     }
 
 

@@ -45,12 +45,13 @@ def plan_upgrade_route(
     stopped: t.Mapping[str, t.Mapping[str, str]] | None = None,
     start: str = "",
     shortest: bool = False,
+    brief: bool = False,
 ) -> dict[str, t.Any]:
     """Return the route as ``hops`` and as ``lines`` to read; if it is refused, both are empty next to ``problems``.
 
     ``stopped``: machines whose nodes need not answer -> service -> the version that it ran last. Where that is not
     known, it is ``start``; without it, the oldest one of all. ``shortest``: fewer hops, though more of them stop all
-    nodes.
+    nodes. ``brief``: for an upgrade that begins, without the sources and what the operator has accepted.
     """
     stopped, target = stopped or {}, read(target)
     planned = {endpoint["name"] for endpoint in plan["endpoints"]}
@@ -66,7 +67,7 @@ def plan_upgrade_route(
         route = routes.plan_route(running, target, down=[member["name"] for member in silent], shortest=shortest)
     except UpgradeError as error:
         return _refuse(error.as_problem("no-upgrade").facts())
-    return _describe_route(route, members, gossip, plan)
+    return _describe_route(route, members, gossip, plan, brief=brief)
 
 
 def _refuse(*problems: ProblemFacts) -> dict[str, t.Any]:
@@ -89,11 +90,12 @@ def _find_versions(
 
 
 def _describe_route(
-    route: routes.Route, members: t.Sequence[MemberFacts], gossip: ClusterFacts, plan: Plan
+    route: routes.Route, members: t.Sequence[MemberFacts], gossip: ClusterFacts, plan: Plan, *, brief: bool
 ) -> dict[str, t.Any]:
     hops = [_describe_hop(hop, plan) for hop in route.hops]
     if hops:
-        lines = [*_format_head(route, members, gossip, plan), *_format_body(route, hops, plan)]
+        body = _format_brief_body(route, hops[0], plan) if brief else _format_body(route, hops, plan)
+        lines = [*_format_head(route, members, gossip, plan), *body]
     else:
         lines = [f"{plan['cluster_name']} runs {route.target} on every node; there is nothing to do"]
     return {"hops": hops, "lines": lines, "problems": []}
@@ -191,13 +193,21 @@ def _format_body(route: routes.Route, hops: t.Sequence[HopFacts], plan: Plan) ->
     if route.alternative:
         steps = [str(route.alternative[0].start), *(f"{hop.end}{_format_remark(hop)}" for hop in route.alternative)]
         yield from ("", *_wrap(f"Or {_format_count(route.alternative)}: {' -> '.join(steps)}"))
-    findings = configuration.check_upgrade_configuration(
-        plan["hosts"], route.hops[0].start, [hop.end for hop in route.hops]
-    )
     yield from ("", "Configuration:")
-    for finding in findings or ["each of these versions knows every planned option"]:
+    for finding in _check_configuration(route, plan) or ["each of these versions knows every planned option"]:
         yield from _wrap(f"  {finding}", 4)
     yield from ("", ONLY_PLANNED)
+
+
+def _format_brief_body(route: routes.Route, hop: HopFacts, plan: Plan) -> t.Iterator[str]:
+    yield f"Hop 1 of {len(route.hops)}: {hop['from']} -> {hop['to']}, {MODES[hop['mode']]}"
+    for note in [*hop["notes"], *_check_configuration(route, plan)]:
+        yield f"- {note}"
+
+
+def _check_configuration(route: routes.Route, plan: Plan) -> list[str]:
+    versions = [hop.end for hop in route.hops]
+    return list(configuration.check_upgrade_configuration(plan["hosts"], route.hops[0].start, versions))
 
 
 def _format_remark(hop: routes.Hop) -> str:

@@ -11,8 +11,10 @@
       last_version: "{{ preflight_last_version }}"
       other_version: "{{ preflight_other_version }}"
       only_version: "{{ preflight_only_version | default(false) }}"
+      may_stage: "{{ preflight_may_stage | default(false) }}"
       accepted: "{{ upgrade_accept | default('') }}"
       new_cluster: "{{ new_cluster | default('') }}"
       hold: "{{ services_hold | default('') }}"
       release_hold: "{{ release_hold | default('') }}"
+  register: preflight_together
   run_once: true

@@ -13,6 +13,7 @@
       done: "{{ quorum_done }}"
       version: "{{ quorum_version }}"
       show: "{{ quorum_show | default(true) }}"
+    outcome: "{{ quorum_outcome | default([]) }}"
     failure: "{{ quorum_refusal | default('') }}"
     path: "{{ eventstore_report | default(omit) }}"
   register: quorum_health

@@ -9,7 +9,7 @@
         tasks_from: in_turn
       vars:
         services_state: restarted
-        services_only: "{{ __rolling_wanted }}"
+        services_only: "{{ rolling_services | default(__rolling_wanted) }}"
   rescue:
     - name: Show the cluster, and stop the playbook
       ansible.builtin.include_role:

@@ -3,7 +3,7 @@
 # For a play with serial: 1, as its last role.
 - name: Skip this machine if it needs nothing, or is done
   ansible.builtin.meta: end_batch
-  when: not rolling_patch | bool or services_patched is defined
+  when: not rolling_patch | bool or inventory_hostname in __rolling_patched
 
 - name: Work on this machine
   block:
@@ -13,10 +13,17 @@
         await_election: true
 
     - name: Leave the machine of the leader until last
-      ansible.builtin.meta: end_batch
       when:
         - not rolling_last_turn | bool
         - (ansible_facts.es_gossip.master or {}).host | default('') == inventory_hostname
+      block:
+        # The name is that under which role services registers a machine's turn.
+        - name: Note that the machine of the leader is left until last # noqa: var-naming[no-role-prefix]
+          ansible.builtin.set_fact:
+            services_patched: {postponed: true}
+
+        - name: Skip the machine of the leader
+          ansible.builtin.meta: end_batch
 
     - name: Update this machine
       ansible.builtin.include_role:
@@ -26,10 +33,4 @@
         services_middle: patch.yml
   rescue:
     - name: Show the cluster, and stop the playbook
-      ansible.builtin.include_role:
-        name: eventstore.cluster.quorum
-        tasks_from: failed
-      vars:
-        quorum_done: "{{ rolling_done | default('patched') }}"
-        quorum_reached: "{{ ansible_play_hosts_all | map('extract', hostvars) | selectattr('services_patched', 'defined')
-          | map(attribute='inventory_hostname') }}"
+      ansible.builtin.import_tasks: patch_failed.yml

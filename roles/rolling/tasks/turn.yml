@@ -1,13 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# For a play with serial: 1, as its last role.
+# For a play with serial: 1.
 - name: End the play if no restart is pending
   ansible.builtin.meta: end_play
   when: __rolling_plan.wanted.values() | select | length == 0
 
-- name: Skip this machine if no restart is pending or it runs the leader
-  ansible.builtin.meta: end_batch
-  when: not __rolling_turn
-
-- name: Work on this machine
+- name: Restart this machine if a restart is pending and it does not run the leader
   ansible.builtin.import_tasks: last.yml
+  vars:
+    rolling_services: "{{ __rolling_wanted if __rolling_turn else [] }}"

@@ -18,16 +18,8 @@
     - name: Do what the machine was stopped for
       ansible.builtin.include_tasks: "{{ services_work | default('update.yml') }}"
   rescue:
-    - name: Start the services of this machine again, if it is there
-      ansible.builtin.import_tasks: service.yml
-      vars:
-        services_state: started
-        services_writable: "{{ services_moves | default([]) | map(attribute='from') }}" # its configuration can name either
-      ignore_unreachable: true
-
-    - name: Report the failure
-      ansible.builtin.fail:
-        msg: "{{ ansible_failed_task.name }}: {{ ansible_failed_result | eventstore.cluster.es_problems }}"
+    - name: Start the services again, and report the failure
+      ansible.builtin.import_tasks: start_after_failure.yml
 
 - name: Start the services of this machine
   ansible.builtin.import_tasks: service.yml

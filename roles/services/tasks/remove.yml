@@ -36,7 +36,7 @@
   eventstore.cluster.es_config:
     path: "{{ item }}"
     state: absent
-  loop: "{{ __services_configs | difference(services_kept) }}"
+  loop: "{{ __services_configs | difference(services_kept) + preflight_look.staged_files | default([]) }}"
 
 - name: Remove the manager's list of database nodes
   eventstore.cluster.es_watchdog:

@@ -1,21 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Install the version and write its configuration next to the one in use
+  eventstore.cluster.es_machine:
+    parts: [software, certificates, files]
+    copy_of: "{{ distribution_copy_of | default(omit, true) }}"
+    suffix: ".{{ __upgrade_version }}"
   when: __upgrade_waits
-  block:
-    - name: Unpack the software
-      ansible.builtin.import_role:
-        name: eventstore.cluster.distribution
-        tasks_from: install
-
-    - name: Install the certificates
-      ansible.builtin.import_role:
-        name: eventstore.cluster.certificates
-        tasks_from: lay
-
-    - name: Write the configuration
-      ansible.builtin.import_role:
-        name: eventstore.cluster.services
-        tasks_from: files
-      vars:
-        services_suffix: ".{{ __upgrade_version }}"

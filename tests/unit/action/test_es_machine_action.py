@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import functools
 import json
 import typing as t
 from unittest.mock import MagicMock
@@ -27,7 +28,11 @@ def run(monkeypatch: pytest.MonkeyPatch) -> t.Callable[..., tuple[dict[str, t.An
     monkeypatch.setattr(es_machine, "manager", lambda: "es-manager.pyz")
 
     def run(
-        parts: list[str], answers: dict[str, t.Any] | None = None, look: t.Any = None, **variables: t.Any
+        parts: list[str],
+        answers: dict[str, t.Any] | None = None,
+        look: t.Any = None,
+        arguments: dict[str, t.Any] | None = None,
+        **variables: t.Any,
     ) -> tuple[dict[str, t.Any], Calls]:
         given = {f"eventstore_{name}": value for name, value in variables.items()}
         made = plan({f"node{n}": {"eventstore_int_ip": f"10.0.0.{n}", **given} for n in (1, 2, 3)})
@@ -43,12 +48,14 @@ def run(monkeypatch: pytest.MonkeyPatch) -> t.Callable[..., tuple[dict[str, t.An
         templar = MagicMock()
         templar.template = lambda value: value
         action = es_machine.ActionModule(
-            MagicMock(args={"parts": parts, "cluster": {"name": "orders"}}, async_val=0, check_mode=False),
+            MagicMock(
+                args={"parts": parts, "cluster": {"name": "orders"}, **(arguments or {})}, async_val=0, check_mode=False
+            ),
             *(MagicMock(), MagicMock(), MagicMock(), templar, MagicMock()),
         )
 
         def step(name: str, arguments: dict[str, t.Any], make: t.Any = None, **_how: object) -> dict[str, t.Any]:
-            before = make.args[0] if make else {}
+            before = make.args[0] if isinstance(make, functools.partial) else {}
             return answer("+".join([*before, name.rpartition(".")[2]]), {**before, **arguments})
 
         action.run_step = step  # type: ignore[method-assign, assignment]
@@ -180,3 +187,53 @@ def test_a_node_that_no_other_one_would_trust_is_not_started(run, refused):
 def test_the_commands_of_all_modules_are_told(run):
     result, _calls = run(["files", "services"], {"es_config": {"commands": ["a"]}, "es_service": {"commands": ["b"]}})
     assert result["commands"] == ["a", "b"]
+
+
+def test_staging_writes_no_file_in_use_and_starts_nothing(run):
+    result, calls = run(["staged"], {"es_config": {"changed": True}})
+    assert names(calls) == ["es_config"]
+    assert all(entry["path"].endswith(".yaml.staged") and "nodes" not in entry for entry in calls[0][1]["files"])
+    assert result["already_staged"] is False
+
+
+def test_staged_files_are_removed_only_after_the_services_have_started(run):
+    look = {"staged_files": ["/etc/eventstore/database.yaml.staged"]}
+    assert names(run(["files"], look=look)[1]) == ["es_config"]
+    _result, calls = run(["services"], look=look)
+    assert calls[1:] == [("es_config", {"path": look["staged_files"][0], "state": "absent"})]
+
+
+REFUSED = {"failed": True, "msg": "refused"}
+REBOOT = {"changed": True, "reboot": ["a new kernel"]}
+
+
+@pytest.mark.parametrize(
+    ("answers", "steps"),
+    [
+        ({"es_patch": [{}, {"reboot": []}]}, "es_patch es_service es_patch"),
+        ({"es_patch": [{}, REBOOT]}, "es_patch es_service es_patch es_service reboot"),
+        ({"es_patch": REFUSED}, "es_patch"),
+        ({"es_service": REFUSED}, "es_patch es_service"),
+        ({"es_patch": [{}, REBOOT], "es_service": [{}, REFUSED]}, "es_patch es_service es_patch es_service"),
+    ],
+    ids=["no reboot", "reboot", "no source of packages", "stop refused", "started meanwhile, and stop refused"],
+)
+def test_updates_and_the_reboot_each_follow_a_permitted_stop(run, answers, steps):
+    result, calls = run(["updates"], answers)
+    assert names(calls) == steps.split()
+    assert bool(result.get("failed")) == ("refused" in str(answers))
+    stops = [arguments for name, arguments in calls if name == "es_service"]
+    assert all((stop["state"], stop["cluster"]) == ("stopped", {"name": "orders"}) for stop in stops)
+
+
+@pytest.mark.parametrize(("leader", "is_postponed"), [("node1", True), ("node2", False)])
+def test_the_machine_of_the_leader_is_spared(run, leader, is_postponed):
+    gossip = {"ansible_facts": {"es_gossip": {"master": {"host": leader}}}}
+    answers = {"es_gossip_facts": gossip, "es_patch": [{}, {"reboot": []}]}
+    result, calls = run(["updates"], answers, arguments={"spare_leader": True})
+    assert ("postponed" in result, "es_service" in names(calls)) == (is_postponed, not is_postponed)
+
+
+def test_a_machine_has_rejoined_only_when_the_cluster_is_stable(run):
+    result, calls = run(["rejoin"], {"es_gossip_facts": REFUSED})
+    assert (calls[0][1]["state"], calls[1][1]["until"], result["failed"]) == ("started", "steady", True)

@@ -135,6 +135,14 @@ def test_the_hop_and_its_lines_come_with_the_refusal():
     assert check("4.0.3.0", "4.0.3.0", "4.0.3.0", accept="4.1.4")["refusal"] == ""
 
 
+def test_a_hop_that_begins_does_not_repeat_what_the_operator_has_accepted():
+    versions = ["4.0.3.0"] * 3
+    assert "ONE WAY" in str(check(*versions, accept="4.1.4", check=True)["lines"])
+    lines = check(*versions, accept="4.1.4")["lines"]
+    assert "Hop 1 of 1: 4.0.3 -> 4.1.4, rolling, followers first, leader last" in lines
+    assert "ONE WAY" not in str(lines)
+
+
 def test_nothing_to_do():
     said = check("4.1.4.0", "4.1.4.0", "4.1.4.0")
     assert (said["hop"], said["refusal"]) == ({}, "")

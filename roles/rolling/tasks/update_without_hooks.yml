@@ -1,0 +1,13 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+- name: Work on this machine
+  block:
+    - name: Update this machine
+      ansible.builtin.import_role:
+        name: eventstore.cluster.services
+        tasks_from: update_machine
+      vars:
+        services_spare_leader: "{{ not rolling_last_turn | bool }}"
+  rescue:
+    - name: Show the cluster, and stop the playbook
+      ansible.builtin.import_tasks: patch_failed.yml

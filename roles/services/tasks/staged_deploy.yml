@@ -1,0 +1,21 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+- name: Write the files on all machines
+  any_errors_fatal: true # no node starts unless all machines have their files
+  block:
+    - name: Check the machines as playbook site does
+      ansible.builtin.import_role:
+        name: eventstore.cluster.preflight
+        tasks_from: machines
+      vars:
+        preflight_certificates: true
+        preflight_only_version: false
+
+    - name: Install the software, and write the files
+      eventstore.cluster.es_machine:
+        parts: [software, certificates, files]
+
+- name: Start the services, and remove the staged files
+  ansible.builtin.import_tasks: deploy.yml
+  vars:
+    services_parts: [services]

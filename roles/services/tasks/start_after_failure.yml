@@ -1,0 +1,12 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+- name: Start the services of this machine again, if it is there
+  ansible.builtin.import_tasks: service.yml
+  vars:
+    services_state: started
+    services_writable: "{{ services_moves | default([]) | map(attribute='from') }}" # its configuration can name either
+  ignore_unreachable: true
+
+- name: Report the failure
+  ansible.builtin.fail:
+    msg: "{{ ansible_failed_task.name }}: {{ ansible_failed_result | eventstore.cluster.es_problems }}"

@@ -1,0 +1,25 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# The steps of patch.yml and update.yml in two tasks, for a machine without hooks. The reboot ends a task, because it ends the task's connection.
+- name: Work on the machine without its services
+  block:
+    - name: Stop the services, install the updates, and reboot if needed
+      eventstore.cluster.es_machine:
+        parts: [updates]
+        cluster: "{{ __services_cluster }}"
+        spare_leader: "{{ services_spare_leader }}"
+        reboot_timeout: "{{ patch_reboot_timeout | default(600) }}"
+      vars:
+        services_whole: true
+      register: services_patched
+  rescue:
+    - name: Start the services again, and report the failure
+      ansible.builtin.import_tasks: start_after_failure.yml
+
+- name: Start the services, and wait until all nodes are in sync
+  eventstore.cluster.es_machine:
+    parts: [rejoin]
+    cluster: "{{ __services_cluster }}"
+    start_empty: "{{ inventory_hostname in (start_empty | default('')).split(',') }}"
+  when: services_patched.postponed is undefined
+  register: services_results

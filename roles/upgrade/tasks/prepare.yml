@@ -1,0 +1,25 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# The first play of a rolling upgrade, after the checks of the machines.
+- name: Plan the hop
+  ansible.builtin.import_tasks: hop.yml
+
+- name: Install the new version next to the old one
+  ansible.builtin.import_tasks: stage.yml
+
+- name: Ask which node is leader, and note which projections run, for the end of the upgrade
+  ansible.builtin.import_role:
+    name: eventstore.cluster.quorum
+    tasks_from: end
+  vars:
+    quorum_until: "{{ 'quorum' if upgrade_hop | length > 0 and __upgrade_status.stopped | length == 0 else 'none' }}"
+    quorum_settle: 0
+    quorum_show: false
+
+- name: End the play if all machines run
+  ansible.builtin.meta: end_play
+  when: __upgrade_status.stopped | length == 0 and __upgrade_status.problems | length == 0
+
+# An interrupted run may have left a machine stopped: until it runs, no other node can be stopped.
+- name: Start stopped machines
+  ansible.builtin.import_tasks: back.yml

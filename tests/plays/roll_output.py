@@ -1,0 +1,15 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The bound on what a roll of three machines prints with Ansible's default callback."""
+
+from __future__ import annotations
+
+import re
+
+MOST_LINES = 100
+# A restart that takes longer than 10 s, as on a busy computer, says again and again what it waits for.
+PROGRESS = re.compile(r"(node\d: )?node\d/\w+ (is|has) ")
+
+
+def check_length(output: str) -> None:
+    lines = [line for line in output.rstrip("\n").split("\n") if not PROGRESS.match(line)]
+    assert len(lines) <= MOST_LINES, output
