@@ -129,7 +129,7 @@ codes:
       The backup directory belongs on a disk that is not mounted. Backups would fill the file system below the mount
       point, so none is written or sent.
     remedy: >-
-      Mount the disk. If it is gone for good, remove what the message names: the entry in `/etc/fstab`, the mount unit,
+      Mount the disk. If it is gone permanently, remove what the message names: the entry in `/etc/fstab`, the mount unit,
       or the file in which the mount point was recorded.
 
   behind:
@@ -144,7 +144,7 @@ codes:
   canary-unread:
     severity: [failure]
     meaning: >-
-      The leader acknowledged a test event, but 15 seconds later some nodes do not return it. Replication to these nodes
+      The leader acknowledged the canary, but 15 seconds later some nodes do not return it. Replication to these nodes
       is stalled or slow, whatever gossip says.
     remedy: >-
       Stop no other node. Read the logs of the leader and of the nodes in the message; playbook `fetch_logs` downloads
@@ -153,7 +153,7 @@ codes:
   canary-unwritten:
     severity: [failure]
     meaning: >-
-      The leader did not acknowledge a test event, although the cluster looks healthy. Clients probably cannot write
+      The leader did not acknowledge the canary, although the cluster looks healthy. Clients probably cannot write
       either, unless the message shows that only the user was rejected.
     remedy: >-
       Stop no other node. Read the reason in the message and the log of the leader; playbook `fetch_logs` downloads it.
@@ -275,10 +275,11 @@ codes:
     severity: [preflight]
     meaning: >-
       An option changes that must be equal on all nodes, and servers are running. A node that restarted alone with the
-      new value would not find the others.
+      new value would not find the others. Playbook `site` stages such a change instead, if it runs on all machines of a
+      healthy cluster.
     remedy: >-
-      Schedule an outage. Run playbook `stop` with `-e stop_cluster=<cluster name>`, and then the refused playbook
-      again. If the change is a mistake, revert it in the inventory.
+      Schedule an outage. Run playbook `stop` with `-e stop_cluster=<cluster name>`, and then playbook `site`.
+      If the change is a mistake, revert it in the inventory.
 
   checksum-missing:
     severity: [inventory]
@@ -384,7 +385,7 @@ codes:
   copy-acts:
     severity: [inventory]
     meaning: >-
-      `eventstore_clone_of` says that this cluster is a copy of another one, but a plugin is enabled that would act on
+      `eventstore_clone_of` says that this cluster is a clone of another one, but a plugin is enabled that would act on
       the systems of the original cluster.
     remedy: >-
       Remove the section that the message names from `eventstore_database_options` and `eventstore_environment`.
@@ -772,7 +773,7 @@ codes:
   lost-node-runs:
     severity: [refusal]
     meaning: >-
-      Playbook `replace` was told that a node is lost for good, but the other nodes see it alive.
+      Playbook `replace` was told that a node is permanently lost, but the other nodes see it alive.
     remedy: >-
       Check the address in `replace_lost`. If it is right, switch that machine off or disable its service, and run the
       playbook again.
@@ -790,7 +791,7 @@ codes:
   master-stays:
     severity: [failure]
     meaning: >-
-      A switchover did not reach its goal: after three elections, the leader is still not a node that you asked for.
+      A switchover has failed: after three elections, the leader is still not a node that you asked for.
       This happens on overloaded machines.
     remedy: >-
       Run the playbook again later, or restart the service of the current leader.
@@ -849,7 +850,7 @@ codes:
   no-canary:
     severity: [failure]
     meaning: >-
-      The test event cannot be written, because nodes from 20.6 on accept events over HTTP only with
+      The canary cannot be written, because nodes from 20.6 on accept events over HTTP only with
       `EnableAtomPubOverHttp`. This says nothing about the cluster's health.
     remedy: >-
       Set `EnableAtomPubOverHttp: true` in `eventstore_database_options`, or remove `canary` from `eventstore_turn`.
@@ -904,7 +905,7 @@ codes:
   no-lease:
     severity: [stop]
     meaning: >-
-      Too few managers answer to grant the lease, which keeps two stops apart. A majority of them must grant it. With
+      Too few managers answer to grant the lease, which prevents concurrent stops. A majority of them must grant it. With
       [lease-held], somebody else holds it.
     remedy: >-
       Start the managers that the message names with playbook `start`. If they run, check the reason that the message
@@ -1623,7 +1624,7 @@ codes:
       connection to it works.
     remedy: >-
       Install a certificate with an RSA key of at least 2048 bits and a SHA-256 signature, and send the node SIGHUP or
-      restart it. If the certificate is sound, check which program listens on that port.
+      restart it. If the certificate is valid, check which program listens on that port.
 
   two-databases:
     severity: [unhealthy, preflight, start]
@@ -1782,7 +1783,7 @@ codes:
       Playbook `recover` started nothing, because fewer than a majority of the nodes are reachable and have data. The
       missing nodes may hold acknowledged writes that no other node has.
     remedy: >-
-      Bring the missing machines back, and run the playbook again. If their data are lost for good, restore a backup on
+      Bring the missing machines back, and run the playbook again. If their data are permanently lost, restore a backup on
       all machines, or continue from the remaining data with the commands in the message. Both can lose the latest
       writes.
 

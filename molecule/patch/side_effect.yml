@@ -59,6 +59,7 @@
       ansible.builtin.command: "{{ patch_play }}"
       changed_when: true
       register: patch_done
+      failed_when: patch_done.rc != 0 or patch_done.stdout_lines | reject('match', 'node./database (is|has) ') | length > 100 # without lines of progress
 
     - name: All have the updates but not the database's, and those that had to have rebooted
       ansible.builtin.shell: "{{ patch_see }}"
@@ -119,7 +120,7 @@
       ansible.builtin.command: "{{ patch_play }} -e patch_reboot_timeout=10"
       changed_when: true
       register: patch_lost
-      failed_when: patch_lost.rc == 0 or (patch_lost.stderr ~ patch_lost.stdout) is not search('Reboot the machine. Timed out')
+      failed_when: patch_lost.rc == 0 or (patch_lost.stderr ~ patch_lost.stdout) is not search('reboot if needed. Timed out')
 
     - name: The others were not touched
       ansible.builtin.command: machine list
