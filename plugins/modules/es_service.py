@@ -58,7 +58,8 @@ options:
         Windows hosts, and otherwise V(process).
       - V(systemd) writes the unit V(/etc/systemd/system/NAME.service). If a package has installed a unit of that name,
         the module adds a drop-in and does not change the unit.
-      - V(process) starts a plain daemon, which is not restarted after an exit or a boot.
+      - V(process) starts a plain daemon, which is not restarted after a crash or a boot. A small Python process waits
+        beside each database node, and starts it again if it exits to truncate its log after an election.
       - V(windows) is the service control manager of a Windows host.
     type: str
     choices: [auto, systemd, windows, process]
@@ -79,7 +80,7 @@ options:
         their manager, or a wrapper such as C(run-node.sh), has exited.
     type: path
   version:
-    description: The version of the server, from V(3.4.0) to V(26.1.0). It determines the known options.
+    description: The version of the server, such as V(3.4.0) or V(26.1.2). It determines the known options.
     type: str
     default: 3.4.0
   arguments:

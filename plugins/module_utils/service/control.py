@@ -100,6 +100,7 @@ class Control:
                 self.prepare(result, present=present)
             permitted = self._take_down(result, held, steps, comes_back=comes_back)
             if steps.ends:  # what is to go is removed after the stop
+                self._cancel_restart()
                 self.install(result, present=present, enabled=self._enabled)
             if state == "absent":
                 self._leave_notes(result)
@@ -159,6 +160,10 @@ class Control:
         self.stop(result, confirm)
         result.warnings += permitted.warnings
         return permitted
+
+    def _cancel_restart(self) -> None:
+        if not self._check_mode:
+            self._provider.cancel_restart()
 
     def _leave_notes(self, result: Outcome) -> None:
         """Release the holds of a removed service, and note where its data are, as its configuration goes next."""

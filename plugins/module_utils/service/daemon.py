@@ -5,22 +5,22 @@
 from __future__ import annotations
 
 import contextlib
-import fcntl
 import grp
+import inspect
 import json
 import os
 import pwd
-import resource
 import signal
 import subprocess
+import sys
 import typing as t
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.programs import Program
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import boot, exit_reasons, restarter, systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import (
     Definition,
     Provider,
@@ -38,18 +38,17 @@ MAX_RECORD_BYTES = 1024 * 1024
 MAX_OUTPUT_BYTES = 10 * 1024 * 1024
 OUTPUT_LINES = 300  # the reason for an exit can be far above the last line
 MAX_LINE = 4000  # as long as the built-in manager writes them, with what to do at the end
-# The vendor's unit has it; its documents ask for 30,000 to 60,000 open files.
-OPEN_FILES = 32768
 
 
 @dataclass(frozen=True)
 class Record:
-    """The content of a pid file."""
+    """The content of a pid file. ``is_stopped``: a task has asked for the stop, so nothing starts the service again."""
 
     pid: int
     start_time: int
     boot_id: str
     argv: tuple[str, ...]
+    is_stopped: bool = False
 
     @classmethod
     def read(cls, path: Path) -> Record | None:
@@ -57,7 +56,8 @@ class Record:
         try:
             with open(open_own(path, os.O_RDONLY), "rb") as stream:
                 data = parse_json(stream.read(MAX_RECORD_BYTES))
-            return cls(int(data["pid"]), int(data["start_time"]), str(data["boot_id"]), tuple(data["argv"]))
+            process = (int(data["pid"]), int(data["start_time"]), str(data["boot_id"]))
+            return cls(*process, tuple(data["argv"]), bool(data.get("is_stopped")))
         except (OSError, ValueError, KeyError, TypeError):
             return None
 
@@ -72,12 +72,13 @@ class ProcessProvider(Provider):
         self._definition = definition
         self._run_dir = definition.run_dir
         self._pid_file = self._run_dir / f"{definition.name}.pid"
+        self._lock = self._run_dir / f"{definition.name}.lock"
         self._output = self._run_dir / f"{definition.name}.out"
         self._output_start = 0
 
     @contextlib.contextmanager
     def lock(self, *, create: bool) -> t.Iterator[None]:
-        path = self._run_dir / f"{self._definition.name}.lock"
+        path = self._lock
         if not create and not self._run_dir.is_dir():
             yield  # nothing was ever started there
             return
@@ -85,7 +86,9 @@ class ProcessProvider(Provider):
             if create:
                 provide_run_dir(self._definition)
             waited = wait_until(
-                lambda: _try_lock(path), lambda descriptor: descriptor >= 0, timeout_s=self._definition.timeout_s
+                lambda: restarter.try_lock(path),
+                lambda descriptor: descriptor >= 0,
+                timeout_s=self._definition.timeout_s,
             )
         except OSError as error:
             raise ServiceError(
@@ -100,9 +103,7 @@ class ProcessProvider(Provider):
         try:
             yield
         finally:
-            # Removed while it is held, so that nothing stays behind; see _try_lock.
-            path.unlink(missing_ok=True)
-            os.close(waited.last)
+            restarter.unlock(path, waited.last)
 
     def find_contradictions(self, pids: t.Iterable[int]) -> list[str]:
         units = {pid: systemd.unit_of(pid) for pid in pids}
@@ -171,9 +172,29 @@ class ProcessProvider(Provider):
             self._output.replace(self._output.with_suffix(".out.1"))
         self.listen()
         try:
-            self._write_record(_spawn(self._definition, self._output))
+            with open(open_own(self._output, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o644), "ab") as output:
+                record = self._write_record(_spawn(self._definition, output))
+                if record and self._definition.kind == "database":  # a manager restarts its nodes itself
+                    _spawn_restarter(self._definition.name, self._make_order(record), output)
         except OSError as error:
             raise ServiceError(f"cannot be started: {error}", where=self._definition.argv[0]) from error
+
+    def _make_order(self, record: Record) -> restarter.Order:
+        return {
+            "pid_file": str(self._pid_file),
+            "lock": str(self._lock),
+            "output": str(self._output),
+            "output_start": self._output_start,
+            "record": record.__dict__,
+            "pattern": exit_reasons.TRUNCATES.pattern,
+            "check": boot.make_check(self._definition.config),
+            "launch": _choose_launch(self._definition),
+        }
+
+    def cancel_restart(self) -> None:
+        record = Record.read(self._pid_file)
+        if record and not record.is_stopped:
+            self._store(replace(record, is_stopped=True))
 
     def stop(self) -> None:
         pid = self.pid()
@@ -193,11 +214,17 @@ class ProcessProvider(Provider):
             return ""
         return "\n".join(line[:MAX_LINE] for line in lines[-OUTPUT_LINES:])
 
-    def _write_record(self, pid: int) -> None:
+    def _write_record(self, pid: int) -> Record | None:
+        """Write the pid file of a process, and return its content; None if the process has exited."""
         started = procfs.start_time(pid)
-        if started is not None:
-            record = Record(pid, started, procfs.boot_id(), self._definition.argv)
-            write(self._pid_file, json.dumps(record.__dict__) + "\n", 0o644)
+        if started is None:
+            return None
+        record = Record(pid, started, procfs.boot_id(), self._definition.argv)
+        self._store(record)
+        return record
+
+    def _store(self, record: Record) -> None:
+        write(self._pid_file, restarter.format_record(record.__dict__), 0o644)
 
 
 def _exists(look_up: t.Callable[[str], object], name: str) -> bool:
@@ -208,42 +235,36 @@ def _exists(look_up: t.Callable[[str], object], name: str) -> bool:
     return True
 
 
-def _try_lock(path: Path) -> int:
-    """Lock the file and return its descriptor; -1 if another process has the lock."""
-    descriptor = os.open(path, os.O_RDWR | os.O_CREAT | os.O_NOFOLLOW | os.O_CLOEXEC, 0o600)
-    with contextlib.suppress(OSError):
-        fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        # The run that held it removes the file: what was locked then is no longer what others will lock.
-        if os.stat(path).st_ino == os.fstat(descriptor).st_ino:
-            return descriptor
-    os.close(descriptor)
-    return -1
+def _spawn(definition: Definition, output: t.BinaryIO) -> int:
+    """Start a daemon, which outlives this process, and return its pid."""
+    return Program(
+        definition.argv,
+        stdin=subprocess.DEVNULL,
+        stdout=output,
+        stderr=subprocess.STDOUT,
+        preexec_fn=restarter.prepare_process,
+        **_choose_launch(definition),
+    ).pid
 
 
-def _spawn(definition: Definition, output: Path) -> int:
-    """Start a daemon in its own session, which outlives this process, and return its pid."""
-    with open(open_own(output, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o644), "ab") as stream:
-        return Program(
-            definition.argv,
-            stdin=subprocess.DEVNULL,
-            stdout=stream,
-            stderr=subprocess.STDOUT,
-            cwd=definition.directory,
-            start_new_session=True,
-            umask=0o022,
-            preexec_fn=_set_up,
-            **_choose_user_and_environment(definition),
-        ).pid
+def _spawn_restarter(name: str, order: restarter.Order, output: t.BinaryIO) -> None:
+    """Start the restarter of a node. The order has the node's environment, so it goes to stdin with the program."""
+    program = Program(
+        [sys.executable, "-I", "-S", "-", "restarter", name],
+        stdin=subprocess.PIPE,
+        stdout=output,
+        stderr=subprocess.STDOUT,
+        cwd="/",
+        start_new_session=True,
+    )
+    with t.cast("t.BinaryIO", program.stdin) as stream:
+        stream.write(f"{inspect.getsource(restarter)}\nwatch(json.loads({json.dumps(order)!r}))\n".encode())
 
 
-def _set_up() -> None:
-    """Prepare the new process: reset the signals that nohup and shells ignore, and raise the limit of open files."""
-    for number in (signal.SIGHUP, signal.SIGINT, signal.SIGTERM):
-        signal.signal(number, signal.SIG_DFL)
-    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    wanted = OPEN_FILES if hard == resource.RLIM_INFINITY else min(OPEN_FILES, hard)
-    if soft != resource.RLIM_INFINITY and soft < wanted:
-        resource.setrlimit(resource.RLIMIT_NOFILE, (wanted, hard))
+def _choose_launch(definition: Definition) -> dict[str, t.Any]:
+    """Return the arguments of Popen that give a daemon its own session, its directory, user and environment."""
+    place = {"cwd": definition.directory, "start_new_session": True, "umask": 0o022}
+    return {**place, **_choose_user_and_environment(definition)}
 
 
 def _choose_user_and_environment(definition: Definition) -> dict[str, t.Any]:

@@ -167,6 +167,10 @@ class Provider(t.Protocol):
     def stop(self) -> None:
         """Ask the service to stop, without waiting for it."""
 
+    def cancel_restart(self) -> None:
+        """Keep a service stopped that has just exited, and that the provider was about to start again."""
+        return
+
     def output(self) -> str:
         """Return the last lines that it printed, since ``start`` or ``listen`` if one of them was called.
 

@@ -26,7 +26,7 @@ class End(t.NamedTuple):
 
 
 # The node has more than the leader, truncates its log at the next start, and from 24.10 on exits once more after that.
-_TRUNCATES = re.compile("(?i)offline truncation|Setting the truncate checkpoint to|Truncation successful")
+TRUNCATES = re.compile("(?i)offline truncation|Setting the truncate checkpoint to|Truncation successful")
 _SURPLUS = "SURPLUS OF NODES IN THE CLUSTER"
 _LICENCE = re.compile("Shutting down due to licensing error: (.+)")
 # systemd's own line in the journal of a unit.
@@ -54,7 +54,7 @@ _QUICK_S, _QUICK_ENDS = 60.0, 3
 
 def read(output: str) -> End:
     """Find why a node has exited, in all that it printed since its start."""
-    if _TRUNCATES.search(output):
+    if TRUNCATES.search(output):
         return End("the node must restart to truncate its log to the leader's position", "Start it again", again=True)
     if _SURPLUS in output:
         return End(
@@ -117,4 +117,4 @@ def _find_errors(lines: t.Sequence[str]) -> t.Iterator[str]:
                 yield following.strip()
 
 
-__all__ = ["End", "read", "read_manager_output", "select_last_lines"]
+__all__ = ["TRUNCATES", "End", "read", "read_manager_output", "select_last_lines"]

@@ -4,7 +4,7 @@
 
 STAND_IN in the environment makes it misbehave: silent (no HTTP), html, gives-up, dies, stubborn (ignores SIGTERM),
 careless (a manager that leaves its nodes behind), sick (it is shutting down), older (another version), truncates (ends
-twice before it stays, as 24.10.4 does), surplus.
+twice before it stays, as 24.10.4 does), loses-election (the same after SIGUSR1), surplus.
 
 With NodeIp in its file it is a node of 24.10: one port, over TLS unless Insecure, and with /gossip from
 the file gossip.json next to its configuration.
@@ -99,8 +99,10 @@ def main() -> None:
         sys.exit(3)
     if MODE == "gives-up":
         print("Exiting with exit code: 1.\nExit reason: Address already in use", flush=True)
-    if MODE == "truncates":
+    if MODE == "truncates" or (MODE == "loses-election" and os.path.exists(f"{config}.starts")):
         truncate(f"{config}.starts")
+    if MODE == "loses-election":
+        signal.signal(signal.SIGUSR1, lambda *_args: truncate(f"{config}.starts"))
     if MODE == "surplus":
         print("THIS MEANS THAT THERE IS A SURPLUS OF NODES IN THE CLUSTER, SHUTTING DOWN.", flush=True)
         sys.exit(0)
