@@ -16,6 +16,7 @@ from datetime import datetime, timedelta, timezone
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
+from cryptography.hazmat.primitives.serialization import pkcs12
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 if t.TYPE_CHECKING:
@@ -42,6 +43,14 @@ class Pair:
     @property
     def pem(self) -> bytes:
         return self.certificate_pem + self.key_pem()
+
+    def pkcs12(self, password: str, *others: Pair) -> bytes:
+        """Return both as a PKCS #12 file, with the certificates of ``others``."""
+        encryption = serialization.BestAvailableEncryption(password.encode()) if password else None
+        chain = [other.certificate for other in others]
+        return pkcs12.serialize_key_and_certificates(
+            b"node", self.key, self.certificate, chain, encryption or serialization.NoEncryption()
+        )
 
     def key_pem(
         self,

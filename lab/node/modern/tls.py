@@ -13,7 +13,9 @@ import contextlib
 import hashlib
 import os
 import re
+import shutil
 import ssl
+import subprocess
 import time
 import typing as t
 import warnings
@@ -37,6 +39,7 @@ _TOO_WEAK = ("EE_KEY_TOO_SMALL", "CA_MD_TOO_WEAK", "CA_KEY_TOO_SMALL")
 # Of a key of another kind OpenSSL says only that there is no certificate for it.
 _NO_FIT = ("KEY_VALUES_MISMATCH", "NO_CERTIFICATE_ASSIGNED")
 _WRONG_PURPOSE = 26  # X509_V_ERR_INVALID_PURPOSE: the servers do not look at it here
+_NO_FILE = "Interop+Crypto+OpenSslCryptographicException: error:10000080:BIO routines::no such file"
 _EMPTY = "System.Security.Cryptography.CryptographicException: ASN1 corrupted data."
 # What .NET calls OpenSSL's X509_V_ERR_…
 WRONG_NAME = "RemoteCertificateNameMismatch"
@@ -106,8 +109,10 @@ def problem(error: Exception) -> str:
 
 def load(options: t.Mapping[str, t.Any], log: Log, previous: Identity | None = None) -> Identity:
     """Read all files again; ``Refused`` where the server does not take them."""
-    key = _key(options) if options["CertificatePrivateKeyFile"] else b""
-    bundle = _certificates(options)
+    if options["CertificatePrivateKeyFile"]:
+        key, bundle = _key(options), _certificates(options)
+    else:
+        key, bundle = _read_pkcs12(options)
     roots = _roots(Path(options["TrustedRootCertificatesPath"]), log)
     for der in bundle[1:]:
         if _is_self_signed(der):
@@ -159,19 +164,31 @@ def _read(path: str, *, missing: str) -> bytes:
 
 def _certificates(options: t.Mapping[str, t.Any]) -> list[bytes]:
     """The node's own certificate and the intermediate ones behind it, in DER form."""
-    path = options["CertificateFile"]
-    missing = "Interop+Crypto+OpenSslCryptographicException: error:10000080:BIO routines::no such file"
-    raw = _read(path, missing=missing)
-    if not options["CertificatePrivateKeyFile"]:
-        if b"-----BEGIN" in raw:
-            raise Refused(exception="EventStore.Core.Exceptions.NoCertificatePrivateKeyException")
-        raise Refused(f"{path}: this stand-in does not read PKCS #12, only PEM with CertificatePrivateKeyFile")
+    raw = _read(options["CertificateFile"], missing=_NO_FILE)
     try:
         blocks = [ssl.PEM_cert_to_DER_cert(found.decode("ascii")) for found in _BLOCK.findall(raw)] or [raw]
         certificate.parse(blocks[0])
     except (FormatError, ValueError):
         raise Refused(exception=_EMPTY) from None
     return blocks
+
+
+def _read_pkcs12(options: t.Mapping[str, t.Any]) -> tuple[bytes, list[bytes]]:
+    """Return the key as PEM, and the certificates in DER form."""
+    path = options["CertificateFile"]
+    raw = _read(path, missing=_NO_FILE)
+    if b"-----BEGIN" in raw:
+        raise Refused(exception="EventStore.Core.Exceptions.NoCertificatePrivateKeyException")
+    openssl = shutil.which("openssl")
+    if not openssl:
+        raise Refused(f"{path}: this stand-in needs the program openssl to read PKCS #12")
+    command = [openssl, "pkcs12", "-legacy", "-nodes", "-passin", "env:PASSWORD"]
+    environment = {"PASSWORD": options.get("CertificatePassword") or ""}
+    done = subprocess.run(command, input=raw, env=environment, capture_output=True, check=False)
+    if done.returncode:
+        raise Refused("The certificate data cannot be read with the provided password, the password may be incorrect.")
+    blocks = _BLOCK.findall(done.stdout)
+    return _BLOCK.sub(b"", done.stdout), [ssl.PEM_cert_to_DER_cert(block.decode("ascii")) for block in blocks]
 
 
 def _key(options: t.Mapping[str, t.Any]) -> bytes:

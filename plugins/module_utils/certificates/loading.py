@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Checks, with Python alone, whether a node would start with the certificates on its machine.
+"""Checks whether a node would start with the certificates on its machine.
 
 A running node notices neither the expiry of its certificate nor new files, and then cannot start again (measured on
 23.10.6 and 24.10.4). So this is checked before a stop. The rules that OpenSSL does not know are in ``checks``.
@@ -11,7 +11,8 @@ from __future__ import annotations
 import contextlib
 import ssl
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError
+from ansible_collections.eventstore.cluster.plugins.module_utils.certificates import pkcs12
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import tls
 
 MAX_BYTES = 64 * 1024
@@ -19,23 +20,35 @@ _WRONG_PURPOSE = 26  # X509_V_ERR_INVALID_PURPOSE, at which no server looks when
 
 
 def find_load_fault(certificate: str, key: str, authorities: str, password: str | None = None) -> str:
-    """Return why a node would not start with these files; "" if it would."""
+    """Return why a node would not start with these files; "" if it would, or if that cannot be checked.
+
+    Without ``key``, ``certificate`` is a PKCS #12 file.
+    """
     served = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     try:
-        open(key, "rb").close()  # OpenSSL does not say which file it misses
-        if _is_der(certificate):
-            return ""  # the servers read it, and Python has no way to load it with a key
-        served.load_cert_chain(certificate, key, password or "")  # without any it would ask on the terminal
+        if not load_identity(served, certificate, key, password or ""):
+            return ""
         asking = tls.build_context_from_path(authorities)
     except ssl.SSLError as error:  # an OSError, too
         reason = (error.reason or str(error)).lower().replace("_", " ")
         return f"{key} is not the key of {certificate}, or one of them cannot be read: {reason}"
     except OSError as error:
         return f"{error.filename} cannot be read: {error.strerror}"
-    except GossipError as error:
+    except (ConfigError, GossipError) as error:
         return str(error)
     why = _explain_mistrust(served, asking)
     return f"{certificate} is not valid with the CAs in {authorities}: {why}" if why else ""
+
+
+def load_identity(context: ssl.SSLContext, certificate: str, key: str, password: str) -> bool:
+    """Let the context show a node's certificate. Return False for a form that the servers read, and Python cannot."""
+    if not key:
+        return pkcs12.load(context, certificate, password)
+    open(key, "rb").close()  # OpenSSL does not say which file it misses
+    if _is_der(certificate):
+        return False
+    context.load_cert_chain(certificate, key, password)  # without a password it would ask on the terminal
+    return True
 
 
 def _is_der(path: str) -> bool:
@@ -60,4 +73,4 @@ def _explain_mistrust(served: ssl.SSLContext, asking: ssl.SSLContext) -> str:
     return ""
 
 
-__all__ = ["find_load_fault"]
+__all__ = ["find_load_fault", "load_identity"]

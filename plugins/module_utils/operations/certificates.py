@@ -10,7 +10,7 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.certificates import loading, sets, trial
+from ansible_collections.eventstore.cluster.plugins.module_utils.certificates import loading, pkcs12, sets, trial
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep, tls
@@ -28,7 +28,7 @@ _EXPIRED = "certificate has expired"
 
 
 class Files(t.TypedDict):
-    """The options of a node that name its files."""
+    """The options of a node that name its files. Without ``key``, ``certificate`` is a PKCS #12 file."""
 
     certificate: str
     key: str
@@ -38,8 +38,19 @@ class Files(t.TypedDict):
 
 def load(name: str, files: Files, endpoints: t.Sequence[t.Any], reload: t.Callable[[], None]) -> str:
     """Reload the node if it serves another certificate than its file has; ServiceError if that would harm it."""
+    if files["key"]:
+        return _load(name, files, files, endpoints, reload)
+    with pkcs12.open_as_pem(files["certificate"], files["password"] or "") as pem:
+        if not pem:
+            hint = "Nothing was loaded. Install openssl, and check the file with openssl pkcs12 -info"
+            raise ServiceError("cannot be read as PKCS #12", where=files["certificate"], hint=hint)
+        return _load(name, files, {**files, "certificate": pem, "key": pem}, endpoints, reload)
+
+
+def _load(name: str, files: Files, as_pem: Files, endpoints: t.Sequence[t.Any], reload: t.Callable[[], None]) -> str:
+    """Do the work of ``load``. ``files`` are those that the node reads, ``as_pem`` the same in PEM form."""
     address = next(str(endpoint["address"]) for endpoint in endpoints if endpoint["name"] == name)
-    wanted = next(iter(parse_pem_blocks(Path(files["certificate"]).read_text("ascii", "replace")).values()), None)
+    wanted = next(iter(parse_pem_blocks(Path(as_pem["certificate"]).read_text("ascii", "replace")).values()), None)
     if wanted is None:
         raise ServiceError("holds no certificate in PEM form", where=files["certificate"], hint="Nothing was loaded")
     served = _fetch_served(address)
@@ -54,7 +65,7 @@ def load(name: str, files: Files, endpoints: t.Sequence[t.Any], reload: t.Callab
                 hint="Correct the files before its next restart",
             )
         return f"nothing new, {int((served.ends - time.time()) // 86400)} days left"
-    refusals = {} if fault else _find_refusals(files, [endpoint for endpoint in endpoints if endpoint["name"] != name])
+    refusals = {} if fault else _find_refusals(as_pem, [endpoint for endpoint in endpoints if endpoint["name"] != name])
     why = fault or "; ".join(f"{other} {why}" for other, why in refusals.items() if why and _EXPIRED not in why)
     if why:
         raise ServiceError(

@@ -62,7 +62,7 @@ def build_settings(
             "endpoints": plan["endpoints"],
             "cluster_size": plan["cluster_size"],
             # As the nodes of this machine trust them; the plan's own are the controller's.
-            "tls": plan["tls"] and {"ca": machine["nodes"][0]["options"]["TrustedRootCertificatesPath"]},
+            "tls": plan["tls"] and {"ca": _get_ca_path(machine["nodes"][0]["options"])},
         },
         "nodes": [
             {
@@ -86,15 +86,21 @@ def build_settings(
 
 
 def find_certificate_files(options: Options) -> Files | None:
-    """Return the certificate files of a node; None if it has no separate files for certificate and key."""
-    if not options.get("CertificateFile") or not options.get("CertificatePrivateKeyFile"):
+    """Return the certificate files of a node; None if its certificate is in a store."""
+    if not options.get("CertificateFile"):
         return None
+    key = options.get("CertificatePrivateKeyFile") or ""
     return {
         "certificate": options["CertificateFile"],
-        "key": options["CertificatePrivateKeyFile"],
-        "authorities": options.get("TrustedRootCertificatesPath", "/etc/ssl/certs"),
-        "password": options.get("CertificatePrivateKeyPassword"),
+        "key": key,
+        "authorities": _get_ca_path(options),
+        "password": options.get("CertificatePrivateKeyPassword" if key else "CertificatePassword"),
     }
+
+
+def _get_ca_path(options: Options) -> str:
+    """Return the directory of the CAs that a node trusts: without the option, that of the system."""
+    return str(options.get("TrustedRootCertificatesPath") or "/etc/ssl/certs")
 
 
 __all__ = [

@@ -197,19 +197,25 @@ def _parse_facts(contact: Contact, url: str, body: bytes) -> dict[str, t.Any]:
 
 
 def check_certificate(effective: Effective) -> str:
-    """Explain why a node cannot start with its certificates; "" if it can, or if they are not PEM."""
+    """Explain why a node cannot start with its certificates; "" if it can, or if that cannot be checked."""
     found = get_tls_identity(effective)
     authorities = str(effective.value("TrustedRootCertificatesPath") or "") if found else ""
     return loading.find_load_fault(*found[:2], authorities, found[2]) if found and authorities else ""
 
 
 def get_tls_identity(effective: Effective) -> Identity | None:
-    """Return the certificate, key and password of a node; None without TLS, or if they are not PEM files."""
+    """Return the certificate, key and password of a node; None without TLS, or if they are in a store."""
     if not effective.options.traits.tls or effective.value("Insecure"):
         return None
-    names = ("CertificateFile", "CertificatePrivateKeyFile", "CertificatePrivateKeyPassword")
-    file, key, password = (str((effective.value(name) if name in effective else "") or "") for name in names)
-    return (file, key, password) if key else None
+
+    def read(name: str) -> str:
+        return str((effective.value(name) if name in effective else "") or "")
+
+    file, key = read("CertificateFile"), read("CertificatePrivateKeyFile")
+    if key:
+        return file, key, read("CertificatePrivateKeyPassword")
+    # The node looks for a relative path in its own working directory.
+    return (file, "", read("CertificatePassword")) if os.path.isabs(file) else None
 
 
 def _compare_certificate(contact: Contact, answer: t.Mapping[str, t.Any]) -> str:

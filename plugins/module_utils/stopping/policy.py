@@ -7,7 +7,13 @@ from __future__ import annotations
 import contextlib
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, Problem, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.certificates import loading
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    ConfigError,
+    FormatError,
+    Problem,
+    ServiceError,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.sweep import Access, Request, Sweeper
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import conditions
@@ -17,7 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input
 SWEEP_TIMEOUT_S = 2.0
 OPTIONS = "/info/options"
 
-# Certificate, key and password of the key.
+# Certificate, key and password of the key. A PKCS #12 file has the key itself, and then that one is empty.
 Identity = tuple[str, str, str]
 
 _TYPED = {
@@ -66,8 +72,8 @@ class StopPolicy:
         """Ask the nodes with the certificate of one, for what they tell only each other."""
         self._sizes.clear()
         if self._as_node:
-            with contextlib.suppress(OSError, ValueError):  # one that Python cannot load: then nothing is known
-                self._as_node.load_cert_chain(*identity)
+            with contextlib.suppress(OSError, ValueError, ConfigError):  # one that cannot be loaded: nothing is known
+                loading.load_identity(self._as_node, *identity)
 
     def sweep(self, size: int | None = None) -> view.ClusterView:
         """Ask all servers once. ``size``: the ClusterSize to count by, else the one that is given."""

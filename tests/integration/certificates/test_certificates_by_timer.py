@@ -10,6 +10,7 @@ import typing as t
 from pathlib import Path
 
 import pytest
+import yaml
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import results
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations.settings import find_certificate_files
@@ -37,27 +38,37 @@ def served() -> str:
     return ssl.get_server_certificate((IPS[0], 2113))
 
 
-def test_a_node_loads_what_the_others_accept(
-    nodes: ModernNodes, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def write_job(nodes: ModernNodes, options: t.Any, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Write the settings of the job for the first node, and a systemctl that reloads it."""
     systemctl = tmp_path / "bin/systemctl"
-    systemctl.parent.mkdir()
+    systemctl.parent.mkdir(exist_ok=True)
     systemctl.write_text(f'#!/bin/sh\necho "$@" >>{tmp_path}/called\nkill -HUP {nodes.processes[1].pid}\n')
     systemctl.chmod(0o755)
     monkeypatch.setenv("PATH", f"{systemctl.parent}:{os.environ['PATH']}")
     endpoints = [{"name": f"es{n}/database", "address": f"{ip}:2113", "server_name": ip} for n, ip in enumerate(IPS, 1)]
-    data = tmp_path / "1/db"
-    node = {"name": "es1/database", "data": str(data), "service": "es-orders-database"}
-    node["certificate"] = find_certificate_files(nodes.files(1))
-    (tmp_path / "jobs.json").write_text(json.dumps({"cluster": {"endpoints": endpoints}, "nodes": [node]}))
+    node = {"name": "es1/database", "data": str(tmp_path / "1/db"), "service": "es-orders-database"}
+    node["certificate"] = find_certificate_files(options)
+    (tmp_path / "jobs.json").write_text(
+        json.dumps({"cluster": {"endpoints": endpoints, "tls": {"ca": "x"}}, "nodes": [node]})
+    )
+
+
+def run_job(tmp_path: Path) -> str:
+    code = jobs.main(["certificates", "--config", str(tmp_path / "jobs.json")])
+    (result,) = results.read_results(tmp_path / "1/db").values()
+    assert bool(code) == bool(result["code"])
+    return f"{code} {result['text']}"
+
+
+def test_a_node_loads_what_the_others_accept(
+    nodes: ModernNodes, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    write_job(nodes, nodes.files(1), tmp_path, monkeypatch)
 
     def load(pair: Pair | None = None, *authorities: Pair) -> str:
         if pair:
             nodes.lay(1, pair, *authorities)
-        code = jobs.main(["certificates", "--config", str(tmp_path / "jobs.json")])
-        (result,) = results.read_results(data).values()
-        assert bool(code) == bool(result["code"])
-        return f"{code} {result['text']}"
+        return run_job(tmp_path)
 
     first = served()
     assert load() == "0 es1/database: nothing new, 99 days left"
@@ -78,3 +89,28 @@ def test_a_node_loads_what_the_others_accept(
     assert "is not the key of" in load()
     assert served() == new.certificate_pem.decode()
     assert (tmp_path / "called").read_text() == "reload es-orders-database.service\n"
+
+
+@pytest.mark.slow  # reading such a file: unit/module_utils/certificates/test_pkcs12.py
+def test_a_node_loads_a_pkcs12_file(nodes: ModernNodes, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    file = tmp_path / "1/certs/node.p12"
+    own = {"CertificateFile": str(file), "CertificatePrivateKeyFile": "", "CertificatePassword": "hunter2"}
+    config = tmp_path / "1.yaml"
+    config.write_text(yaml.safe_dump({**yaml.safe_load(config.read_text()), **own}))
+    write_job(nodes, {**nodes.files(1), **own}, tmp_path, monkeypatch)
+    first, new = served(), leaf(IPS[0], key=rsa_key(4))
+
+    file.write_bytes(new.pkcs12("another password"))
+    assert run_job(tmp_path).startswith(f"1 {file}: CertificatePassword is not its password")
+    file.write_bytes(leaf(IPS[0], key=rsa_key(5), common_name="other").pkcs12("hunter2"))
+    assert "es2/database treats it as a client" in run_job(tmp_path)
+    assert served() == first
+    file.write_bytes(new.pkcs12("hunter2"))
+    assert run_job(tmp_path).startswith("0 es1/database: loaded the certificate")
+    assert served() == new.certificate_pem.decode()
+    assert run_job(tmp_path).startswith("0 es1/database: nothing new")
+
+    monkeypatch.setenv("PATH", str(tmp_path / "bin"))
+    assert "Install openssl" in run_job(tmp_path)
+    write_job(nodes, {"CertificateStoreName": "My"}, tmp_path, monkeypatch)
+    assert run_job(tmp_path).startswith("1 es1/database: the job knows no certificate file")

@@ -6,13 +6,17 @@ Faster, with what systemd is known to answer: tests/unit/module_utils/service/te
 
 from __future__ import annotations
 
+import base64
+import functools
 import shlex
+import shutil
 import sys
 import typing as t
 from pathlib import Path
 
 import pytest
 
+from tests.doubles.certificates import authority, leaf, rsa_key
 from tests.integration.hosts import test_hosts
 from tests.integration.hosts.test_hosts import MACHINE, ROOT, Box, until
 
@@ -51,20 +55,28 @@ def box() -> t.Iterator[Box]:
     made.end()
 
 
-def test_a_unit_is_taken_over_with_all_it_has_and_does_not_get_an_outdated_node_back(box: Box) -> None:
-    def on(script: str) -> str:
-        return box(f"{MACHINE} exec n1 sh -ec {shlex.quote(script)}")
+def run_on_machine(box: Box, script: str) -> str:
+    return box(f"{MACHINE} exec n1 sh -ec {shlex.quote(script)}")
 
-    def play(playbook: str, *arguments: str, fails: bool = False) -> str:
-        inventory = "hosts.yml" if playbook == "adopt" else "orders.yml"
-        words = shlex.join([f"{ROOT}/playbooks/{playbook}.yml", "-i", inventory, *arguments])
-        said = box(f"cd {WORK} && {'! ' * fails}{PLAY} {words} -e stop_cluster=orders")
-        assert "PLANTED" not in said
-        return " ".join(said.split())
 
+def run_playbook(box: Box, playbook: str, *arguments: str, fails: bool = False) -> str:
+    inventory = "hosts.yml" if playbook == "adopt" else "orders.yml"
+    words = shlex.join([f"{ROOT}/playbooks/{playbook}.yml", "-i", inventory, *arguments])
+    said = box(f"cd {WORK} && {'! ' * fails}{PLAY} {words} -e stop_cluster=orders")
+    assert "PLANTED" not in said
+    return " ".join(said.split())
+
+
+def install_package(box: Box) -> None:
+    """Make the machine, with the package on it and an inventory for it."""
     box(f"{MACHINE} create n1=192.168.1.11 && mkdir {WORK} && echo {shlex.quote(HOSTS)} >{WORK}/hosts.yml")
     package = box(f"cd {ROOT} && {sys.executable} -m tests.doubles.packages --version 26.1.0 --output {WORK}")
     box(f"{MACHINE} exec n1 sh -ec 'cat >/root/node.deb; dpkg -i /root/node.deb' <{package}")
+
+
+def test_a_unit_is_taken_over_with_all_it_has_and_does_not_get_an_outdated_node_back(box: Box) -> None:
+    on, play = functools.partial(run_on_machine, box), functools.partial(run_playbook, box)
+    install_package(box)
     on(SET_UP)
     until("the node leads", lambda: "leader" in box("curl -sm 3 http://192.168.1.11:2113/info || true").lower())
 
@@ -97,3 +109,33 @@ def test_a_unit_is_taken_over_with_all_it_has_and_does_not_get_an_outdated_node_
     on("sed -i 's#^Db: .*#Db: /srv/orders#' /etc/kurrentdb/kurrentdb.conf")
     play("take_over", *back)
     assert on("systemctl is-active kurrentdb") == "active"
+
+
+def test_a_node_with_a_pkcs12_file_is_taken_over_with_the_right_password_only(box: Box) -> None:
+    on, play = functools.partial(run_on_machine, box), functools.partial(run_playbook, box)
+    install_package(box)
+    box(f"{MACHINE} exec n1 sh -ec 'cat >/usr/bin/openssl; chmod 755 /usr/bin/openssl' <{shutil.which('openssl')}")
+    options = "NodeIp: 192.168.1.11\nReplicationIp: 192.168.1.11\nCertificateFile: /etc/kurrentdb/node.p12\n"
+    options += "CertificatePassword: PLANTED\nTrustedRootCertificatesPath: /etc/kurrentdb/ca\n"
+    own = leaf("192.168.1.11", key=rsa_key())
+    files = {
+        "kurrentdb.conf": options.encode(),
+        "node.p12": own.pkcs12("PLANTED"),
+        "ca/ca.crt": authority().certificate_pem,
+    }
+    for name, content in files.items():
+        on(f"cd /etc/kurrentdb; mkdir -p ca; echo {base64.b64encode(content).decode()} | base64 -d >{name}")
+    on("systemctl enable -q --now kurrentdb")
+    until("the node leads", lambda: "leader" in box("curl -skm 3 https://192.168.1.11:2113/info || true").lower())
+    pid = on("systemctl show --value -p MainPID kurrentdb")
+
+    play("adopt", "-e", f"adopt_inventory={WORK}/orders.yml")
+    inventory = box(f"cat {WORK}/orders.yml")
+    assert "the value of CertificatePassword" in inventory
+    assert "PLANTED" not in inventory
+    box(f"sed -i '/CertificateFile:/a\\      CertificatePassword: PLANTED-TYPO' {WORK}/orders.yml")
+    assert "node.p12: CertificatePassword is not its password" in play("take_over", fails=True)
+    assert on("systemctl show --value -p MainPID kurrentdb") == pid
+    box(f"sed -i s/-TYPO// {WORK}/orders.yml")
+    play("take_over", "--diff")
+    assert on("systemctl is-active es-orders-database") == "active"

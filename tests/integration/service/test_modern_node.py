@@ -202,3 +202,16 @@ def test_a_fourth_node_is_not_started_beside_three(place, cluster):
     replica = (place.path / "fourth.yaml").read_text() + "ReadOnlyReplica: true\n"
     (place.path / "fourth.yaml").write_text(replica)
     assert place.run({**place.database("fourth", version="24.10.4"), "cluster": given})["changed"]
+
+
+def test_one_whose_pkcs12_file_would_not_load_is_not_stopped(place, node):
+    args = node(place.ip)
+    assert place.run(args)["changed"]
+    (place.path / "node.p12").write_bytes(certificates.leaf(place.ip).pkcs12("right"))
+    files = {"CertificateFile": place.path / "node.p12", "TrustedRootCertificatesPath": place.path / "ca"}
+    files["CertificatePassword"] = "hunter2"
+    place.write("database.yaml", NodeIp=place.ip, ReplicationIp=place.ip, **files)
+    before = place.processes()
+    refused = place.run(args, "restarted")
+    assert "node.p12: CertificatePassword is not its password" in refused["msg"]
+    assert place.processes() == before != []

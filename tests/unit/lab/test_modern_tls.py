@@ -148,3 +148,11 @@ def test_an_encrypted_key_needs_its_password(tmp_path: Path) -> None:
 
 def test_a_certificate_without_its_key_is_taken_for_another_format(tmp_path: Path) -> None:
     assert "NoCertificatePrivateKeyException" in refusal({**lay(tmp_path, PEM), KEY: ""})
+
+
+@pytest.mark.parametrize("pair", [PEM, leaf(*NAMES)], ids=["p12-good", "ec-p12"])
+def test_a_pkcs12_file_needs_its_password(tmp_path: Path, pair: Pair) -> None:
+    options = {**lay(tmp_path, pair, **{"node.crt": pair.pkcs12("secret")}), KEY: ""}
+    assert refusal({**options, "CertificatePassword": "secret"}) == ""
+    for wrong in ("other", ""):
+        assert "cannot be read with the provided password" in refusal({**options, "CertificatePassword": wrong})

@@ -208,6 +208,14 @@ def _scavenge(settings: Settings, node: Settings) -> str:
 def load_certificates(settings: Settings) -> str:
     """Let the nodes of this machine load the certificates that certbot, step or another program has written there."""
     endpoints = settings["cluster"]["endpoints"]
+    unseen = [node["name"] for node in settings["nodes"] if settings["cluster"].get("tls") and not node["certificate"]]
+    if unseen:
+        raise ServiceError(
+            "the job knows no certificate file of this node",
+            where=", ".join(unseen),
+            hint="Set CertificateFile, or remove eventstore_certificates_schedule; then run playbook "
+            "eventstore.cluster.site",
+        )
     done = []
     for node in filter(lambda node: node["certificate"], settings["nodes"]):
         reload = functools.partial(_systemctl, "reload", f"{node['service']}.service")

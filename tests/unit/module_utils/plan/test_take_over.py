@@ -8,6 +8,7 @@ import typing as t
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations.settings import build_settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.adopt import adopt
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.take_over import take_over
@@ -419,3 +420,16 @@ def test_the_unit_of_an_earlier_take_over_does_not_tell_the_version_of_a_running
     assert cluster.said() == ""
     cluster.machines["n2"]["servers"] = []
     assert "last ran 23.10.6" in cluster.said()
+
+
+def test_nodes_with_a_pkcs12_file_and_the_cas_of_the_system_can_have_timers() -> None:
+    own = {"CertificateFile": "/etc/eventstore/node.p12", "CertificatePassword": "x"}
+    servers = {host: node(host, options=own) for host in ADDRESSES}
+    for server in servers.values():
+        del server["options"]["CertificatePrivateKeyFile"], server["options"]["TrustedRootCertificatesPath"]
+    made = plan(described(adopt({host: [server] for host, server in servers.items()}, "orders")[0]))
+    assert made["problems"] == []
+    found = build_settings(made, "n1", {})
+    assert found["cluster"]["tls"] == {"ca": "/etc/ssl/certs"}
+    files = {"certificate": own["CertificateFile"], "key": "", "authorities": "/etc/ssl/certs", "password": "x"}
+    assert found["nodes"][0]["certificate"] == files
