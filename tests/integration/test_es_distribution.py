@@ -18,6 +18,7 @@ import sys
 import tarfile
 import threading
 import typing as t
+import zipfile
 from pathlib import Path
 from unittest.mock import MagicMock
 
@@ -386,3 +387,13 @@ def test_in_a_play_it_does_the_same(tmp_path: Path, home: Path) -> None:
     assert (dest.read_text(), (home / "eventstored").read_text()) == ("first", "program")
     assert not play_in_ansible(tmp_path, **options).result["changed"]
     assert [path for path in (tmp_path / "remote").rglob("*") if path.is_file()] == []
+
+
+def test_a_program_for_another_machine_is_not_unpacked(play: Play, tmp_path: Path, home: Path) -> None:
+    path = tmp_path / "a.zip"
+    with zipfile.ZipFile(path, "w") as archive:
+        archive.writestr("EventStore-v3.4.0/eventstored", b"\xcf\xfa\xed\xfe")
+    checksum = f"sha256:{hashlib.sha256(path.read_bytes()).hexdigest()}"
+    refused = play(tmp_path, src="a.zip", checksum=checksum, home=str(home))
+    assert "eventstored is a program for macOS" in refused.result["msg"]
+    assert not home.exists()

@@ -18,7 +18,7 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.checks import peers, preflight
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks import execution, peers, preflight
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import names
@@ -719,3 +719,16 @@ def test_software_on_a_disk_with_noexec_is_refused(machine, look, tmp_path):
         assert "no-exec" in [problem["code"] for problem in look(machine())["problems"]]
     finally:
         subprocess.run(["umount", tmp_path / "software"], check=True)  # noqa: S607
+
+
+def test_a_program_that_cannot_start_here_is_refused(machine, look, tmp_path, monkeypatch):
+    given = machine()
+    program = Path(given["software"]["home"], "eventstored")
+    program.parent.mkdir(parents=True)
+    program.write_bytes(b"\xcf\xfa\xed\xfe")
+    (tmp_path / "compiled.rules").write_text("deny_audit perm=execute all : all\n")
+    monkeypatch.setattr(execution, "FAPOLICYD", tmp_path)
+    monkeypatch.setattr(execution, "FAPOLICYD_PID", tmp_path)
+    built, denied = (problem["text"] for problem in look(given)["problems"] if problem["code"] == "no-exec")
+    assert built == f"{program} is a program for macOS"
+    assert denied.startswith("fapolicyd runs")

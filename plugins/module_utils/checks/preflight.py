@@ -15,7 +15,12 @@ import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import database, server_traits, space, versions
-from ansible_collections.eventstore.cluster.plugins.module_utils.checks import certificate_files, dotnet, peers
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks import (
+    certificate_files,
+    dotnet,
+    execution,
+    peers,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, watchdog
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, Problem, TopologyError
@@ -250,13 +255,10 @@ def _report_foreign_files(
 
 def _check_software(machine: InspectedMachine, *, installed: bool) -> Problems:
     software = machine["software"]
-    nearest = _find_existing(software["home"])
-    if os.path.exists(nearest) and os.statvfs(nearest).f_flag & os.ST_NOEXEC:
-        yield Problem(
-            "no-exec",
-            f"{nearest} is mounted with noexec, so that no program in {software['home']} can start",
-            "Set eventstore_root to a directory on another file system",
-        )
+    yield from execution.check_mount(_find_existing(software["home"]), software["home"])
+    if machine["nodes"]:
+        yield from execution.check_program(_locate_executable(machine))
+        yield from execution.check_fapolicyd(software["root"], _locate_executable(machine))
     if not installed and software["package"] and not vendor.program():
         yield Problem(
             "no-repositories",

@@ -27,6 +27,7 @@ from urllib.parse import urlsplit
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret import has_credentials
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import DistributionError
+from ansible_collections.eventstore.cluster.plugins.module_utils.software import executables
 from ansible_collections.eventstore.cluster.plugins.module_utils.software import package as deb
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import parse_release
 
@@ -116,6 +117,16 @@ class Archive:
                 hint="Nothing was unpacked. Check that the archive is for this operating system, and that executable "
                 "is right",
             )
+
+    def require_runnable(self, executable: str) -> None:
+        """Refuse an archive whose program cannot start on this Linux machine."""
+        for entry in self.entries:
+            if str(entry) == executable and entry.kind == "file":
+                with _translate_errors(self._path, executable), self._open(entry) as source:
+                    misfit = executables.explain_misfit(source.read(executables.HEAD_BYTES))
+                if misfit:
+                    hint = f"Nothing was unpacked. {executables.REMEDY}"
+                    raise DistributionError(f"{executable} {misfit}", where=self._path, hint=hint)
 
     def require_version(self, version: str) -> None:
         """Refuse an archive whose top directory names another version, as the vendor's do: EventStore-OSS-Linux-v4.1.4.

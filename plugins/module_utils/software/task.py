@@ -208,6 +208,7 @@ def _install_version(module: AnsibleModule, home: Path) -> list[str]:
     check_checksum(path, digest)
     with open_archive(path, package=(params["package"] or "").replace("=", "-v")) as archive:
         archive.require(params["executable"])
+        archive.require_runnable(params["executable"])
         archive.require_version(home.name)
         if not module.check_mode:
             installed.unpack(archive, home, params["executable"], digest)
