@@ -40,7 +40,8 @@ class ActionModule(ControllerAction):
         context = self.load_trust(plan["tls"])
         # The password is sent over TLS only. Later nodes without TLS have no users, and earlier ones no known faults.
         admin = Admin(context, params["user"], (params["password"] or "") if context else "")
-        health = check_health(nodes, leader, admin, plan, [] if self._task.check_mode else params["enable"])
+        versions = {member["address"]: member["es_version"] for member in gossip["members"] if member["answers"]}
+        health = check_health(nodes, leader, admin, plan, [] if self._task.check_mode else params["enable"], versions)
         health.needs_user &= context is not None
         health.problems += _find_machine_problems(self.variables, plan, {node.name for node in nodes})
         missing = requested_version.check_version_is_set(plan, gossip)

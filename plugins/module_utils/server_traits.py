@@ -88,6 +88,7 @@ class Traits:
     sighup_reloads: bool = False
     # -- administration over HTTP
     unread_in_passwords: str = ""  # a pattern: with such a character no one can log in
+    stats_of_data_disk: bool = True  # else, on Linux, /stats has the disk of / in its place
     scavenge: str = BY_LOG  # how it is seen whether one runs
     scavenges_any_chunk_size: bool = True
     scavenges_index: bool = False
@@ -137,8 +138,9 @@ _CHANGES: tuple[tuple[str, dict[str, t.Any]], ...] = (
     # With another ChunkSize, a scavenge of 24.10.4 looks at the first chunks only, frees nothing and reports success.
     # 23.10.6 ignores the option; ClusterVNode.cs of 25.0.0 gives it to the scavenge, and 26.1.0 scavenges rightly.
     ("24.2.0", {"key_usages": True, "scavenges_any_chunk_size": False}),
-    ("24.6.0", {"reader": SECTIONS, "unreadable_file": CRASH, "truncations": 2}),
+    ("24.6.0", {"reader": SECTIONS, "unreadable_file": CRASH, "truncations": 2, "stats_of_data_disk": False}),
     ("24.10.0", {"package": "eventstoredb-ee", "gossip": "internalHttpEndPointIp", "scavenge": BY_LAST}),
+    ("24.10.2", {"stats_of_data_disk": True}),
     ("24.10.6", {"windows_service": True}),
     (
         "25.0.0",

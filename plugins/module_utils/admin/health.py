@@ -7,7 +7,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, field
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import space
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits, space
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin import projections
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, GossipError, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import ADVICE
@@ -21,6 +21,8 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 
 _Facts = t.TypeVar("_Facts", bound="ClusterFacts")
+
+Versions = t.Mapping[str, str]  # the address of a node -> the version that it runs
 
 EVERY = "*"
 
@@ -39,11 +41,11 @@ class Health:
     problems: list[Problem] = field(default_factory=list)
     needs_user: bool = False
 
-    def add_disks(self, nodes: t.Sequence[Target], answers: t.Sequence[Result]) -> None:
+    def add_disks(self, nodes: t.Sequence[Target], answers: t.Sequence[Result], versions: Versions) -> None:
         """Record the free space of each node from its answer to ``GET /stats``, and a problem if it is low."""
         for node, answer in zip(nodes, answers):
             free = space.read_free_bytes(_parse_answer(answer))
-            if free is not None:
+            if free is not None and _reports_data_disk(versions.get(str(node.address), "")):
                 self.free[node.name] = free
                 found = space.check_free_space(free, node.name or str(node.address))
                 self.problems += [found] if found else []
@@ -61,8 +63,17 @@ class Health:
         return t.cast("_Facts", {**gossip, **found})
 
 
+def _reports_data_disk(version: str) -> bool:
+    return not server_traits.is_supported(version) or server_traits.traits(version).stats_of_data_disk
+
+
 def check_health(
-    nodes: t.Sequence[Target], leader: Target | None, admin: Admin, plan: Plan, enable: t.Sequence[str]
+    nodes: t.Sequence[Target],
+    leader: Target | None,
+    admin: Admin,
+    plan: Plan,
+    enable: t.Sequence[str],
+    versions: Versions,
 ) -> Health:
     """Query the nodes that answer. ``enable``: projections to enable again if they are faulted; ``*`` is all."""
     health = Health()
@@ -72,7 +83,7 @@ def check_health(
         health.problems.append(admin.refusal(refused).as_problem("options-unknown"))
         return health
     health.needs_user = refused is not None
-    health.add_disks(nodes, answers)
+    health.add_disks(nodes, answers, versions)
     health.problems += _check_auto_scavenge(nodes, admin, plan)
     if leader:
         asked = projections.Projections(leader, admin, only_system=_plans_only_system_projections(plan))

@@ -56,7 +56,8 @@ def soon(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def look(nodes: ModernNodes, password: str = ADMIN[1], *enable: str, **options: object) -> health.Health:
     node = Target(Endpoint(IP, 2113), "n1/database")
-    return health.check_health([node], node, Admin(nodes.tls, ADMIN[0], password), planned(**options), enable)
+    admin = Admin(nodes.tls, ADMIN[0], password)
+    return health.check_health([node], node, admin, planned(**options), enable, {f"{IP}:2113": "26.1.0"})
 
 
 def codes(found: health.Health) -> list[str]:

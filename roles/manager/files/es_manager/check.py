@@ -126,7 +126,8 @@ def beyond_gossip(cluster: view.ClusterView, asked: contacts.Contacts, timeout_s
     with asked.sweeper() as sweeper:
         answers = sweeper.sweep(requests, timeout_s=timeout_s) if requests else []
     health = Health()
-    health.add_disks(nodes, answers)
+    versions = {str(node.target.address): node.view.es_version for node in cluster.asked if node.target and node.view}
+    health.add_disks(nodes, answers, versions)
     if not health.free:
         for path in asked.data:
             with contextlib.suppress(OSError):  # it is mounted later, or belongs to others
