@@ -21,6 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.turns import (
     lock_stops,
     make_pulse,
     show_progress,
+    warn_of_missing_password,
 )
 
 if t.TYPE_CHECKING:
@@ -56,8 +57,10 @@ class ActionModule(HostAction):
             self._task.args["cluster"] = given = {"data": known, **given}
         restarts = self._task.args.get("state") == "restarted" or bool(self._task.args.get("replaces"))
         stops = restarts or self._task.args.get("state") in STOPS
-        if not stops or not isinstance(given, dict) or self._task.check_mode:
+        if not stops or not isinstance(given, dict):
             return run()
+        if self._task.check_mode:
+            return self._add_check_warnings(run(), given)
         if self._task.async_val:
             raise TaskFailure(
                 "es_service was not started: with async, the next host could stop its node at the same time. Run the "
@@ -81,6 +84,13 @@ class ActionModule(HostAction):
                 result["seen"]["watched"]["no_write_s"] = canary.no_write_s
             self._report(result)
             return result
+
+    def _add_check_warnings(self, result: Result, cluster: t.Mapping[str, t.Any]) -> Result:
+        """Add to a result in check mode what the real run would warn of too late."""
+        if result.get("changed") and not result.get("failed"):
+            for warning in warn_of_missing_password(cluster, Operator(self.variables, self._templar)):
+                result.setdefault("warnings", []).append(warning)
+        return result
 
     def _list_leaving(self, restarts: bool) -> list[str]:
         """Return the machines that are down together with this one: the batch of a restart, the play of a stop."""

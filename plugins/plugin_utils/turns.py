@@ -184,6 +184,17 @@ def hand_over(cluster: t.Mapping[str, t.Any], host: str, operator: Operator, lea
     return HandedOver(done.warnings)
 
 
+def warn_of_missing_password(cluster: t.Mapping[str, t.Any], operator: Operator) -> list[str]:
+    """Warn in check mode, while it can be avoided, that the run could make no switchover. No node is asked."""
+    needs_user = cluster.get("tls") and len(cluster.get("endpoints") or ()) > 1 and not cluster.get("override")
+    if operator.password or not needs_user:
+        return []
+    return [
+        "Without eventstore_admin_password the leader would be stopped without a switchover, so clients may be unable "
+        "to write for up to 10 s. Set it before the real run"
+    ]
+
+
 def make_pulse(cluster: t.Mapping[str, t.Any], operator: Operator) -> Pulse:
     """Return a canary that writes events while a node is down."""
     admin = Admin(query.build_sweeper(cluster.get("tls")).tls, operator.user, operator.password)
@@ -215,4 +226,5 @@ __all__ = [
     "lock_stops",
     "make_pulse",
     "show_progress",
+    "warn_of_missing_password",
 ]

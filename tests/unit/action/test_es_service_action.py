@@ -62,3 +62,27 @@ def test_what_the_play_knows_of_the_data_of_each_node_goes_to_the_machine(sent):
         "node3": {},
     }
     assert sent({"name": "c", "endpoints": endpoints}, **looks)["data"] == {"node1/database": True}
+
+
+@pytest.mark.parametrize(
+    ("variables", "cluster", "warns"),
+    [
+        ({}, {}, True),
+        ({"eventstore_admin_password": "x"}, {}, False),
+        ({}, {"tls": None}, False),  # such nodes have no users
+        ({}, {"endpoints": ["10.0.0.1:2113"]}, False),
+        ({}, {"override": "c"}, False),
+    ],
+)
+def test_check_mode_warns_that_a_switchover_needs_the_password(variables, cluster, warns, tmp_path):
+    (tmp_path / "ca.crt").write_bytes(certificates.authority().certificate_pem)
+    trust = {"ca": str(tmp_path / "ca.crt")}
+    given = {"name": "c", "endpoints": ["10.0.0.1:2113", "10.0.0.2:2113"], "tls": trust, **cluster}
+    arguments = {"cluster": given, "state": "started", "replaces": "eventstore"}
+    task = MagicMock(action="eventstore.cluster.es_service", async_val=0, check_mode=True, args=arguments)
+    connection = MagicMock(transport="ssh", _shell=sh.ShellModule())
+    templar = MagicMock(template=lambda value: value)
+    action = ActionModule(task, connection, MagicMock(), DataLoader(), templar, MagicMock())
+    action._execute_module = MagicMock(return_value={"changed": True})
+    result = action.run(task_vars={"inventory_hostname": "node1", "hostvars": {}, **variables})
+    assert ("Without eventstore_admin_password" in "".join(result.get("warnings", []))) == warns
