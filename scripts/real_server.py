@@ -14,6 +14,7 @@ It ends at the first step that fails. No acknowledged event may be lost, and no 
 from __future__ import annotations
 
 import argparse
+import contextlib
 import json
 import os
 import re
@@ -33,7 +34,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils import server_t
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until  # noqa: E402
 from scripts import package, vendor  # noqa: E402
 from tests.doubles.packages import shape  # noqa: E402
-from tests.watcher import Watcher, Writer, trusting  # noqa: E402
+from tests.watcher import Watcher, Writer, find_longest_pause, trusting  # noqa: E402
 
 HOSTS = ROOT / "tests/doubles/hosts"
 MACHINES = {f"n{last}": f"192.168.1.{last}" for last in (11, 12, 13)}
@@ -84,17 +85,26 @@ class Run:
     def watched(self, what: t.Callable[[], object]) -> None:
         """Do it while clients write; ends the program if events are lost or two nodes are down at once."""
         tls = trusting(self.folder / self.certificates)
-        with Writer(self.nodes, tls) as writer, Watcher(self.nodes, tls) as watcher:
+        # One for each node: a single writer would wait for the node that is stopping, while the others take events.
+        writers = [Writer([node], tls) for node in self.nodes]
+
+        def count() -> int:
+            return sum(len(writer.acknowledged) for writer in writers)
+
+        def find_lost() -> set[str]:
+            return set().union(*(writer.lost(node) for writer in writers for node in self.nodes))
+
+        with contextlib.ExitStack() as running:
+            for writer in writers:
+                running.enter_context(writer)
+            watcher = running.enter_context(Watcher(self.nodes, tls))
             what()
-            enough = len(writer.acknowledged) + EVENTS
-            while len(writer.acknowledged) < enough:
+            enough = count() + EVENTS
+            while count() < enough:
                 time.sleep(0.1)
-        found = wait_until(
-            lambda: set().union(*map(writer.lost, self.nodes)), lambda lost: not lost, timeout_s=CATCH_UP_S
-        )
-        lost = found.last
-        print(f"{len(writer.acknowledged)} events acknowledged, {len(lost)} lost, {watcher.worst} nodes down at once")
-        print(f"longest time without an acknowledged event: {writer.longest_gap_s:.1f} s", flush=True)
+        lost = wait_until(find_lost, lambda lost: not lost, timeout_s=CATCH_UP_S).last
+        print(f"{count()} events acknowledged, {len(lost)} lost, {watcher.worst} nodes down at once")
+        print(f"longest time without an acknowledged event: {find_longest_pause(writers):.1f} s", flush=True)
         if lost or watcher.worst > 1:
             sys.exit("That must not happen.")
 

@@ -170,6 +170,12 @@ class Writer:
             connection.close()
 
 
+def find_longest_pause(writers: t.Iterable[Writer]) -> float:
+    """Return the longest time in which none of these writers had an event acknowledged."""
+    times = sorted(moment for writer in writers for pause in writer.pauses for moment in pause)
+    return max((later - earlier for earlier, later in zip(times, times[1:])), default=0.0)
+
+
 def trusting(folder: Path) -> ssl.SSLContext:
     """A client that trusts every CA that is in the folder now."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
