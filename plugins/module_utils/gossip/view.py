@@ -338,6 +338,8 @@ class ClusterView:
     def _find_listed(self, target: Target) -> Member | None:
         """Find the entry that other servers have for a target that does not answer with gossip."""
         addresses = [target.address, *([target.internal] if self.is_modern and target.internal else [])]
+        if self.is_modern and target.server_name and not target.internal:  # a seed that was resolved to its address
+            addresses.append(Endpoint(target.server_name.partition(",")[0], target.address.port))
         for address in addresses:
             for member in self._list_members():
                 # A node that advertises a name shows the address of its machine for TCP alone.

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import re
 from pathlib import Path
 
 import pytest
@@ -406,3 +407,14 @@ def test_whatever_they_answer_quorum_means_a_majority_under_one_master(answers, 
     for each in facts["problems"]:
         assert each["text"]
         assert each["hint"]
+
+
+def test_a_dead_node_that_is_asked_at_the_address_of_its_name_is_listed_once():
+    words = {"10.0.0.1": "Leader", "10.0.0.2": "Follower", "10.0.0.3": "Follower dead"}
+    views = []
+    for number, ip in enumerate(words, start=1):
+        target = view.Target(Endpoint(ip, 2113), kind="database", server_name=f"es{number}.test")
+        gossip = json.loads(re.sub(r"10\.0\.0\.(\d)", r"es\1.test", picture.modern_body(ip, words).decode()))
+        answers = (REFUSED, REFUSED) if "dead" in words[ip] else (ok(gossip), info(words[ip].lower()))
+        views.append(view.read(target, *answers))
+    assert [str(found.key) for found in view.ClusterView(views, 3).nodes] == [f"es{n}.test:2113" for n in (1, 2, 3)]
