@@ -27,6 +27,7 @@ else:
     HAS_YAML = True
 
 
+NO_BREAK_SPACE = "\u00a0"  # comes with text that is copied from a web page
 # Where the server takes a TAB for a space and PyYAML does not: before a comment, behind a key, at the end of a line.
 _TABS = re.compile(
     r"""
@@ -75,6 +76,17 @@ def read(text: str, *, where: str, keyed: bool = False) -> Document:
     ``keyed``: as servers from 21.6 on do. An empty file, entries with a colon in a list and a value of nothing are fine
     then, and the same key in another case is not.
     """
+    try:
+        return _read(text, where, keyed=keyed)
+    except ConfigError as error:
+        if NO_BREAK_SPACE not in text or error.hint:
+            raise
+        line = text.count("\n", 0, text.index(NO_BREAK_SPACE)) + 1
+        hint = f"Line {line} has a no-break space (U+00A0), which is no space in YAML: type a plain one"
+        raise ConfigError(error.problem, where=error.where, hint=hint) from None
+
+
+def _read(text: str, where: str, *, keyed: bool) -> Document:
     roots = _compose(text, where)
     if not roots and keyed:
         return Document(where, (), ())

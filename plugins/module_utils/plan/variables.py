@@ -118,6 +118,13 @@ def _check_advertised_host(value: str, _windows: bool) -> str:
     )
 
 
+def _check_schedule(value: str, _windows: bool) -> str:
+    """Refuse the form of cron. Only systemd knows all forms of its own, so the machines check the rest."""
+    if re.fullmatch(r"@[a-z]+|(?:[0-9*][0-9*,/-]*\s+){2}\S+\s+\S+\s+\S+", value.strip()):
+        return f"is {value!r}, a schedule for cron, not a time as in OnCalendar= of systemd, such as 'Sun 04:00 UTC'"
+    return ""
+
+
 def _check_hooks(value: dict[str, t.Any], _windows: bool) -> str:
     types = {"before": list, "patch": list, "after": list, "canary": bool, "support": str}
     wrong = [str(name) for name, given in value.items() if not isinstance(given, types.get(name, ()))]
@@ -161,6 +168,7 @@ _CHECKS: dict[str, Check] = {
         lambda value, _windows: "" if value >= 1 else f"is {value}, expected 1 or more",
     ),
     **dict.fromkeys(("int_ip", "ext_ip"), _check_ip),
+    **dict.fromkeys(("backup_schedule", "scavenge_schedule", "certificates_schedule"), _check_schedule),
     "advertise_host": _check_advertised_host,
     "archive": _check_archive,
     "archive_checksum": _require_pattern(

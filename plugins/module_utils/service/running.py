@@ -197,7 +197,7 @@ def _describe_foreign_service(pid: int, service: packaged.Service, effective: Ef
     trusted = str(effective.value("TrustedRootCertificatesPath") or "") if is_tls else ""
     authorities = ""
     with contextlib.suppress(EventStoreError, OSError):  # they may be in the system's own store
-        authorities = tls.read_ca_certificates(trusted) if trusted else ""
+        authorities = _drop_duplicates(tls.read_ca_certificates(trusted)) if trusted else ""
     return {
         "service": service.title,
         "version": str(checked.answer["version"]),
@@ -209,6 +209,13 @@ def _describe_foreign_service(pid: int, service: packaged.Service, effective: Ef
         "dependants": foreign_unit.find_dependants(service.unit),
         "followers": foreign_unit.find_followers(service.unit),
     }
+
+
+def _drop_duplicates(pem: str) -> str:
+    """Return each certificate once: /etc/ssl/certs has all of them in a file of their own, and in a bundle."""
+    return "".join(
+        dict.fromkeys(f"{block}\n" for block in re.findall(r"-----BEGIN [^-]+-----[^-]*-----END [^-]+-----", pem))
+    )
 
 
 def report_stopped_services() -> list[str]:

@@ -169,6 +169,14 @@ def test_without_show_only_a_failure_shows_the_cluster(ended):
         ended(healthy(), show=False, not_met="no quorum")
 
 
+def test_the_failure_of_the_status_does_not_list_advice(ended):
+    gossip = judge(*[node(number, REFUSED) for number in (1, 2, 3)])
+    gossip["problems"].append({"code": "support-ends", "text": "soon", "hint": "Upgrade", "where": ""})
+    with pytest.raises(AnsibleActionFail, match=r"Not healthy: .*no-answer") as failed:
+        ended(gossip, status=True, healthy=True)
+    assert "support-ends" not in str(failed.value)
+
+
 def test_the_status_has_failed_jobs_and_can_fail(ended):
     schedule = {"eventstore_backup_schedule": "daily"}
     _result, ran, lines = ended(healthy(), status=True, known=schedule)

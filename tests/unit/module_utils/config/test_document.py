@@ -399,3 +399,9 @@ def test_secrets_are_known_as_they_are_written():
 @pytest.mark.parametrize("text", ["Db: /x # y\r\nLog: '/l'\r\n", "no yaml: at: all", "", "# only\n"])
 def test_what_is_no_secret_is_shown(text):
     assert document.mask(text) == text
+
+
+@pytest.mark.parametrize(("text", "line"), [("Db:\u00a0/x\n", 1), ("Db: /x\n\u00a0\u00a0\nLog: /y\n", 2)])
+def test_a_no_break_space_is_named(text, line):
+    with pytest.raises(ConfigError, match=f"Line {line} has a no-break space"):
+        document.read(text, where="x")

@@ -190,3 +190,11 @@ def test_the_inventory_is_written_from_what_ansible_makes_of_a_result() -> None:
     written = described(yaml.safe_load(es_adopt(list(found), hostvars)))
     assert written["es2"]["ansible_host"] == "es2.example.net"
     assert written["es2"]["eventstore_cluster_dns"] == "orders.example.net"
+
+
+def test_a_password_of_the_connection_is_named_once_and_not_written() -> None:
+    found = running({host: {**BASE, **own} for host, own in HOSTS.items()})
+    secret = {"ansible_become_password": "hunter2"}
+    text = es_adopt(list(found), {host: {"adopt_found": {"servers": found[host]}, **secret} for host in found})
+    assert text.count("ansible_become_password") == 1
+    assert "hunter2" not in text

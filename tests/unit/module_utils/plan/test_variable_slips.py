@@ -39,3 +39,14 @@ def test_one_address_of_all_nodes_for_clients_is_advised_against(version, option
     (line,) = es_notes(list(made["hosts"]), {host: {"preflight_plan": made} for host in made["hosts"]})
     assert line.startswith("- node1, node2, node3: database: 3 nodes tell clients the same address, lb.example.test:")
     assert planned(version)["hosts"]["node1"]["notes"] == []
+
+
+@pytest.mark.parametrize("cron", ["30 2 * * *", "*/5 * * * mon-fri", "@daily"])
+def test_a_schedule_for_cron_is_refused_on_the_controller(cron):
+    problem = planned("24.10.4", eventstore_scavenge_schedule=cron)["problems"][0]
+    assert f"eventstore_scavenge_schedule is {cron!r}, a schedule for cron" in problem["text"]
+
+
+@pytest.mark.parametrize("time", ["", "02:30", "Sun *-*-1..7 04:00 Europe/Berlin", "*-*-* *:0/5:00 UTC", "@1790000000"])
+def test_a_schedule_for_systemd_is_planned(time):
+    assert planned("24.10.4", eventstore_backup_schedule=time)["problems"] == []

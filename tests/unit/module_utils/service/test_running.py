@@ -13,6 +13,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import running
+from tests.doubles.certificates import authority
 
 # All processes of the computer are looked at, and another run of these tests may have some.
 NET = f"127.77.{os.getpid() % 250}"
@@ -131,3 +132,8 @@ def test_a_file_that_cannot_be_read_is_named(start, tmp_path):
 
 def test_a_process_that_no_test_started_is_not_looked_for():
     assert [*procfs.all_pids()] == [os.getpid()]
+
+
+def test_a_ca_that_a_directory_has_twice_is_given_once():
+    one, other = (authority(name).certificate_pem.decode() for name in ("one", "other"))
+    assert running._drop_duplicates(one + other + one) == one + other
