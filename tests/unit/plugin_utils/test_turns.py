@@ -122,3 +122,16 @@ def test_what_cannot_be_asked_is_left_to_the_module(given, monkeypatch):
     monkeypatch.setattr(threading, "Thread", None)
     with turns.show_progress(given, "node1"):
         pass
+
+
+@pytest.mark.parametrize(
+    ("result", "has_ended", "warns"),
+    [
+        ({"changed": True}, True, True),
+        ({"changed": False}, False, False),
+        ({"failed": True}, False, False),
+        ({"failed": True}, True, True),
+    ],
+)
+def test_the_cost_of_no_switchover_is_told_only_of_a_leader_that_was_stopped(result, has_ended, warns):
+    assert turns.HandedOver((), "the cost", lambda: has_ended).after(result) == ["the cost"] * warns
