@@ -58,6 +58,7 @@
       delegate_to: localhost
       become: false
       run_once: true
+      changed_when: false # the recap would count it for a machine
       when: &trusted
         - adopt_authorities != ''
         - eventstore_certificates is undefined
@@ -72,6 +73,7 @@
       delegate_to: localhost
       become: false
       run_once: true
+      changed_when: false
       when: *trusted
 
     - name: Compare this inventory with the options of the running nodes
@@ -95,6 +97,7 @@
       delegate_to: localhost
       become: false
       run_once: true
+      changed_when: ansible_diff_mode # Ansible shows the diff of changed tasks only
 
     - name: Show the result
       eventstore.cluster.es_report:

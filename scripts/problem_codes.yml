@@ -508,7 +508,8 @@ codes:
     meaning: >-
       A disk has no room for the next chunk of 256 MiB, or for the software. A node exits when it cannot create a chunk.
       Where the node is already deployed, `site` only warns, `rolling_restart` skips the machine, and upgrades are
-      refused.
+      refused. Nodes of 24.6.0 to 24.10.1 report the disk of `/` in place of that of their data, so `status` leaves them
+      out; the check of the machines in other playbooks sees the right disk.
     remedy: >-
       Free space on that disk, or enlarge it. To move an existing database to a larger disk, use playbook `move_data`: a
       changed directory alone would leave the data behind.
@@ -882,9 +883,11 @@ codes:
   no-exec:
     severity: [preflight]
     meaning: >-
-      The directory of the software is on a file system that is mounted with `noexec`, so no node could start.
+      No node could start: the directory of the software is on a file system that is mounted with `noexec`, fapolicyd
+      denies the program, or the installed program was built for another processor, C library or system.
     remedy: >-
-      Set `eventstore_root` to a directory on another file system, or mount this one without `noexec`.
+      Set `eventstore_root` to a directory on another file system, or mount this one without `noexec`. For fapolicyd, add
+      the rule that the message names. Replace a program for another kind of machine by the right build.
 
   no-home:
     severity: [preflight]

@@ -34,7 +34,9 @@ PASSWORD = ("-e", "eventstore_admin_password=changeit")
 
 def test_site_finds_the_adopted_cluster_unchanged(gossip: Site, tmp_path: Path) -> None:
     adopted = tmp_path / "adopted.yml"
-    gossip.done("playbooks/adopt.yml", *PASSWORD, "-e", f"adopt_inventory={adopted}")
+    done = gossip.play("playbooks/adopt.yml", *PASSWORD, "-e", f"adopt_inventory={adopted}")
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert set(changed(done.stdout.replace(f"{gossip.net}.", "node")).values()) == {0}
     text = adopted.read_text()
     assert "# - drift" not in text
     said = yaml.safe_load(text)["eventstore"]

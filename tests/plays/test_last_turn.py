@@ -16,4 +16,4 @@ def test_a_failure_in_the_turn_of_the_leader_fails_the_roll(cluster: Site) -> No
     done = cluster.play("playbooks/rolling_restart.yml", "-e", "rolling_all=cluster1", "-e", turn)
     left = [host for host in HOSTS if cluster.node(host).pid == before[host]]
     assert done.returncode == 2, done.stdout
-    assert f"NOT restarted, where a restart was pending, on {left[0]}" in " ".join(done.stdout.split())
+    assert f"NOT restarted on {left[0]}" in " ".join(done.stdout.split())

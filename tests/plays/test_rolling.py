@@ -97,7 +97,7 @@ def check_lines(lines: list[str], cluster: Site) -> None:
     assert re.search(
         r"3 restarts in \d+ s; (gossip showed no quorum for .* s; )?whether clients could write was not measured", text
     )
-    assert "cluster1: restarted, where a restart was pending, on node1, node2, node3" in text
+    assert re.search("cluster1: restarted( as needed)? on node1, node2, node3", text)
 
 
 @pytest.mark.slow  # test_operations.py: a turn that fails ends the roll with a bundle

@@ -16,5 +16,5 @@
         name: eventstore.cluster.quorum
         tasks_from: failed
       vars:
-        quorum_done: restarted, where a restart was pending,
+        quorum_done: "{{ 'restarted' if rolling_all | default('') else 'restarted as needed' }}"
         quorum_reached: "{{ __rolling_plan.wanted | dict2items | rejectattr('value') | map(attribute='key') }}"
