@@ -4,10 +4,12 @@
 from __future__ import annotations
 
 import base64
+import contextlib
 import datetime
 import hashlib
 import io
 import ipaddress
+import ntpath
 import re
 import time
 import typing as t
@@ -18,7 +20,7 @@ import dns.exception
 import dns.resolver
 import psutil
 
-from tests.doubles.windows import rights, services, sockets, software, tasks
+from tests.doubles.windows import firewall, registry, rights, services, sockets, software, tasks
 from tests.doubles.windows.accounts import sid_of
 from tests.doubles.windows.machine import Machine, NotUnderstood, Refused
 
@@ -111,7 +113,7 @@ def _date_time(machine: Machine, epoch_s: float) -> dict[str, t.Any]:
 
 def _read_all(machine: Machine, path: str) -> bytes:
     """It lets no one write in the meantime, and a node has its checkpoints open for that."""
-    if path.endswith(".chk") and services.running(machine):
+    if path.endswith(".chk") and services.has_writer(machine, path):
         raise Refused("The process cannot access the file because it is being used by another process.", 32)
     return machine.get(path)
 
@@ -160,6 +162,7 @@ STATIC: dict[tuple[str, str], t.Callable[..., t.Any]] = {
     ("system.io.file", "replace"): lambda machine, *paths: machine.replace(*paths),
     ("system.io.directory", "createdirectory"): lambda machine, path: machine.make_directory(path),
     ("system.io.directory", "move"): lambda machine, source, target: machine.move(source, target),
+    ("system.microsoft.win32.registry", "setvalue"): registry.set_value,
     ("system.string", "equals"): lambda _machine, one, other: one == other,
     ("system.convert", "tobase64string"): lambda _machine, content: base64.b64encode(content).decode(),
     ("system.convert", "frombase64string"): lambda _machine, text: base64.b64decode(text, validate=True),
@@ -197,6 +200,9 @@ def new(machine: Machine, type_name: str, *given: t.Any) -> dict[str, t.Any]:
         if not (machine.drives / drive[:1].upper()).is_dir():
             raise Refused("Could not find the drive. The drive might not be ready or might not be mapped.")
         return {"availablefreespace": machine.setting("free_bytes")}
+    if type_name == "system.serviceprocess.servicecontroller":
+        needed = machine.read("services").get(given[0], {}).get("dependants", [])
+        return {"dependentservices": [{"servicename": name} for name in needed]}
     if type_name == "system.io.binaryreader":
         return {"readbytes": given[0]["read"]}
     if type_name == "system.io.directoryinfo":
@@ -244,7 +250,7 @@ def _unblock(machine: Machine, given: dict[str, t.Any]) -> None:
 
 def _add_type(_machine: Machine, given: dict[str, t.Any]) -> None:
     (name,) = _take(given, "assemblyname")
-    if name != "System.IO.Compression.FileSystem":
+    if name not in ("System.IO.Compression.FileSystem", "System.ServiceProcess"):
         raise NotUnderstood(f"Add-Type {name}")
 
 
@@ -261,7 +267,11 @@ def _process(machine: Machine, given: dict[str, t.Any]) -> dict[str, t.Any]:
         raise Refused("Cannot bind argument to parameter 'Id' because it is null.")
     if pid == 0:
         raise Refused("Access is denied", 5)  # its StartTime
-    processes = [process for _name, process in services.running(machine) if process.pid == pid]
+    stored = machine.read("services")
+    programs = {process: services.program_of(stored[name]) for name, process in services.running(machine)}
+    programs |= {node: said["program"] for node, said in services.wrapped(machine)}
+    programs |= {node: _node_next_to(stored[name]) for name, node, _config in services.nodes(machine)}
+    processes = [process for process in programs if process.pid == pid]
     if not isinstance(pid, int):
         raise NotUnderstood(f"Get-Process -Id {pid!r}")
     if not processes:
@@ -269,7 +279,11 @@ def _process(machine: Machine, given: dict[str, t.Any]) -> dict[str, t.Any]:
     # psutil counts from a time of the boot without its fraction, which puts a start before the files written for it.
     booted = time.time() - time.clock_gettime(time.CLOCK_BOOTTIME)
     started = _date_time(machine, booted + processes[0].create_time() - psutil.boot_time())
-    return {"id": pid, "starttime": {"touniversaltime": lambda: started}}
+    return {"id": pid, "path": programs[processes[0]], "starttime": {"touniversaltime": lambda: started}}
+
+
+def _node_next_to(manager: services.Service) -> str:
+    return ntpath.join(ntpath.dirname(services.program_of(manager)), software.NAMES[0])
 
 
 def _instances(machine: Machine, given: dict[str, t.Any]) -> list[dict[str, t.Any]] | dict[str, t.Any] | None:
@@ -279,13 +293,19 @@ def _instances(machine: Machine, given: dict[str, t.Any]) -> list[dict[str, t.An
     running = dict(services.running(machine))
     if kind == "Win32_Process" and condition in ("", "ProcessId > 4"):
         programs = [program for name in running for program in re.findall('^"?([^"]*?\\.exe)', stored[name]["image"])]
+        programs += [said["program"] for _node, said in services.wrapped(machine)]
         if not condition:
             return [{"executablepath": path} for path in [None, *machine.setting("processes"), *programs]]
         return _processes(machine)
     if kind != "Win32_Service":
         raise NotUnderstood(f"Get-CimInstance {kind} {condition!r}")
     if not condition:
-        return [{"pathname": service["image"]} for service in stored.values()]
+        modes = {services.AUTOMATIC: "Auto", services.MANUAL: "Manual", services.OFF: "Disabled"}
+        return [
+            {"name": name, "pathname": service["image"], "startmode": modes[service["start"]]}
+            | {"processid": running[name].pid if name in running else 0}
+            for name, service in stored.items()
+        ]
     match = re.fullmatch("Name = '([A-Za-z0-9._-]+)'", condition)
     if not match:
         raise NotUnderstood(f"a filter of services: {condition!r}")
@@ -302,6 +322,9 @@ def _processes(machine: Machine) -> list[dict[str, t.Any]]:
     rows = [(each.pid, 700, stored[name]["image"]) for name, each in services.running(machine)]
     for _name, node, config in services.nodes(machine):
         rows.append((node.pid, node.ppid(), f'"c:\\EventStore\\{software.NAMES[0]}" --config {config}'))
+    for node, said in services.wrapped(machine):
+        with contextlib.suppress(psutil.NoSuchProcess):
+            rows.append((node.pid, node.ppid(), said["command"]))
     rows += [(row["pid"], row["parent"], row["command"]) for row in machine.setting("foreign")]
     return [
         {"processid": pid, "parentprocessid": parent, "commandline": None if hides else command}
@@ -342,6 +365,8 @@ KNOWN: dict[str, t.Callable[..., t.Any]] = {
         machine, *_take(given, "taskname", "xml", switches=["force"])
     ),
     "new-object": new,
+    **firewall.CMDLETS,
+    **registry.CMDLETS,
 }
 
 __all__ = ["KNOWN", "Type", "new", "static"]

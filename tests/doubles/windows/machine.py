@@ -44,10 +44,11 @@ DEFAULTS: dict[str, t.Any] = {
     "umlauts_lost": False,  # native output in a code page that the reader does not expect
     "logged_in": True,  # someone sits at the machine: the vendor's installer works
     "marked_s": 0.0,  # how long an uninstalled service stays marked for deletion
-    "start_fails": False,
-    "fails_in": "",  # a version whose node exits at once
+    "start_fails": False,  # True, or the name of one service
+    "fails_in": "",  # a version whose node exits at once; or a service, if a wrapper runs its node
     "nodes_run": "",  # the version that a manager starts, whichever is next to it
     "blocks_low_ports": False,  # a firewall lets no connection out from a port below 1024
+    "firewall": "on",  # off; policy: group policy ignores local rules
     "replace_fails": {},  # {path: number of winerror.h} what ReplaceFile ends with
     "refuse_add": "",  # netsh refuses to add a reservation with this in its descriptor
     "longest_line": 8191,

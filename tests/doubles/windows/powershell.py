@@ -245,24 +245,24 @@ class _Run:
         return handler(node)
 
     def of_pipeline_chain(self, node: Node) -> list[t.Any]:
-        """Objects, each given to the block of ForEach-Object as ``$_``; texts to that of Where-Object."""
+        """Objects, each given to the block of ForEach-Object or of Where-Object as ``$_``."""
         first, *commands = node.named_children
         given = self.value(first)
         found = given if isinstance(given, list) else [given]
         for command in commands:
             name, elements = command.named_children if command.child_count == 2 else (command, command)
             blocks = [each for each in elements.named_children if each.type != "command_argument_sep"]
-            kind = {"foreach-object": dict, "where-object": str}.get(_text_of(name).lower())
+            kind = {"foreach-object": "maps", "where-object": "filters"}.get(_text_of(name).lower())
             block = self.value(blocks[0]) if kind and len(blocks) == 1 else None
-            if not kind or not isinstance(block, tree_sitter.Node) or not all(isinstance(each, kind) for each in found):
+            if not kind or not isinstance(block, tree_sitter.Node) or None in found:
                 raise NotUnderstood(_about(node))
-            if kind is dict:
+            if kind == "maps":
                 found = [line for each in found for line in self.captured(_Call(block, {"$_": each}))]
             else:
                 found = [each for each in found if self.holds(block, each)]
         return found
 
-    def holds(self, block: Node, item: str) -> bool:
+    def holds(self, block: Node, item: t.Any) -> bool:
         """The block of Where-Object, which is one condition."""
         while block.type != "pipeline" and len(block.named_children) == 1:
             block = block.named_children[0]
@@ -277,6 +277,9 @@ class _Run:
         if inner.type != "verbatim_string_characters":
             raise NotUnderstood(f"a string that PowerShell would change: {_text_of(node)}")
         return verbatim(_text_of(inner))
+
+    def of_array_literal_expression(self, node: Node) -> list[t.Any]:
+        return [self.value(item) for item in node.named_children]
 
     def of_integer_literal(self, node: Node) -> int:
         return int(_text_of(node))

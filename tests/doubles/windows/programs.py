@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import ipaddress
 import re
+import shutil
 import socket
 import struct
 import time
@@ -40,7 +41,7 @@ def run(machine: Machine, program: str, arguments: list[str]) -> Done:
     if base != word:
         if not machine.path(program).is_file():
             raise Refused(texts.NOT_A_PROGRAM[machine.setting("locale")].format(program))
-        known = _installer if base == INSTALLER else None
+        known = _installer if base == INSTALLER else _tell_version if arguments == ["--version"] else None
     if known is None:
         raise NotUnderstood(f"the program {program!r}")
     time.sleep(machine.setting("delay_s").get(base, 0))
@@ -253,7 +254,7 @@ def _query(machine: Machine, name: str, service: services.Service) -> list[str]:
         f"{name_label}: {name} ",
         "        TYPE               : 10  WIN32_OWN_PROCESS  ",
         f"        {state_label:<19}: {state}  {services.CONSTANTS[state]} ",
-        *([f"                                {accepts}"] if state == services.RUNNING else []),
+        *([f"                                {accepts}"] if state != services.STOPPED else []),
         f"        WIN32_EXIT_CODE    : {service['exit_code']}  (0x{service['exit_code']:x})",
         "        SERVICE_EXIT_CODE  : 0  (0x0)",
         "        CHECKPOINT         : 0x0",
@@ -263,14 +264,14 @@ def _query(machine: Machine, name: str, service: services.Service) -> list[str]:
 
 def _net(machine: Machine, _program: str, arguments: list[str]) -> Done:
     verb, name = (arguments[0].lower(), arguments[1]) if len(arguments) == 2 else ("", "")
-    act = {"start": services.start, "stop": services.stop}.get(verb)
+    act = {"start": services.start, "stop": services.stop, "continue": services.resume}.get(verb)
     if act is None:
         raise NotUnderstood(f"net {' '.join(arguments)}")
     locale = machine.setting("locale")
     code = act(machine, name) if machine.setting("elevated") else services.ACCESS_DENIED
     if code:
         return Done(2, "", f"{texts.SYSTEM_ERROR[locale].format(code)}\r\n\r\nNET HELPMSG {code}\r\n")
-    return Done(0, (texts.STARTED if verb == "start" else texts.STOPPED)[locale].format(name) + "\r\n\r\n")
+    return Done(0, (texts.STOPPED if verb == "stop" else texts.STARTED)[locale].format(name) + "\r\n\r\n")
 
 
 KEY = r"hklm\system\currentcontrolset\services" + "\\"
@@ -366,8 +367,8 @@ def _registered(machine: Machine) -> list[tuple[int, list[str]]]:
         if services.is_manager(stored[name])  # a node that is a service itself does not use http.sys
     ]
     nodes = [(each.pid, config, False) for _name, each, config in services.nodes(machine)]
-    for pid, config, is_manager in [*managers, *nodes]:
-        urls = services.urls_of(machine, config, is_manager=is_manager)
+    planned = [(pid, services.urls_of(machine, file, is_manager=manages)) for pid, file, manages in [*managers, *nodes]]
+    for pid, urls in [*planned, *((node.pid, said["urls"]) for node, said in services.wrapped(machine))]:
         shown = [re.sub(r"http://([0-9.]+):(\d+)/", r"HTTP://\1:\2:\1/", url) for url in urls if _answers(url)]
         found += [(pid, shown)] if shown else []
     return found + [(each["pid"], each["urls"]) for each in machine.setting("foreign") if each.get("urls")]
@@ -454,6 +455,25 @@ def _schtasks(machine: Machine, _program: str, arguments: list[str]) -> Done:
     return Done()
 
 
+def _tell_version(machine: Machine, program: str, _arguments: list[str]) -> Done:
+    return Done(0, f"EventStore version {machine.get(program).decode()}.0 (HEAD/0, Unknown)\r\n")
+
+
+def _copy_tree(machine: Machine, _program: str, arguments: list[str]) -> Done:
+    """robocopy /E, without the files of /XF and the directories of /XD. It exits with 1 if it has copied files."""
+    source, target, *words = arguments
+    if words[:7] != ["/E", "/R:2", "/W:5", "/NFL", "/NDL", "/NP", "/XF"] or "/XD" not in words:
+        raise NotUnderstood(f"robocopy {' '.join(arguments)}")
+    files = shutil.ignore_patterns(*words[7 : words.index("/XD")])
+    directories = [machine.path(path) for path in words[words.index("/XD") + 1 :]]
+
+    def ignore(folder: str, names: list[str]) -> set[str]:
+        return files(folder, names) | {path.name for path in directories if str(path.parent) == folder}
+
+    shutil.copytree(machine.path(source), machine.path(target), ignore=ignore)
+    return Done(1)
+
+
 PROGRAMS: dict[str, t.Callable[[Machine, str, list[str]], Done]] = {
     "icacls.exe": _icacls,
     "schtasks.exe": _schtasks,
@@ -462,6 +482,7 @@ PROGRAMS: dict[str, t.Callable[[Machine, str, list[str]], Done]] = {
     "net.exe": _net,
     "reg.exe": _reg,
     "netstat.exe": _netstat,
+    "robocopy.exe": _copy_tree,
     "route.exe": _route,
     "whoami.exe": _whoami,
 }

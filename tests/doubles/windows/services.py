@@ -9,6 +9,7 @@ from __future__ import annotations
 import contextlib
 import json
 import re
+import signal
 import subprocess
 import sys
 import time
@@ -19,11 +20,11 @@ import psutil
 import yaml
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
-from tests.doubles.windows import accounts, rights, software
+from tests.doubles.windows import accounts, registry, rights, software, wrappers
 from tests.doubles.windows.machine import Machine, Refused
 
-STOPPED, START_PENDING, RUNNING = 1, 2, 4
-CONSTANTS = {STOPPED: "STOPPED", START_PENDING: "START_PENDING", RUNNING: "RUNNING"}
+STOPPED, START_PENDING, RUNNING, PAUSED = 1, 2, 4, 7
+CONSTANTS = {STOPPED: "STOPPED", START_PENDING: "START_PENDING", RUNNING: "RUNNING", PAUSED: "PAUSED"}
 OK = 0
 ACCESS_DENIED, ALREADY_RUNNING, DISABLED, NOT_INSTALLED = 5, 1056, 1058, 1060
 NOT_STARTED, TERMINATED, MARKED, EXISTS = 1062, 1067, 1072, 1073
@@ -42,6 +43,7 @@ def find(machine: Machine, name: str) -> tuple[str, Service] | None:
     gone = [each for each, service in services.items() if _over(service)]
     for each in gone:
         del services[each]
+        registry.remove_service(machine, each)
     if gone:
         machine.write("services", services)
     return next(((each, service) for each, service in services.items() if each.lower() == name.lower()), None)
@@ -109,7 +111,34 @@ def uninstall(machine: Machine, name: str) -> int:
 
 
 def state(service: Service) -> int:
-    return RUNNING if process(service) else STOPPED
+    if not process(service):
+        return STOPPED
+    return PAUSED if service.get("node") and Path(service["node"]["folder"], "paused").exists() else RUNNING
+
+
+def resume(machine: Machine, name: str) -> int:
+    found = find(machine, name)
+    wrapper = process(found[1]) if found else None
+    if not wrapper:
+        return NOT_STARTED
+    wrapper.send_signal(signal.SIGUSR1)
+    return OK
+
+
+def wrapped(machine: Machine) -> list[tuple[psutil.Process, dict[str, t.Any]]]:
+    """The nodes that wrappers run, each with its program, its command line and its options."""
+    found = []
+    for service in machine.read("services").values():
+        wrapper = process(service) if service.get("node") else None
+        with contextlib.suppress(psutil.NoSuchProcess):
+            found += [(child, service["node"]) for child in (wrapper.children() if wrapper else ())]
+    return found
+
+
+def has_writer(machine: Machine, path: str) -> bool:
+    """Whether a running service has a node with its database in the directory of this file."""
+    files = (file for name, _process in running(machine) for file in (machine.folder / "run" / name).glob("node*.yaml"))
+    return any(yaml.safe_load(file.read_text("utf-8")).get("Db") == str(machine.path(path).parent) for file in files)
 
 
 def process(service: Service) -> psutil.Process | None:
@@ -155,7 +184,11 @@ def start(machine: Machine, name: str) -> int:
     services = machine.read("services")
     service = services[name]
     launch = _launch if is_manager(service) else _launch_node
-    why = "it fails, as machine.json says" if machine.setting("start_fails") else launch(machine, name, service)
+    service.pop("node", None)
+    if wrappers.find_values(machine, name, service, program_of(service)) is not None:
+        launch = _launch_wrapper
+    fails = machine.setting("start_fails") in (True, name)
+    why = "it fails, as machine.json says" if fails else launch(machine, name, service)
     code = (SILENT if why == NO_SERVICE else TERMINATED) if why else OK
     service["exit_code"] = code
     machine.write("services", services)
@@ -241,6 +274,40 @@ def _launch_node(machine: Machine, name: str, service: Service) -> str:
             start_new_session=True,
         )
     CHILDREN.append(child)
+    service.update(pid=child.pid, created=psutil.Process(child.pid).create_time())
+    return ""
+
+
+def _launch_wrapper(machine: Machine, name: str, service: Service) -> str:
+    """Start a wrapper. It runs even if its node cannot: that one exits at once, again and again."""
+    values = wrappers.find_values(machine, name, service, program_of(service)) or {}
+    if "Application" not in values or not machine.path(values["Application"]).is_file():
+        return "the wrapper finds no program"
+    version, options = machine.get(values["Application"]).decode(), wrappers.gather_options(machine, values)
+    urls = _urls(options, 2112, 2113) if int(version.partition(".")[0]) < 20 else []
+    is_denied = service["account"] != "LocalSystem" and not (
+        all(rights.local_service_writes(machine, options[option]) for option in ("Db", "Log"))
+        and all(_may_listen(machine, url) for url in urls)
+    )
+    folder = machine.folder / "run" / name
+    folder.mkdir(parents=True, exist_ok=True)
+    (folder / "node.yaml").write_text(yaml.safe_dump(_local(machine, options)), encoding="utf-8")
+    node = [str(software.node(machine.folder / "run", version)), "--config", str(folder / "node.yaml")]
+    fails = is_denied or machine.setting("fails_in") in (version, name)
+    supervisor = (sys.executable, "-S", str(Path(__file__).with_name("supervisor.py")))
+    with (folder / "output").open("ab") as log:
+        child = subprocess.Popen(
+            [*supervisor, str(values.get("AppRestartDelay", 1500) / 1000), *(["false"] if fails else node)],
+            stdin=subprocess.DEVNULL,
+            stdout=log,
+            stderr=log,
+            cwd=folder,
+            env={"PATH": "/usr/bin:/bin"},
+            start_new_session=True,
+        )
+    CHILDREN.append(child)
+    command = f'"{values["Application"]}" {values.get("AppParameters", "")}'
+    service["node"] = {"folder": str(folder), "program": values["Application"], "command": command, "urls": urls}
     service.update(pid=child.pid, created=psutil.Process(child.pid).create_time())
     return ""
 
