@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Takes over a cluster that the vendor's package runs, one machine at a time, the leader's last. Use the inventory that playbook adopt has written. If a node
-# does not come back, it returns to the package's service, and no other one is stopped. After an interruption, run it again.
+# Takes over a cluster that other services run: the vendor's package, or on Windows a wrapper such as NSSM. One machine at a time, the leader's last. Use the
+# inventory that playbook adopt has written. If a node does not come back, it returns to its former service, and no other one is stopped. After an
+# interruption, run it again.
 #   -e take_over_changes=<cluster name>   accepts options that change
-#   -e take_over_back=<cluster name>      returns the nodes to the package
+#   -e take_over_back=<cluster name>      returns the nodes to their former services
 #   -e stop_cluster=<cluster name>        required for a cluster of one node, which is down for some seconds
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
@@ -105,7 +106,9 @@
       eventstore.cluster.es_patch:
         update: false
         services: "{{ preflight_plan.hosts[inventory_hostname].nodes | map(attribute='service') }}"
-      when: take_over_back is undefined
+      when:
+        - take_over_back is undefined
+        - preflight_plan.hosts[inventory_hostname].platform == 'linux'
 
     - name: Wait until the cluster is stable
       ansible.builtin.import_role:

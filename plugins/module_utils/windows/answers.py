@@ -109,6 +109,12 @@ def parse_table(value: str) -> list[list[str]]:
     return [row for row in rows if len(row) == 3 and re.fullmatch("[0-9]{1,10}/[0-9]{1,10}", "/".join(row[:2]))]
 
 
+def parse_rows(value: str, width: int) -> list[list[str]]:
+    """Return the ``ROWS`` that have ``width`` fields; the last field may contain tabs."""
+    rows = [row.split("\t", width - 1) for row in decode_content(value).decode("utf-8", "replace").split("\0") if row]
+    return [row for row in rows if len(row) == width]
+
+
 __all__ = [
     "BUSY",
     "File",
@@ -118,6 +124,7 @@ __all__ = [
     "parse_answer",
     "parse_error",
     "parse_file",
+    "parse_rows",
     "parse_run",
     "parse_table",
     "split_outputs",

@@ -27,6 +27,28 @@ def parse_program(line: str) -> str:
     return (found[1] or found[2] or "") if found else ""
 
 
+def parse_config(line: str) -> str:
+    """Return the configuration file that a command line names; empty if it names none."""
+    named = _CONFIG.search(line)
+    return (named[2] or named[3] or "") if named else ""
+
+
+def split_words(line: str) -> list[str]:
+    """Split a command line as .NET does: 2n backslashes before a quote are n, and one more makes the quote a letter."""
+    words: list[str] = []
+    word, is_quoted = None, False
+    for slashes, char in re.findall(r"(\\*)(.|$)", line, re.DOTALL):
+        if char == '"':
+            word = (word or "") + slashes[: len(slashes) // 2] + '"' * (len(slashes) % 2)
+            is_quoted ^= len(slashes) % 2 == 0
+        elif char.strip() or (is_quoted and char):
+            word = (word or "") + slashes + char
+        elif word is not None or slashes:
+            words.append((word or "") + slashes)
+            word = None
+    return words
+
+
 def parse_program_version(line: str) -> str:
     """The version whose directory the program is in; empty if it is in none."""
     return next(filter(parse_release, reversed(re.split(r"[\\/]", parse_program(line))[:-1])), "")
@@ -64,4 +86,12 @@ def _is_same(one: str, other: str) -> bool:
     return first == second
 
 
-__all__ = ["apply_planned_paths", "build_node_command", "is_server", "parse_program", "parse_program_version"]
+__all__ = [
+    "apply_planned_paths",
+    "build_node_command",
+    "is_server",
+    "parse_config",
+    "parse_program",
+    "parse_program_version",
+    "split_words",
+]

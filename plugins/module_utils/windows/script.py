@@ -320,6 +320,102 @@ def list_processes() -> str:
     return _ask("PROCESSES", _encode_base64(rows))
 
 
+def list_services() -> str:
+    """List the pid, the start mode, the name and the command line of all services, as ``ROWS``."""
+    found = "Get-CimInstance -ClassName 'Win32_Service' -ErrorAction Stop"
+    return _ask_rows(found, "$_.ProcessId", "$_.StartMode", "$_.Name", "$_.PathName")
+
+
+def list_dependants(service: str) -> str:
+    """List the names of the services that cannot run without this one, as ``ROWS``."""
+    name = literal(check_text(service, where="service"))
+    rows = _ask_rows(f"(New-Object ServiceProcess.ServiceController({name})).DependentServices", "$_.ServiceName")
+    return f"Add-Type -AssemblyName 'System.ServiceProcess' -ErrorAction Stop; {rows}"
+
+
+def query_start(pid: int) -> str:
+    """Ask for the start time (UTC) and the program of a process, as one of ``ROWS``."""
+    time = "$_.StartTime.ToUniversalTime().ToString('s')"
+    return _ask_rows(f"Get-Process -Id {pid:d} -ErrorAction Stop", time, "$_.Path")
+
+
+def probe_writer(path: str) -> str:
+    """Read a file as only its sole user can. The answer is ``OK``, or the error 32 while a process writes to it."""
+    return _do(f"$null = [IO.File]::ReadAllBytes({_quote_path(path)})")
+
+
+def query_registry(key: str) -> str:
+    """List the names and the values of a key below HKLM, as ``ROWS``; none if there is no such key.
+
+    Not by reg.exe, which loses letters outside the console's code page. The strings of a list are joined with LF.
+    """
+    path = literal(check_text(f"HKLM:\\{key}", where="key"))
+    rows = _ask_rows("$key.GetValueNames()", "$_", "($key.GetValue($_) -join [char]10)")
+    return (
+        f"if (Test-Path -LiteralPath {path} -ErrorAction Stop) {{ "
+        f"$key = Get-Item -LiteralPath {path} -ErrorAction Stop; {rows} }} else {{ 'ES1:ROWS:' }}"
+    )
+
+
+def set_registry(keys: t.Mapping[str, t.Mapping[str, str | int]]) -> str:
+    """Set values of keys below HKLM, which are created if they are missing. The name "" is the default value."""
+    calls = []
+    for key, values in keys.items():
+        path = literal(check_text(f"HKEY_LOCAL_MACHINE\\{key}", where="key"))
+        for name, value in values.items():
+            typed = f"{value}, 'DWord'" if isinstance(value, int) else f"{literal(value)}, 'String'"
+            calls.append(f"[Microsoft.Win32.Registry]::SetValue({path}, {literal(name)}, {typed})")
+    return _do(*calls)
+
+
+def query_checksum(path: str) -> str:
+    """Ask for the SHA-256 of a file. The answer is ``HASH``, ``DIRECTORY`` or ``ABSENT``."""
+    found = f"(Get-FileHash -LiteralPath {_quote_path(path)} -Algorithm 'SHA256' -ErrorAction Stop).Hash"
+    return f"if ([IO.File]::Exists({_quote_path(path)})) {{ {_ask('HASH', found)} }} else {{ {query_kind(path)} }}"
+
+
+def list_firewall_profiles() -> str:
+    """List the firewall's profiles with group policy applied, as ``ROWS``. The values are names of constants."""
+    found = "Get-NetFirewallProfile -PolicyStore 'ActiveStore' -ErrorAction Stop"
+    return _ask_rows(found, "$_.Name", "$_.Enabled", "$_.DefaultInboundAction", "$_.AllowLocalFirewallRules")
+
+
+def list_firewall_rules(names: t.Sequence[str]) -> str:
+    """List the local rules of these names, as ``ROWS``: name, settings, ports and remote addresses.
+
+    All rules are searched, because Get-NetFirewallRule -Name fails in the same way for no rule and for no permission.
+    """
+    ports, addresses = (
+        f"(Get-NetFirewall{kind}Filter -AssociatedNetFirewallRule $_ -ErrorAction Stop)" for kind in ("Port", "Address")
+    )
+    pattern = literal(f"^({'|'.join(map(re.escape, names))})$")
+    found = f"Get-NetFirewallRule -ErrorAction Stop | Where-Object {{ $_.Name -match {pattern} }}"
+    settings = " + ' ' + ".join(["$_.Enabled", "$_.Direction", "$_.Action", "$_.Profile", f"{ports}.Protocol"])
+    lists = (f"({ports}.LocalPort -join ',')", f"({addresses}.RemoteAddress -join ',')")
+    return _ask_rows(found, "$_.Name", settings, *lists)
+
+
+def set_firewall_rule(name: str, ports: t.Iterable[str], addresses: t.Iterable[str], *, is_new: bool) -> str:
+    """Create or change a rule that lets these addresses connect to these TCP ports, on each network."""
+    named = f"-Name {literal(name)}"
+    verb = f"New-NetFirewallRule {named} -DisplayName {literal(name)}" if is_new else f"Set-NetFirewallRule {named}"
+    return _do(
+        f"$null = {verb} -Enabled 'True' -Direction 'Inbound' -Action 'Allow' -Profile 'Any' -Protocol 'TCP' "
+        f"-LocalPort ({', '.join(map(literal, ports))}) -RemoteAddress ({', '.join(map(literal, addresses))}) "
+        "-ErrorAction Stop"
+    )
+
+
+def remove_firewall_rule(name: str) -> str:
+    return _do(f"Remove-NetFirewallRule -Name {literal(name)} -ErrorAction Stop")
+
+
+def _ask_rows(objects: str, *fields: str) -> str:
+    """Ask for ``ROWS``: one for each object, with tabs between its fields."""
+    row = "'' + " + " + [char]9 + ".join(fields)
+    return _ask("ROWS", _encode_base64(f"({objects} | ForEach-Object {{ {row} }}) -join [char]0"))
+
+
 def _move(path: str, destination: str) -> str:
     return f"[System.IO.Directory]::Move({_quote_path(path)}, {_quote_path(destination)})"
 
@@ -400,30 +496,41 @@ __all__ = [
     "encoded",
     "install",
     "is_text",
+    "list_dependants",
     "list_directories",
     "list_files_below",
+    "list_firewall_profiles",
+    "list_firewall_rules",
     "list_processes",
     "list_programs",
+    "list_services",
     "literal",
     "make_directories",
     "make_directory_in",
     "move",
+    "probe_writer",
+    "query_checksum",
     "query_free_bytes",
     "query_kind",
     "query_local_time",
     "query_permissions",
     "query_process",
+    "query_registry",
     "query_sid",
+    "query_start",
     "query_time",
     "read_file",
     "read_part",
     "register_task",
     "remove",
+    "remove_firewall_rule",
     "replace",
     "resolve_addresses",
     "run",
     "scripts",
     "set_command_line",
+    "set_firewall_rule",
+    "set_registry",
     "split",
     "together",
     "unpack",

@@ -26,7 +26,7 @@ STATES = {
     7: "PAUSED",
 }
 NOT_INSTALLED = 1060
-STOPPED, RUNNING = STATES[1], STATES[4]
+STOPPED, RUNNING, PAUSED = STATES[1], STATES[4], STATES[7]
 KEY = "HKLM\\SYSTEM\\CurrentControlSet\\Services\\"
 DELAYED, MANUAL, DISABLED = "delayed", "manual", "disabled"
 AUTOMATIC = ("auto", DELAYED)
@@ -34,7 +34,7 @@ LOCAL_SERVICE, LOCAL_SYSTEM = "NT AUTHORITY\\LocalService", "LocalSystem"
 # The values of the option user. Other accounts need a password.
 ACCOUNTS = {"LocalService": LOCAL_SERVICE, "LocalSystem": LOCAL_SYSTEM}
 
-_MODES = {DELAYED: "delayed-auto", MANUAL: "demand", DISABLED: "disabled"}
+_MODES = {"auto": "auto", DELAYED: "delayed-auto", MANUAL: "demand", DISABLED: "disabled"}
 _STATE = re.compile(r":\s*([1-7])\s+([A-Z_]+)\b")
 _VALUE = re.compile(r"^\s+(\S+)\s+(REG_[A-Z_]+)(?:\s+(.*?))?\s*$")
 _START = {2: "auto", 3: "manual", 4: "disabled"}
@@ -46,7 +46,8 @@ class Settings:
     """A service as the registry has it. ``recovery``: what Windows does at the first, second, … failure, in words.
 
     ``on_error``: whether that also holds when the service exits by itself with an error. Nothing holds for
-    exit code 0, which Windows treats as intended.
+    exit code 0, which Windows treats as intended. ``wrapper``: the service's own command line if that is NSSM's;
+    ``program`` is then the one that NSSM starts.
     """
 
     program: str = ""
@@ -55,6 +56,7 @@ class Settings:
     is_deleted: bool = False
     recovery: tuple[str, ...] = ()
     on_error: bool = False
+    wrapper: str = ""
 
 
 def query(name: str) -> list[str]:
@@ -94,6 +96,11 @@ def delete(name: str) -> list[str]:
 
 def start(name: str) -> list[str]:
     return ["net.exe", "start", name]
+
+
+def resume(name: str) -> list[str]:
+    """Return the command that ends NSSM's pause between two starts of its program."""
+    return ["net.exe", "continue", name]
 
 
 def stop(name: str) -> list[str]:
@@ -190,6 +197,7 @@ __all__ = [
     "LOCAL_SYSTEM",
     "MANUAL",
     "NOT_INSTALLED",
+    "PAUSED",
     "RUNNING",
     "STATES",
     "STOPPED",
@@ -204,6 +212,7 @@ __all__ = [
     "read_settings",
     "read_state",
     "recovers",
+    "resume",
     "set_account",
     "set_recovery",
     "set_start_mode",

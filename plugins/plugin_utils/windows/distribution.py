@@ -18,6 +18,8 @@ import typing as t
 
 from ansible.module_utils.urls import open_url
 
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import INDEX_MAP
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import DistributionError, EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import explain_bad_path
 from ansible_collections.eventstore.cluster.plugins.module_utils.software import installed
@@ -27,7 +29,15 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.software.archiv
     open_archive,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.software.installed import MARKER, TEMPORARY
-from ansible_collections.eventstore.cluster.plugins.module_utils.windows import acl, answers, network, script, services
+from ansible_collections.eventstore.cluster.plugins.module_utils.windows import (
+    acl,
+    answers,
+    network,
+    nssm,
+    script,
+    services,
+)
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import programs as single_files
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import (
     ABSENT,
     DIRECTORY,
@@ -53,7 +63,7 @@ class Distribution:
         self._checksum = installed.check_request(params) or ""
         self._is_given = bool(params["src"] or params["url"])
         accounts = () if params["owner"] in services.ACCOUNTS else ("owner",)
-        refuse_options(params, *accounts, "group", "remote_src", "programs")
+        refuse_options(params, *accounts, "group", "remote_src")
 
     def bring_to(self, state: str) -> dict[str, t.Any]:
         """Bring the version to ``present`` or ``absent``, and return the result of the task."""
@@ -65,20 +75,29 @@ class Distribution:
     def _install(self) -> dict[str, t.Any]:
         self._prefetch()
         missing = self._find_missing_directories()
-        unpacks = not self._is_complete()
+        lacking = self._find_missing_programs()
+        copies = self._is_to_copy()
+        unpacks = copies or not self._is_complete()
         after: dict[str, t.Any] = {"versions": [], "directories": missing}
-        if unpacks:
+        if copies:
+            after["versions"] = [self._home]
+            self._copy(script.check_path(self._params["copy_of"], where="copy_of"), missing)
+        elif unpacks:
             after["versions"] = [self._home]
             with self._obtain_archive() as path:
                 after["entries"] = self._unpack(path, missing)
         if missing and not self._host.check_mode and not unpacks:
             self._make_directories(missing)
+        if lacking:
+            after["programs"] = [program.path for program in lacking]
         removed = self._find_superfluous()
         if not self._host.check_mode:
+            for program in lacking:
+                single_files.install(self._host, program)
             for path in removed:
                 self._remove(path)
         before: dict[str, t.Any] = {"versions": removed, "directories": []}
-        changed = bool(unpacks or missing or removed)
+        changed = bool(unpacks or missing or lacking or removed)
         return {"changed": changed, "removed": removed, "diff": {"before": before, "after": after}}
 
     def _prefetch(self) -> None:
@@ -89,6 +108,7 @@ class Distribution:
             script.query_kind(self._program),
             script.query_kind(parent),
             *(script.query_kind(path) for path in self._all_directories),
+            *(script.query_checksum(program["dest"]) for program in self._params["programs"] or ()),
             *(given if self._is_given else ()),
             *([script.list_directories(parent)] if self._is_given and self._params["keep_versions"] else ()),
         )
@@ -122,6 +142,53 @@ class Distribution:
                 raise DistributionError("exists, but is not a directory", where=path, hint="Move it away")
             missing += [path] if kind == ABSENT else []
         return missing
+
+    def _find_missing_programs(self) -> list[single_files.Program]:
+        wanted = [
+            single_files.check_source(self._find(program["src"]), program["checksum"], program["dest"])
+            for program in self._params["programs"] or ()
+        ]
+        return [program for program in wanted if not single_files.is_installed(self._host, program)]
+
+    def _is_to_copy(self) -> bool:
+        return bool(self._params.get("copy_of")) and self._host.kind_of(self._home) == ABSENT
+
+    def _copy(self, source: str, missing: t.Sequence[str]) -> None:
+        """Copy the software that runs from another directory, without the data and the logs that may be in it."""
+        host, parent = self._host, ntpath.dirname(self._home)
+        if host.kind_of(ntpath.join(source, self._executable)) != FILE:
+            raise DistributionError(f"{self._executable} is not there", where=source, hint="Nothing was copied")
+        if host.check_mode:
+            return
+        rows = answers.split_strings(host.ask(script.list_files_below(source), expected="FILES", where=source))
+        files = [row.partition(" ")[2] for row in rows]
+        data = {ntpath.dirname(path) for path in files if path.endswith((".chk", f"\\{INDEX_MAP}"))}
+        temporary = self._name_temporary(self._home)
+        left_out = [*sorted(data - {source}), ntpath.join(source, "logs"), temporary]
+        new = [parent] if host.kind_of(parent) == ABSENT else []
+        self._make_directories([*new, *missing], script.remove(temporary))
+        # Without /R it would try a locked file a million times. Its exit codes below 8 are successes.
+        words = ["robocopy.exe", source, temporary, "/E", "/R:2", "/W:5", "/NFL", "/NDL", "/NP"]
+        (ran,) = host.change_all([[*words, "/XF", "*.chk", "chunk-*", "/XD", *left_out]])
+        if not 0 <= ran.code < 8:
+            host.forget(temporary)
+            host.require(words, ran)
+        marker = (ntpath.join(temporary, MARKER), json.dumps({"checksum": installed.COPIED}))
+        host.do(script.install(temporary, self._home, marker, left=(temporary,)), where=self._home)
+        if self._is_before_20_6:
+            self._make_log_directory()
+
+    @property
+    def _is_before_20_6(self) -> bool:
+        version = ntpath.basename(self._home)
+        return server_traits.is_supported(version) and server_traits.traits(version).managers
+
+    def _make_log_directory(self) -> None:
+        """Let the service write to the directory next to its program, where nodes up to 5.x log by default."""
+        logs = ntpath.join(self._home, "logs")
+        grant = acl.grant(logs, writable=True)
+        self._host.do(script.make_directory_in(self._home, logs), where=logs)
+        self._host.require(grant, self._host.run(*grant))
 
     @contextlib.contextmanager
     def _obtain_archive(self) -> t.Iterator[str]:
@@ -157,12 +224,12 @@ class Distribution:
         if not _is_zip(path):
             raise DistributionError("is not a zip file", where=path, hint="Use the vendor's archive for Windows")
         if not self._host.check_mode:
-            self._transfer_and_unpack(path, top, size, missing, has_manager=network.MANAGER_PROGRAM in entries)
+            # Without a manager, only a wrapper can run a node up to 5.x.
+            has_logs = network.MANAGER_PROGRAM in entries or bool(self._params["programs"] and self._is_before_20_6)
+            self._transfer_and_unpack(path, top, size, missing, has_logs=has_logs)
         return entries
 
-    def _transfer_and_unpack(
-        self, path: str, top: str, size: int, missing: t.Sequence[str], *, has_manager: bool
-    ) -> None:
+    def _transfer_and_unpack(self, path: str, top: str, size: int, missing: t.Sequence[str], *, has_logs: bool) -> None:
         host, parent = self._host, ntpath.dirname(self._home)
         free = int(host.ask(script.query_free_bytes(parent[0]), expected="FREE", where=f"drive {parent[0]}"))
         installed.require_room(size, free, where=f"{host.name}, drive {parent[0]}")
@@ -178,10 +245,10 @@ class Distribution:
             unpack = script.unpack(copied, self._checksum.partition(":")[2], temporary)
             text = json.dumps({"checksum": self._checksum})
             install = script.install(unpacked, self._home, (marker, text), left=(temporary, copied))
-            # Nodes up to 5.x log next to their program by default (Locations.cs), and only they have managers.
+            # Nodes up to 5.x log next to their program by default (Locations.cs).
             logs = ntpath.join(self._home, "logs")
             grant = acl.grant(logs, writable=True)
-            for_logs = [script.make_directory_in(self._home, logs), script.run(*grant)] if has_manager else []
+            for_logs = [script.make_directory_in(self._home, logs), script.run(*grant)] if has_logs else []
             listing = [script.list_directories(parent)] if self._params["keep_versions"] else []
             host.prefetch(unpack, install, *for_logs, *listing)
             said = host.answer(unpack, where=copied)
@@ -195,9 +262,8 @@ class Distribution:
         except EventStoreError:
             host.forget(temporary, copied)
             raise
-        if for_logs:
-            host.do(for_logs[0], where=logs)
-            host.require(grant, host.run(*grant))
+        if has_logs:
+            self._make_log_directory()
 
     def _make_directories(self, paths: t.Sequence[str], *before: str) -> None:
         """Create directories that only administrators and the service may use: below a drive all users could."""
@@ -276,9 +342,10 @@ class Distribution:
                 where=self._host.name,
                 hint="Nothing was removed. Connect as an administrator, or set keep_versions: 0",
             )
-        return answers.split_strings(
+        found = answers.split_strings(
             self._host.ask(script.list_programs(), expected="PROGRAMS", where="processes and services")
         )
+        return found + (single_files.list_wrapped(self._host) if any(map(nssm.is_nssm, found)) else [])
 
     def _remove(self, path: str) -> None:
         """Rename a version, then remove it, so that no rest looks complete. Windows does not rename what is in use."""

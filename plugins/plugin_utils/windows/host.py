@@ -143,6 +143,14 @@ class Host:
             raise HostError(f"expected the answer {expected}, got {said.kind}", where=f"{self.name}, {where}")
         return said.value
 
+    def ask_rows(self, part: str, width: int, *, where: str) -> list[list[str]]:
+        """Return the rows of the answer ``ROWS``, each with ``width`` fields."""
+        return answers.parse_rows(self.ask(part, expected="ROWS", where=where), width)
+
+    def read_registry(self, key: str) -> dict[str, str]:
+        """Return the values of a key below HKLM by their names; none if there is no such key."""
+        return {row[0]: row[1] for row in self.ask_rows(script.query_registry(key), 2, where=key)}
+
     def do(self, part: str, *, where: str) -> None:
         """Change something; what another program holds is tried again for some time."""
 

@@ -2,7 +2,7 @@
 # Private to this collection: may change in any release.
 """Checks that a Windows machine can run its part of the plan. Changes nothing, and needs only what every Windows has.
 
-Not checked, because no reliable way works in every language: firewalls, accounts other than the service's own.
+Not checked: accounts other than the service's own, and whether the operator's own firewall rules open the ports.
 """
 
 from __future__ import annotations
@@ -38,17 +38,20 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import 
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import (
     acl,
     command,
+    foreign,
     network,
     script,
     services,
     urlacl,
 )
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import firewall, programs, search
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import read_file_text
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import FILE, Host
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.servers import (
     describe_holder,
     find_listeners,
     parse_options,
+    read_settings,
 )
 
 Problems = t.Iterator[Problem]
@@ -81,6 +84,7 @@ def inspect(host: Host, machine: InspectedMachine) -> dict[str, t.Any]:
         *_check_clock(host),
         *unfit,
         *_check_software(host, machine, installed=installed),
+        *programs.check_wrapper(host, machine),
         *_check_addresses_and_ports(host, machine, runs=bool(running) or is_wrapped),
         *_check_directories(host, machine),
         *_check_space(host, machine, tight, installed=installed, runs=bool(running)),
@@ -90,6 +94,8 @@ def inspect(host: Host, machine: InspectedMachine) -> dict[str, t.Any]:
         *peers.check_cluster_dns(machine, functools.partial(_resolve, host)),
     ]
     notes = [*map(format_space_note, tight), *_collect_notes(host, machine)]
+    if not running and (host.check_mode or machine.get("firewall")):  # the question takes a start of PowerShell
+        notes += firewall.collect_notes(host, machine)
     checkpoints = {node["name"]: _read_checkpoints(host, node["options"]["Db"]) for node in machine["nodes"]}
     for node in machine["nodes"]:
         problem = _check_temporary_disk(host, node["options"]["Db"])
@@ -97,8 +103,12 @@ def inspect(host: Host, machine: InspectedMachine) -> dict[str, t.Any]:
             problems.append(problem)
         elif problem:  # a cluster that runs there must still be operated
             notes.append(f"{problem.text}. {problem.hint}")
+    others = _find_replaced_services(host, machine, problems, runs=bool(running))
+    if not problems and not last_versions and not manager and any(found[WRITER] for found in checkpoints.values()):
+        problems += _check_stopped_services(host)
     return {
         "changed": False,
+        **({"others": others} if others else {}),
         "problems": [problem.facts() for problem in problems],
         "notes": notes,
         "full_disks": [problem.facts() for problem in tight if problem.code == space.FULL],
@@ -123,6 +133,33 @@ def inspect(host: Host, machine: InspectedMachine) -> dict[str, t.Any]:
     }
 
 
+def _find_replaced_services(
+    host: Host, machine: InspectedMachine, problems: list[Problem], *, runs: bool
+) -> dict[str, str]:
+    """Map each node to the service that has run it before its take-over; report one that could start it again."""
+    found = {}
+    for node in [] if machine["manager"] else machine["nodes"]:
+        path = foreign.locate_record(node["config"])
+        content = host.read(path)
+        name = foreign.parse_record(content, where=path).service if content else ""
+        mode = services.read_settings(host.run(*services.query_settings(name))).start_mode if name else ""
+        if mode:
+            found[node["name"]] = name
+        if mode in services.AUTOMATIC:
+            disable = f'Run sc.exe config "{name}" start= disabled'
+            hint = disable if runs else "Run playbook eventstore.cluster.take_over, while that service runs"
+            text = f"the service {name} is enabled, and starts another node on the data of {node['name']} at each boot"
+            problems.append(Problem("packaged-data", text, hint))
+    return found
+
+
+def _check_stopped_services(host: Host) -> Problems:
+    """Report stopped foreign services, where a database has no service of this collection: it may be theirs."""
+    for text in search.Machine(host).report_stopped_services():
+        hint = "Start it, and run playbook eventstore.cluster.take_over. If it is of no use, disable it"
+        yield Problem("packaged-data", f"{text}, and starts it at the next boot", hint)
+
+
 def _read_checkpoints(host: Host, directory: str) -> dict[str, str | None]:
     """Return the checkpoints that say how far the log of a node goes, in base64; None where there is none."""
     found = {name: host.read(ntpath.join(directory, name)) for name in (EPOCH, WRITER, TRUNCATE)}
@@ -144,17 +181,18 @@ def _check_temporary_disk(host: Host, directory: str) -> Problem | None:
 def _prefetch(host: Host, machine: InspectedMachine) -> None:
     """Ask in one start of PowerShell what the checks below ask one by one."""
     software, manager = machine["software"], machine["manager"]
-    programs = [software["executable"], *([network.MANAGER_PROGRAM] if manager else [])]
-    paths = [*(ntpath.join(software["home"], program) for program in programs), *_list_directories(machine)]
+    needed = [software["executable"], *([network.MANAGER_PROGRAM] if manager else [])]
+    paths = [*(ntpath.join(software["home"], program) for program in needed), *_list_directories(machine)]
     databases = [node["options"]["Db"] for node in machine["nodes"]]
     paths += [str(last_version.locate_full_stop_mark(machine)), *(path[:2] + TEMPORARY_DISK for path in databases)]
     files = [service["config"] for service in list_machine_servers(machine)] + (
         [manager["watchdog"]["path"]] if manager else []
     )
     files += [ntpath.join(path, name) for path in databases for name in (EPOCH, WRITER, TRUNCATE)]
+    files += [] if manager else [foreign.locate_record(node["config"]) for node in machine["nodes"]]
     names = [script.check_service_name(unit["service"]) for unit in list_machine_units(machine)]
     commands = [
-        *map(services.query, names),
+        *map(services.query, [*names, *([] if manager or not names else [_name_manager(machine)])]),
         *map(services.query_settings, names),
         *(network.SESSION, network.ADDRESSES, network.LISTENERS, network.QUEUES),
         urlacl.SHOW,
@@ -168,6 +206,7 @@ def _prefetch(host: Host, machine: InspectedMachine) -> None:
         *map(script.query_process, names),
         *(script.query_permissions(path) for path in _list_trusted_directories(machine)),
         *(script.query_free_bytes(drive) for drive in sorted(drives)),
+        *([script.query_checksum(wrapper["dest"])] if (wrapper := machine.get("wrapper")) else []),
         *([script.resolve_addresses(machine["dns"]["name"])] if machine["dns"] else []),
     )
 
@@ -176,19 +215,27 @@ def _find_services(host: Host, machine: InspectedMachine) -> tuple[list[dict[str
     """Return the running services, and the version that each ran last, by the directory of its program."""
     found: list[dict[str, t.Any]] = []
     versions = {}
+    has_managers = server_traits.traits(ntpath.basename(machine["software"]["home"])).managers
     for service in list_machine_units(machine):
         name = script.check_service_name(service["service"])
         state = services.read_state(host.run(*services.query(name)), name=name)
+        if state is None and not has_managers:  # until the upgrade from 5.x, a manager runs the node
+            name = _name_manager(machine)
+            state = services.read_state(host.run(*services.query(name)), name=name)
         if state is not None:
-            versions[name] = command.parse_program_version(
-                services.read_settings(host.run(*services.query_settings(name))).program
-            )
+            versions[service["service"]] = command.parse_program_version(read_settings(host, name).program)
         if state in (None, services.STOPPED):
             continue
         said = host.say(script.query_process(name), where=f"process of {name}")
         pid = int(said.value.partition(" ")[0]) if said.kind == "PROCESS" else None
-        found.append({"service": name, "config": service["config"], "pid": pid})
+        found.append({"service": service["service"], "config": service["config"], "pid": pid})
     return found, {name: version for name, version in versions.items() if version}
+
+
+def _name_manager(machine: InspectedMachine) -> str:
+    """Return the name that the service of a manager would have on a machine with nodes."""
+    node = machine["nodes"][0]
+    return node["service"].removesuffix(f"-{node['name']}")
 
 
 def _check_session(host: Host) -> Problems:
@@ -230,17 +277,19 @@ def _check_services(machine: InspectedMachine) -> Problems:
         )
     version = ntpath.basename(machine["software"]["home"])
     traits = server_traits.traits(version)
-    if not machine["manager"] and traits.managers:
+    needs_wrapper = not machine["manager"] and not traits.windows_service and not machine.get("wrapper")
+    if needs_wrapper and traits.managers:
         yield Problem(
             "no-service",
-            "eventstore_cluster_mode is nodes, and on Windows 3.x to 5.x run as a service only below a manager",
-            "Set eventstore_cluster_mode: managers",
+            "eventstore_cluster_mode is nodes, and on Windows 3.x to 5.x run as a service only below a manager, "
+            "or below NSSM",
+            "Set eventstore_windows_wrapper to the path of nssm.exe, or eventstore_cluster_mode: managers",
         )
-    elif not traits.managers and not traits.windows_service:
+    elif needs_wrapper:
         yield Problem(
             "no-service",
-            f"eventstore_version is {version}, whose nodes cannot run as a Windows service",
-            "Plan 24.10.6, 25.1.0 or a later one, or run the nodes on Linux",
+            f"eventstore_version is {version}, whose nodes cannot run as a Windows service by themselves",
+            "Set eventstore_windows_wrapper to the path of nssm.exe, or plan 24.10.6, 25.1.0 or a later one",
         )
     if machine["user"] and machine["user"] not in services.ACCOUNTS:
         yield Problem(
@@ -274,7 +323,8 @@ def _check_software(host: Host, machine: InspectedMachine, *, installed: bool) -
         yield Problem(
             "no-manager",
             f"there is no program {program}, without which there is no manager on Windows",
-            "Use the vendor's archive that has managers, the commercial one",
+            "Use the vendor's archive that has managers, the commercial one; or set eventstore_cluster_mode: nodes and "
+            "eventstore_windows_wrapper",
         )
 
 
@@ -295,7 +345,8 @@ def _check_addresses_and_ports(host: Host, machine: InspectedMachine, *, runs: b
             yield Problem(
                 "port-taken",
                 f"{endpoint} is in use by {describe_holder(listener)}",
-                "Stop that process (tasklist /svc says what it is), or plan another port",
+                "If that is a node with your data, do not stop it: run playbook eventstore.cluster.take_over. "
+                "Otherwise stop that process (tasklist /svc says what it is), or plan another port",
             )
 
 

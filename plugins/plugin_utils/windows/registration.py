@@ -14,16 +14,24 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import explain_bad_path
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import states
-from ansible_collections.eventstore.cluster.plugins.module_utils.windows import acl, command, restarts, script, services
+from ansible_collections.eventstore.cluster.plugins.module_utils.windows import (
+    acl,
+    command,
+    nssm,
+    restarts,
+    script,
+    services,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import servers
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
 
 
 class Launch(t.NamedTuple):
-    """The command line that a service starts, and its account."""
+    """The command line that a service starts, and its account. ``wrapper``: that of NSSM, if NSSM starts ``line``."""
 
     line: str
     account: str
+    wrapper: str = ""
 
 
 class Registration:
@@ -35,12 +43,15 @@ class Registration:
         self._host, self._server, self._params, self._result = host, server, params, result
         self._name: str = params["name"]
         self._account = services.ACCOUNTS[params["user"] or "LocalService"]
+        self._wrapper: str = params.get("wrapper") or ""
         self._mode = services.MANUAL if params["enabled"] is False else services.DELAYED
 
     @property
     def parts(self) -> list[str]:
         """The scripts whose answers will be needed, as far as the arguments tell."""
         task = [script.run(*restarts.query(self._name))] if self._server.is_node else []
+        keys = nssm.plan_restarts(self._name, self._params["timeout"]) if self._wrapper else {}
+        task += map(script.query_registry, keys)
         return [*task, *map(script.query_permissions, self._list_directories(servers.Files()))]
 
     # -- command line and account --------------------------------------------------------------------------------------
@@ -49,21 +60,28 @@ class Registration:
     def launch(self) -> Launch:
         """The command line and the account in the registry; the account is empty if it is one with a password."""
         settings = self._server.found.settings
-        return Launch(settings.program, services.identify_account(settings))
+        return Launch(settings.program, services.identify_account(settings), settings.wrapper)
 
     def planned(self, program: str, *, is_new: bool = False) -> Launch:
-        """Return the launch with this program. A wrapper stays, and so does an account whose password would be lost."""
-        line, account = self.launch
-        if is_new or line.strip('"') == program:  # as sc.exe has created it
+        """Return the launch with this program. A foreign wrapper stays, as does an account with a password."""
+        line, account, wrapper = self.launch
+        if is_new or line.strip('"') == program or (wrapper and not line):  # as sc.exe has created it
             line = command.build_node_command(program, self._params["config"]) if self._server.is_node else line
         elif command.is_server(line, is_node=self._server.is_node):
             line = command.apply_planned_paths(line, program, self._params["config"])
-        return Launch(line, self._account if account else "")
+        elif line:
+            return Launch(line, self._account if account else "", wrapper)
+        wrapper = command.apply_planned_paths(wrapper, self._wrapper, "") if self._wrapper else ""
+        return Launch(line, self._account if account else "", wrapper)
 
     def differences(self, program: str) -> list[str]:
         """Return the reasons why the running service has to be restarted."""
         now, wanted = self.launch, self.planned(program)
-        return [f"it was started with {old}, and the plan has {new}" for old, new in zip(now, wanted) if old != new]
+        return [
+            f"it was started with {old or 'no wrapper'}, and the plan has {new or 'no wrapper'}"
+            for old, new in zip(now, wanted)
+            if old != new
+        ]
 
     def warnings(self, program: str) -> list[str]:
         """Return the differences from the plan that are left as they are."""
@@ -83,19 +101,38 @@ class Registration:
     def set_launch(self, wanted: Launch) -> None:
         """Change the command line and the account. The service must be stopped."""
         now = self.launch
-        if wanted.line != now.line:
-            self._result.change(f"command line of {self._name}", now.line and f"{now.line}\n", f"{wanted.line}\n")
-            shown = f"Win32_Service.Change {self._name} PathName={wanted.line}"
-            said = self._host.change(script.set_command_line(self._name, wanted.line), shown=shown)
+        if wanted.wrapper and (wanted.line != now.line or not now.wrapper):
+            self._result.change(f"program of {self._name}", now.line and f"{now.line}\n", f"{wanted.line}\n")
+            self._set_values(nssm.plan_command(self._name, wanted.line))
+        before, after = now.wrapper or now.line, wanted.wrapper or wanted.line
+        if after != before:
+            self._result.change(f"command line of {self._name}", before and f"{before}\n", f"{after}\n")
+            shown = f"Win32_Service.Change {self._name} PathName={after}"
+            said = self._host.change(script.set_command_line(self._name, after), shown=shown)
             if said and said.value != "0":
-                raise self._make_error(
-                    f"its command line stayed {now.line}: Win32_Service.Change returned {said.value}"
-                )
+                raise self._make_error(f"its command line stayed {before}: Win32_Service.Change returned {said.value}")
         if wanted.account != now.account:
             self._result.change(f"account of {self._name}", f"{now.account}\n", f"{wanted.account}\n")
             self._run([services.set_account(self._name, wanted.account)])
-        elif wanted.line != now.line and not self._host.check_mode:
+        elif wanted != now and not self._host.check_mode:
             self._server.again()
+
+    def _set_values(self, keys: nssm.Keys) -> None:
+        names = ", ".join(name or key.rpartition("\\")[2] for key, values in keys.items() for name in values)
+        self._host.change(script.set_registry(keys), shown=f"Registry.SetValue {self._name}\\Parameters: {names}")
+
+    def _keep_restarts(self) -> None:
+        """Set how NSSM restarts and stops the node. It reads that at the node's next start."""
+        keys = nssm.plan_restarts(self._name, self._params["timeout"])
+        before, after = "", ""
+        for key, values in keys.items():
+            found = self._host.read_registry(key)
+            for name, value in values.items():
+                before += f"{name or 'AppExit'}: {found[name]}\n" if name in found else ""
+                after += f"{name or 'AppExit'}: {value}\n"
+        if before != after:
+            self._result.change(f"NSSM of {self._name}", before, after)
+            self._set_values(keys)
 
     # -- start mode, recovery and task ---------------------------------------------------------------------------------
 
@@ -113,15 +150,18 @@ class Registration:
         if mode and not services.recovers(settings):
             self._result.change(f"recovery of {self._name}", "none\n", "restart\n")
             self._run(services.set_recovery(self._name))
+        if settings.wrapper:
+            self._keep_restarts()
         if mode and not is_right and not stays:
             self._set_mode(self._mode)
 
     def keep_task(self, *, is_wanted: bool) -> None:
-        """Create or remove the task that starts a node again. One that does not start with the machine has none."""
+        """Create or remove the task that starts a node again; none with NSSM, or with a manual start."""
         if not self._server.is_node:
             return
         name, found = restarts.name_task(self._name), self._host.run(*restarts.query(self._name))
-        if not is_wanted or self._mode == services.MANUAL:
+        is_wrapped = self._server.found.settings.wrapper or (self._host.check_mode and self._wrapper)
+        if not is_wanted or is_wrapped or self._mode == services.MANUAL:
             if not found.code:
                 self._result.change(f"task {name}", "registered\n", "")
                 self._run([restarts.delete(self._name)])
@@ -159,7 +199,7 @@ class Registration:
         """Map each directory of the service to whether the service writes to it."""
         written, read = list(self._params["writable"]), []
         if self._server.is_node:
-            read = [ntpath.dirname(self._params[name] or "") for name in ("executable", "config")]
+            read = [ntpath.dirname(self._params.get(name) or "") for name in ("executable", "config", "wrapper")]
             options = files.effective
             written += [str(options.value(name) or "") for name in ("Db", "Index", "Log") if options]
         found = {**dict.fromkeys(read, False), **dict.fromkeys(written, True)}

@@ -7,7 +7,7 @@ from __future__ import annotations
 import contextlib
 import ntpath
 import typing as t
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, document, layers, watchdog
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS, option_set
@@ -18,7 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     ServiceError,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import readiness, states
-from ansible_collections.eventstore.cluster.plugins.module_utils.windows import network, script, services
+from ansible_collections.eventstore.cluster.plugins.module_utils.windows import network, nssm, script, services
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import decode_text
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
 
@@ -79,6 +79,7 @@ class Server:
         self._name = script.check_service_name(params["name"])
         self._config = script.check_path(params["config"], where="config") if params["config"] else ""
         self._version: str = params["version"]
+        self._wrapper: str = params.get("wrapper") or ""
         self.kind: str = params["kind"]
         self.is_node = self.kind == "database"
         self.found = ServiceState(None, services.Settings())
@@ -100,13 +101,14 @@ class Server:
     def parts(self) -> list[str]:
         """The scripts that ``read`` runs."""
         queries = [services.query(self._name), services.query_settings(self._name)]
-        return [*(script.run(*query) for query in queries), script.query_process(self._name)]
+        wrapped = [script.query_registry(nssm.locate_parameters(self._name))] if self._wrapper else []
+        return [*(script.run(*query) for query in queries), script.query_process(self._name), *wrapped]
 
     def read(self) -> ServiceState:
         state = services.read_state(self._host.run(*services.query(self._name)), name=self._name)
         settings, process = services.Settings(), None
         if state is not None:
-            settings = services.read_settings(self._host.run(*services.query_settings(self._name)))
+            settings = read_settings(self._host, self._name, self._wrapper)
         if state not in (None, services.STOPPED):
             process = self._host.say(script.query_process(self._name), where=f"process of {self._name}")
         pid, _blank, started = (process.value if process and process.kind == "PROCESS" else "").partition(" ")
@@ -178,7 +180,8 @@ class Server:
                 hint="Nothing was stopped. Connect as an administrator",
             )
         programs = network.NODE_PROGRAMS if self.is_node else (network.MANAGER_PROGRAM,)
-        if not family[0].is_program(*programs):
+        is_wrapped = bool(self.found.settings.wrapper)
+        if not is_wrapped and not family[0].is_program(*programs):
             raise ServiceError(
                 f"kind is {self.kind}, but the service runs {family[0].program} (process {family[0].pid}), "
                 f"not {' or '.join(programs)}",
@@ -188,7 +191,7 @@ class Server:
         listening = find_listeners(self._host)
         addresses: dict[int, frozenset[Endpoint]] = {}
         sizes: list[int | None] = []
-        for process in family if self.is_node else family[1:]:
+        for process in family if self.is_node and not is_wrapped else family[1:]:
             held = network.find_held_endpoints(process.pid, listening)
             if held or process.is_program(*network.NODE_PROGRAMS):
                 path = next((path for path in files.nodes if path in process.command), "")
@@ -196,6 +199,9 @@ class Server:
                 # A node counts by the size with which it was started.
                 is_current = path and files.written.get(path, "") <= self.found.started
                 sizes.append(files.nodes[path].cluster_size if is_current else None)
+        if is_wrapped and not addresses and files.nodes:  # NSSM can start the node again at any moment
+            (node,) = files.nodes.values()
+            return Running({family[0].pid: node.http}, node.cluster_size)
         return Running(addresses, None if None in sizes else max(filter(None, sizes), default=None))
 
     def taken(self, files: Files) -> list[str]:
@@ -209,6 +215,16 @@ class Server:
             for endpoint in sorted(wanted)
             if listener.holds(endpoint)
         ]
+
+
+def read_settings(host: Host, name: str, wrapper: str = "") -> services.Settings:
+    """Read the settings of a service, and NSSM's if it is the collection's, or if a ``wrapper`` is planned."""
+    settings = services.read_settings(host.run(*services.query_settings(name)))
+    line = settings.program
+    is_planned = wrapper and (nssm.is_nssm(line) or wrapper.lower() in line.lower())
+    if not is_planned and not nssm.is_from_collection(line):
+        return settings
+    return replace(settings, wrapper=line, program=nssm.read_command(host.read_registry(nssm.locate_parameters(name))))
 
 
 def find_listeners(host: Host) -> list[network.Listener]:
@@ -239,4 +255,13 @@ def describe_holder(listener: network.Listener) -> str:
     return f"process {listener.pid}"
 
 
-__all__ = ["Files", "Running", "Server", "ServiceState", "describe_holder", "find_listeners", "parse_options"]
+__all__ = [
+    "Files",
+    "Running",
+    "Server",
+    "ServiceState",
+    "describe_holder",
+    "find_listeners",
+    "parse_options",
+    "read_settings",
+]

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""A manager or, from 24.10.6 on, a node as a service of Windows: brought to a state, and verified.
+"""A manager, or a node by itself or below NSSM, as a service of Windows: brought to a state, and verified.
 
 What a stop takes down is read from the processes below the service and from what listens for them, never from the task.
 
@@ -54,7 +54,7 @@ SEEN_TIMEOUT_S = 10.0
 
 def refuse_unsupported(params: Params) -> None:
     """Raise ServiceError for a kind, a version or an option that Windows cannot have; none is ignored."""
-    refuse_options(params, "arguments", "environment", "group", "replaces")
+    refuse_options(params, "arguments", "environment", "group")
     version, is_node = params["version"], params["kind"] == "database"
     traits = server_traits.traits(version)
     if params["provider"] not in ("auto", "windows"):
@@ -65,16 +65,18 @@ def refuse_unsupported(params: Params) -> None:
         problem = "state is reloaded, but Windows has no signal for that"
     elif params["upgrade"] and params["state"] != "restarted":
         problem = f"state is {params['state']}, but an upgrade is a restart"
-    elif traits.windows_service if is_node else traits.managers:
+    elif params.get("wrapper") and not is_node:
+        problem = "wrapper is set, but a manager is a service itself"
+    elif (traits.windows_service or params.get("wrapper")) if is_node else traits.managers:
         return
     elif not is_node:
         problem = f"kind is manager, but {version} has none: managers exist only up to 5.x"
     elif traits.managers:
-        problem = "kind is database, but on Windows, nodes of 3.x to 5.x run only under the service of a manager"
+        problem = "kind is database, but nodes of 3.x to 5.x run only under the service of a manager, or with wrapper"
     else:
         problem = (
             f"a node of {version} cannot be a service of Windows: it does not answer the service control manager. "
-            "24.10.6 and later ones of 24.10, and 25.1.0 and later can"
+            "24.10.6 and later ones of 24.10, and 25.1.0 and later can; the others need wrapper"
         )
     hint = "Nothing was changed. Correct this option of the task"
     raise ServiceError(problem, where=params["name"], hint=hint)
@@ -96,6 +98,7 @@ class WindowsService:
         self._server = servers.Server(host, params)
         self._name: str = params["name"]
         self._program = script.check_path(params["executable"], where="executable") if params["executable"] else ""
+        self._wrapper = script.check_path(params["wrapper"], where="wrapper") if params.get("wrapper") else ""
         self._config: str = params["config"] or ""
         self._timeout_s: float = params["timeout"]
         self._is_node = params["kind"] == "database"
@@ -119,6 +122,7 @@ class WindowsService:
             self._check_start(files, cluster, is_restart=stops)
         missing = {}
         if state in states.PRESENT:
+            self._require_wrapper()
             missing = self._registration.missing_rights(files)
             self._install(found, then_start=starts and self._can_start_with_installer(missing, staged))
         with contextlib.ExitStack() as held:
@@ -241,6 +245,12 @@ class WindowsService:
             f"service. To remove it without that: sc.exe delete {self._name}",
         )
 
+    def _require_wrapper(self) -> None:
+        if self._wrapper and not self._host.check_mode and self._host.kind_of(self._wrapper) != FILE:
+            raise self._make_error(
+                f"the wrapper {self._wrapper} does not exist", "Nothing was stopped. Install it with playbook site"
+            )
+
     def _install(self, found: servers.ServiceState, *, then_start: bool) -> None:
         if found.state is not None and not found.settings.is_deleted:
             return
@@ -248,7 +258,7 @@ class WindowsService:
             self._wait_until_gone("it is marked for deletion, so it cannot be installed")
         self._require_program()
         installer = services.install(self._program, self._name, self._config)
-        first = services.create(self._program, self._name) if self._is_node else installer
+        first = services.create(self._wrapper or self._program, self._name) if self._is_node else installer
         self._result.change(self._name, "", "installed\n")
         self._is_new = True
         start = [services.start(self._name)] if then_start else []
@@ -303,11 +313,18 @@ class WindowsService:
     def _explain_exit(self) -> str:
         """Return why the service does not run, or "". Start it again if it may have exited to truncate its log."""
         state = self._server.again().state
-        if state == services.STOPPED and self._restarts_left:
+        if state in (services.STOPPED, services.PAUSED) and self._restarts_left:
             self._restarts_left -= 1
-            self._change(services.start(self._name))
+            self._change(self._build_start())
             return ""
+        if state == services.PAUSED:
+            return "NSSM restarts the node again and again"
         return f"the service is {state or 'gone'}" if state in (None, services.STOPPED) else ""
+
+    def _build_start(self) -> list[str]:
+        """Return the command that starts the node; NSSM is PAUSED while it waits to do that itself."""
+        is_paused = self._server.found.state == services.PAUSED
+        return services.resume(self._name) if is_paused else services.start(self._name)
 
     def _stop(self, running: servers.Running, permitted: permission.Permission) -> None:
         """Disable the service first: no scheduled task and no recovery of Windows starts it until it is enabled."""
@@ -341,11 +358,12 @@ class WindowsService:
     def _start(self, files: servers.Files, launch: Launch) -> None:
         self._registration.set_launch(launch)
         self._registration.keep(is_to_run=True)
-        rans = self._started or self._change(services.start(self._name))
+        rans = self._started or self._change(self._build_start())
         if rans:
             reserved = "" if self._is_node else ", and that the URLs are reserved (es_urlacl)"
             hint = f"Read its log and the event log. Check that its account can read {self._config}{reserved}"
-            self._wait_for_state(rans[0], (services.RUNNING,), hint)
+            paused = (services.PAUSED,) if launch.wrapper else ()  # the wait for an answer tells a crash loop
+            self._wait_for_state(rans[0], (services.RUNNING, *paused), hint)
             self._wait_for_answer(files)
         self._registration.keep_task(is_wanted=True)
 
@@ -398,7 +416,7 @@ class WindowsService:
         staged: upgrade.StagedFiles | None,
         stall_s: float,
     ) -> None:
-        """Start the service as planned. If another version or account fails, start what has run before, and fail."""
+        """Start the service as planned. If another version, account or wrapper fails, roll back, and fail."""
         before, wanted = self._registration.launch, self._registration.planned(self._program, is_new=self._is_new)
         if self._host.check_mode:
             self._start(files, wanted)
@@ -412,36 +430,40 @@ class WindowsService:
                 self._verify_version(files, stall_s)
             self._result.seen = permitted.wait_until_back(self._explain_exit)
         except (ServiceError, HostError) as failure:
-            if not staged and (self._is_new or before.account == wanted.account):
+            if not staged and (self._is_new or (before.account, before.wrapper) == (wanted.account, wanted.wrapper)):
                 raise
-            self._make_rollback(in_use, permitted, staged, before.account).take(permitted, failure)
+            self._make_rollback(in_use, permitted, staged, before).take(permitted, failure)
+
+    def _stop_failed(self) -> None:
+        """Stop the service after a failed start, under the permission of the stop before it."""
+        running = servers.Running({}, None)
+        if self._server.again().runs:
+            with contextlib.suppress(ServiceError):  # it has just exited
+                running = self._server.running(self._server.files(required=False))
+        self._stop(running, permission.Permission())
 
     def _make_rollback(
-        self, in_use: servers.Files, permitted: permission.Permission, staged: upgrade.StagedFiles | None, account: str
+        self, in_use: servers.Files, permitted: permission.Permission, staged: upgrade.StagedFiles | None, old: Launch
     ) -> upgrade.Rollback:
-        def stop() -> None:
-            running = servers.Running({}, None)
-            if self._server.again().runs:
-                with contextlib.suppress(ServiceError):  # it has just exited
-                    running = self._server.running(self._server.files(required=False))
-            self._stop(running, permission.Permission())
-
         def revive() -> None:
             if staged:
                 staged.back()
             self._refuse_taken(in_use)
             line = self._registration.planned(self._previous_program if staged else self._program).line
             self._restarts_left = server_traits.traits(self._params["version"]).truncations if self._is_node else 0
-            self._start(self._server.files(required=True), Launch(line, account))
+            self._start(self._server.files(required=True), old._replace(line=line))
             permitted.wait_until_back(self._explain_exit)
 
         if staged:
             may_revive = self._params["upgrade"]["revive"]
             stays = functools.partial(upgrade.stays_stopped, staged.start, staged.end, revive=may_revive)
-            return upgrade.Rollback(self._name, staged.start, staged.end, stays, stop, revive)
-        advice = ". The new account must be able to read the certificates; to keep the old one, set eventstore_user"
-        new = self._registration.planned(self._program).account
-        return upgrade.Rollback(self._name, account, new, lambda _permitted: (False, advice), stop, revive)
+            return upgrade.Rollback(self._name, staged.start, staged.end, stays, self._stop_failed, revive)
+        new = self._registration.planned(self._program)
+        start, end, advice = old.wrapper or "the plain service", new.wrapper or "the plain service", ""
+        if old.account != new.account:
+            start, end = old.account, new.account
+            advice = ". The new account must be able to read the certificates; to keep the old one, set eventstore_user"
+        return upgrade.Rollback(self._name, start, end, lambda _permitted: (False, advice), self._stop_failed, revive)
 
     def _verify_version(self, files: servers.Files, timeout_s: float) -> None:
         """Require the new version from each node: an archive can have another, and a manager answers alone."""
@@ -508,7 +530,7 @@ class WindowsService:
                 f"the service control manager reports RUNNING, but within {timeout_s:g} s it did not answer the "
                 f"controller as a {contact.kind}: {waited.last}",
                 f"It was left running.{slow} Read its log. Check{reserved} that the firewall lets the controller "
-                "reach it",
+                "reach it. To open the Windows firewall, set eventstore_firewall_clients, and run playbook site",
             )
         return waited.last
 

@@ -179,6 +179,19 @@ argument_specs:
       eventstore_executable:
         description: The node's program, in the directory of the version. The default is V(eventstored), from 25.0 on V(kurrentd), and on Windows
           V(EventStore.ClusterNode.exe) or V(KurrentDB.exe).
+      eventstore_windows_wrapper:
+        description: Path of C(nssm.exe) on the controller. On Windows, NSSM then runs each node that has no manager. Required for 3.x to 5.x with
+          O(eventstore_cluster_mode=nodes), for 20.6 to 24.10.5, and for 25.0.
+        version_added: 2.2.0
+      eventstore_windows_wrapper_checksum:
+        description: Checksum of O(eventstore_windows_wrapper), sha256:HEX, as sha256sum prints it. Required with it.
+        version_added: 2.2.0
+      eventstore_firewall_clients:
+        description: On Windows, the addresses and networks of the clients and of the controller, such as V(10.1.0.0/16), or V(any). The ports for clients are
+          opened to them, and all ports to the other machines. Without it, no firewall rule is changed.
+        type: list
+        elements: str
+        version_added: 2.2.0
       eventstore_service_timeout:
         description: Seconds until a started node must answer, and until a stopping node is killed. A large database takes minutes to open.
         type: int

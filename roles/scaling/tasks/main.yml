@@ -25,6 +25,13 @@
   when: scaling_step.hands_over
   run_once: true
 
+# The machines that run must let a new one in before it starts.
+- name: Open the firewall to all machines, on Windows
+  eventstore.cluster.es_firewall:
+  when:
+    - preflight_plan.hosts[inventory_hostname].firewall is mapping
+    - inventory_hostname not in scaling_step.left
+
 # An interrupted play can have stopped a node whose service would start again with its machine.
 - name: Remove the services of machines that have left
   ansible.builtin.include_role:

@@ -32,6 +32,13 @@
     state: absent
   when: __services_host.urlacls | length > 0
 
+- name: Remove the firewall rules, on Windows
+  eventstore.cluster.es_firewall:
+    state: absent
+  when:
+    - __services_host.firewall is mapping
+    - services_kept | length == 0 # else the nodes go on in a version without managers
+
 - name: Remove the configuration of the servers
   eventstore.cluster.es_config:
     path: "{{ item }}"

@@ -8,6 +8,7 @@
     provider: "{{ preflight_plan.provider }}"
     version: "{{ preflight_plan.version }}"
     executable: "{{ __services_one.executable }}"
+    wrapper: "{{ __services_one.wrapper | default(omit) }}"
     config: "{{ __services_one.config }}"
     arguments: "{{ __services_one.arguments }}"
     environment: "{{ __services_one.environment }}"

@@ -288,3 +288,37 @@ def test_a_claim_runs_the_stop_unless_it_has_a_rival_is_late_or_a_node_is_down(h
         claim.BLOCKED,
     ]
     assert ["stopped" in text for text in printed] == [True, False, False, False]
+
+
+# Stand for the cmdlets that only Windows has, with the types of their parameters and results by Microsoft's reference.
+SETTINGS = """enum Enabled { True = 1; False = 2 }
+function Get-NetFirewallRule($ErrorAction) { 'other', 'ES.1-peers' | ForEach-Object {
+  [pscustomobject]@{Name = $_; Enabled = [Enabled]::True; Direction = 'Inbound'; Action = 'Allow'; Profile = 'Any'} } }
+function Get-NetFirewallPortFilter($AssociatedNetFirewallRule, $ErrorAction) {
+  @{Protocol = 'TCP'; LocalPort = '1', '2'} }
+function Get-NetFirewallAddressFilter($AssociatedNetFirewallRule, $ErrorAction) { @{RemoteAddress = 'Any'} }
+function Set-NetFirewallRule([string[]]$LocalPort, [string[]]$RemoteAddress) {
+  throw "$($LocalPort.Count) $RemoteAddress" }
+function Test-Path($LiteralPath, $ErrorAction) { $LiteralPath -eq 'HKLM:\\a b' }
+function Get-Item($LiteralPath, $ErrorAction) { $key = [pscustomobject]@{}
+  $key | Add-Member ScriptMethod GetValueNames { '', 'Number', 'List' }
+  $key | Add-Member ScriptMethod GetValue { @{'' = 'ü'; Number = 5; List = 'A=1', 'B=2'}[$args[0]] } -PassThru }
+"""
+
+
+@pytest.mark.slow
+def test_rules_values_and_processes_are_listed_as_rows(host: Host) -> None:
+    (host.folder / "file").write_bytes(b"MZ")
+    listings = [script.list_firewall_rules([name]) for name in ("es.1-peers", "none")]
+    listings += [script.query_registry("a b"), script.query_registry("none"), script.query_start(os.getpid())]
+    others = [script.set_firewall_rule("x", ["1", "2"], ["Any"], is_new=False), script.probe_writer(host.at("file"))]
+    others += [script.query_checksum(host.at(name)) for name in ("file", "none")]
+    said = [
+        t.cast("answers.Said", answers.parse_answer(text)) for text in host.ask(*listings, *others, before=SETTINGS)
+    ]
+    *listed, ((started, program),) = (answers.parse_rows(one.value, width) for one, width in zip(said, (4, 4, 2, 2, 2)))
+    values = [["", "ü"], ["Number", "5"], ["List", "A=1\nB=2"]]
+    assert listed == [[["ES.1-peers", "True Inbound Allow Any TCP", "1,2", "Any"]], [], values, []]
+    assert (len(started), program) == (19, os.path.realpath(sys.executable))
+    digest = hashlib.sha256(b"MZ").hexdigest().upper()
+    assert [one[:2] for one in said[5:]] == [("ERROR", "2 Any"), ("OK", ""), ("HASH", digest), ("ABSENT", "")]

@@ -29,7 +29,8 @@ UPGRADE = {"from": OLD, "executable": PROGRAMS[OLD], "files": [CONFIG], "revive"
 class Node:
     """A machine with both versions; stands where the action plugin does."""
 
-    def __init__(self, folder: pathlib.Path) -> None:
+    def __init__(self, folder: pathlib.Path, ip: str = IP) -> None:
+        self.ip = ip
         self._connection = types.SimpleNamespace(transport="winrm")
         self.machine = Machine(folder)
         self.set()
@@ -38,10 +39,10 @@ class Node:
             self.machine.put(program, version.encode())
         for directory in (DATA, "d:\\log"):
             self.machine.make_directory(directory)
-        self.machine.put(CONFIG, TEXT)
+        self.machine.put(CONFIG, TEXT.replace(IP.encode(), ip.encode()))
 
     def set(self, **settings: t.Any) -> None:
-        self.machine.write("machine", {"addresses": [IP], **settings})
+        self.machine.write("machine", {"addresses": [self.ip], **settings})
 
     def bring(self, state: str, version: str = OLD, *, check: bool = False, **more: t.Any) -> dict[str, t.Any]:
         params = {name: spec.get("default") for name, spec in ARGUMENTS.items()}
@@ -55,8 +56,14 @@ class Node:
 
     @property
     def version(self) -> str:
-        status, body = curl(f"http://{IP}:2113/info")
+        status, body = curl(f"http://{self.ip}:2113/info")
         return ".".join(json.loads(body)["esVersion"].split(".")[:3]) if status == 200 else ""
+
+    def _transfer_file(self, source: str, path: str) -> None:
+        self.machine.put(path, pathlib.Path(source).read_bytes())
+
+    def _transfer_data(self, path: str, data: bytes) -> None:
+        self.machine.put(path, data)
 
     def _low_level_execute_command(self, command: str, *, sudoable: bool) -> dict[str, t.Any]:
         assert not sudoable

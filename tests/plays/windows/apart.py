@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import ctypes
+import hashlib
 import json
 import os
 import pathlib
@@ -22,11 +23,15 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import
 from lab.dns.server import DnsServer
 from tests import writer
 from tests.doubles.windows.software import windows_archive
+from tests.doubles.windows.wrappers import NSSM
 from tests.integration.windows.machines import ROOT, Ansible, Windows
 from tests.lab_site import curl, wait_for
 
 NET = "192.168.1"
 WAYS = ("winrm", "psrp", "ssh", "winrm", "psrp")
+# What the writer, which has no user and speaks HTTP, needs of nodes of 5.x, and of later ones.
+OPEN_5 = {"eventstore_database_options": {"DisableFirstLevelHttpAuthorization": True}}
+OPEN_20 = {"eventstore_database_options": {"EnableAtomPubOverHttp": True}, "eventstore_tls": "insecure"}
 CLONE_NEWNET = 0x40000000
 # Keeps a new namespace until its input ends.
 HOLDER = ("unshare", "--net", "sh", "-c", "echo; cat")
@@ -65,12 +70,22 @@ class Site:
         self.folder, self.machines, self._inside = folder, machines, inside
         self.variables: dict[str, t.Any] = {}
         self.planned = 3
+        self.inventory: pathlib.Path | None = None  # in place of the example and the variables
 
     def plan(self, version: str) -> None:
         archive = windows_archive(self.folder, version)
         checksum = archive.with_name(f"{archive.name}.sha256").read_text().strip()
         self.variables |= {"eventstore_version": version, "eventstore_archive": str(archive)}
         self.variables["eventstore_archive_checksum"] = f"sha256:{checksum}"
+
+    def bring_nssm(self) -> dict[str, str]:
+        """The variables with which the operator brings NSSM."""
+        (self.folder / "nssm.exe").write_bytes(NSSM)
+        checksum = f"sha256:{hashlib.sha256(NSSM).hexdigest()}"
+        return {
+            "eventstore_windows_wrapper": f"{self.folder}/nssm.exe",
+            "eventstore_windows_wrapper_checksum": checksum,
+        }
 
     def play(self, playbook: str, *arguments: str, controller: str = "controller") -> tuple[int, str]:
         """The exit code, and the output in one line. Two controllers share no lock."""
@@ -80,7 +95,9 @@ class Site:
         inventory = ansible.folder / "hosts.yml"
         inventory.write_text(yaml.safe_dump({"eventstore": {"hosts": hosts}}))
         path = playbook if playbook.endswith(".yml") else str(ROOT / f"playbooks/{playbook}.yml")
-        sources = ("-i", str(ROOT / "examples/vendor-page"), "-i", str(inventory))
+        sources: tuple[str, ...] = ("-i", str(ROOT / "examples/vendor-page"), "-i", str(inventory))
+        if self.inventory:
+            sources = ("-i", str(self.inventory))
         done = ansible.command("ansible-playbook", path, *sources, *arguments, timeout=900)
         print(playbook, *arguments, done.stdout, done.stderr, flush=True)
         assert [why for machine in self.machines.values() for why in machine.refused()] == []

@@ -18,9 +18,9 @@ import psutil
 import pytest
 
 from tests.doubles.windows import rights
-from tests.integration.windows.machines import ROOT
+from tests.integration.windows.machines import PASSWORD, ROOT
 from tests.lab_site import wait_for
-from tests.plays.windows.apart import Site, site_in
+from tests.plays.windows.apart import OPEN_20, Site, site_in
 
 pytestmark = pytest.mark.slow  # the decisions alone: unit/plugin_utils/windows
 
@@ -42,8 +42,9 @@ REFUSED = sorted(name for name, does in TABLE.items() if does.startswith("Refuse
 @pytest.fixture(scope="module")
 def site(tmp_path_factory: pytest.TempPathFactory) -> t.Iterator[Site]:
     with site_in(tmp_path_factory.mktemp("windows")) as made:
-        made.variables = {"eventstore_tls": "insecure", "eventstore_discovery": "seeds", "eventstore_root": SOFTWARE}
+        made.variables = {**OPEN_20, "eventstore_discovery": "seeds", "eventstore_root": SOFTWARE}
         made.variables |= {"eventstore_cluster_dns": None, "eventstore_manager_log_dir": None}
+        made.variables["eventstore_firewall_clients"] = ["192.168.1.0/28"]
         made.plan(OLD)
         assert "3 of 3 nodes in sync" in made.works("site")
         yield made
@@ -62,6 +63,11 @@ def test_site_makes_services_of_local_service_and_keeps_them_as_planned(site: Si
     full = "O:BAD:PAI(A;OICI;FA;;;BA)(A;OICI;FA;;;SY)"
     assert rights.of(one.machine, DATA) == f"{full}(A;OICI;0x1301bf;;;LS)"
     assert rights.of(one.machine, program) == f"{full}(A;OICI;0x1200a9;;;LS)"
+    rules = {name: (rule["localport"], rule["remoteaddress"]) for name, rule in one.machine.read("firewall").items()}
+    assert rules == {
+        "es-cluster1-peers": (["1112", "2113"], ["192.168.1.12", "192.168.1.13"]),
+        "es-cluster1-clients": (["2113"], ["192.168.1.0/255.255.255.240"]),
+    }
     assert site.works("site").count("changed=0") == 3
     one.machine.write("services", {SERVICE: {**service, "start": 3, "failure_actions": []}})
     one.machine.write("tasks", {})
@@ -147,9 +153,19 @@ def test_a_playbook_with_nothing_to_do_changes_nothing(site: Site, playbook: str
 @pytest.mark.parametrize("playbook", REFUSED)
 def test_a_playbook_that_does_not_run_on_windows_says_so_before_any_change(site: Site, playbook: str) -> None:
     before = site.state()
-    code, output = site.play(playbook, *TYPED, "-e", f"adopt_inventory={site.folder}/adopted.yml")
+    code, output = site.play(playbook, *TYPED)
     assert (code, site.state()) == (2, before)
     assert "does not run on Windows" in output
+
+
+def test_adopt_writes_an_inventory_with_which_site_changes_nothing(site: Site) -> None:
+    adopted = site.folder / "cluster1.yml"
+    site.works("adopt", "-e", f"adopt_inventory={adopted}")
+    site.inventory = adopted
+    try:
+        assert site.works("site", "--check", "-e", f"ansible_password={PASSWORD}").count("changed=0") == 3
+    finally:
+        site.inventory = None
 
 
 def test_logs_are_fetched(site: Site) -> None:
@@ -188,6 +204,8 @@ def test_the_cluster_grows_to_five_and_is_removed(site: Site) -> None:
     site.planned = 5
     site.works("scale")
     assert len(site.followers()) == 4
+    for machine in site.machines.values():
+        assert len(machine.machine.read("firewall")["es-cluster1-peers"]["remoteaddress"]) == 4
     site.works("remove", *TYPED)
     for machine in site.machines.values():
-        assert (machine.services, machine.machine.read("tasks")) == ({}, {})
+        assert (machine.services, machine.machine.read("tasks"), machine.machine.read("firewall")) == ({}, {}, {})

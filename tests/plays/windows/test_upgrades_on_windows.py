@@ -7,9 +7,9 @@ import pathlib
 
 import pytest
 
-from tests.plays.windows.apart import site_in
+from tests.plays.windows.apart import OPEN_5, OPEN_20, site_in
 
-pytestmark = pytest.mark.slow  # the steps alone: unit/plugin_utils/windows/test_windows_registration.py
+pytestmark = pytest.mark.slow  # the steps alone: integration/windows/test_registration.py
 
 SERVICE = "es-cluster1"
 
@@ -32,12 +32,29 @@ def test_the_vendors_example_goes_from_3_4_0_to_5_0_11_and_a_failed_upgrade_roll
             assert site.versions() == ["3.4.0"] * 3
             for machine in machines:
                 machine.set(nodes_run="")
-            for version in ("3.9.4", "4.1.4", "5.0.11"):
+            for version in ("3.9.4", "4.0.3", "4.1.4", "5.0.11"):
                 site.plan(version)
+                site.variables |= OPEN_5 if version == "5.0.11" else {}
                 site.works("rolling_upgrade", "-e", f"upgrade_accept={version}")
                 assert site.versions() == [version] * 3
         for machine in machines:
             service = machine.services[SERVICE]
             assert service["image"] == before[0].replace("3.4.0", "5.0.11")
             assert (service["start"], service["account"]) == (2, "NT AUTHORITY\\LocalService")
-        assert "changed=0" in site.works("rolling_upgrade")
+        assert site.works("rolling_upgrade").count("changed=0") == 3
+
+
+def test_managers_of_5_x_give_way_to_nodes_of_20_10_below_nssm(tmp_path: pathlib.Path) -> None:
+    with site_in(tmp_path) as site:
+        site.variables = {"eventstore_discovery": "seeds", "eventstore_firewall_clients": ["any"], **site.bring_nssm()}
+        site.variables |= OPEN_5
+        site.plan("5.0.11")
+        site.works("site")
+        site.plan("20.10.6")
+        site.variables |= OPEN_20
+        with site.written_to():
+            site.works("full_stop_upgrade", "-e", "upgrade_accept=20.10.6", "-e", "stop_cluster=cluster1")
+        assert site.versions() == ["20.10.6"] * 3
+        for machine in list(site.machines.values())[:3]:
+            assert (list(machine.services), machine.urlacl) == ([f"{SERVICE}-database"], {})
+            assert "2113" in machine.machine.read("firewall")[f"{SERVICE}-peers"]["localport"]

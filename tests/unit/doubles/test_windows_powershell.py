@@ -38,6 +38,8 @@ VALUES: dict[str, t.Any] = {
     **{"checksum": "0" * 64, "files": [(PATH, f"{OTHER}1", f"{OTHER}2")], "keep": False},
     **{"marker": (f"{PATH}.txt", "it's"), "left": (PATH,), "paths": (OTHER,)},
     **{"source": PATH, "start": 1, "count": 2, "line": f'"{PATH}" x', "xml": restarts.render_task("es")},
+    **{"names": ["es-peers"], "ports": ["1", "2"], "addresses": ["Any"], "is_new": True, "pid": 7},
+    **{"key": "SYSTEM\\it's $x", "keys": {"SYSTEM\\it's $x": {"": f'"{PATH}"', "Number": 5}}},
 }
 MADE = {
     name: function

@@ -66,6 +66,11 @@ def content(path: str, text: str | bytes | None, written: str = "2026-11-23T08:0
     return said(script.read_file(path), answer)
 
 
+def rows(text: str, *fields: t.Sequence[str]) -> Step:
+    """A part that lists objects."""
+    return said(text, "ROWS:" + base64.b64encode("\0".join(map("\t".join, fields)).encode()).decode())
+
+
 def put(path: str, data: bytes, *, error: str = "") -> Step:
     """Data are transferred to a file."""
     return Step(("put", path, data), error=error)
@@ -180,6 +185,7 @@ __all__ = [
         "ran",
         "refused",
         "registry",
+        "rows",
         "said",
     ),
     "state",

@@ -199,7 +199,7 @@ def test_a_file_in_the_place_of_a_directory_is_refused_before_any_is_made() -> N
 @pytest.mark.parametrize(
     "given",
     [
-        *({"owner": "x"}, {"group": "x"}, {"remote_src": True}, {"programs": [{"src": "a"}]}, {"keep_versions": -1}),
+        *({"owner": "x"}, {"group": "x"}, {"remote_src": True}, {"keep_versions": -1}),
         *({"checksum": "md5:0"}, {"home": "EventStore"}, {"home": "c:\\a\\..\\b"}, {"executable": "..\\x.exe"}),
         *(
             {"url": "ftp://x/y.zip", "checksum": f"sha256:{'0' * 64}"},

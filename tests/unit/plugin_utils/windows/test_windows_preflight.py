@@ -15,7 +15,18 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan impor
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import network, script, urlacl
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import host as host_module
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import preflight
-from tests.unit.plugin_utils.windows.scripted import Scripted, Step, content, kind, process, ran, registry, said, state
+from tests.unit.plugin_utils.windows.scripted import (
+    Scripted,
+    Step,
+    content,
+    kind,
+    process,
+    ran,
+    registry,
+    rows,
+    said,
+    state,
+)
 
 NOW = 1795427490.0  # 2026-11-23T09:51:30
 IP = "192.168.1.11"
@@ -66,6 +77,10 @@ def missing(path: str) -> Step:
     return said(script.query_permissions(path), "ERROR:-2146233087|Cannot find path.")
 
 
+def profiles(enabled: str, local_rules: str = "True") -> Step:
+    return rows(script.list_firewall_profiles(), ("Public", enabled, "Block", local_rules))
+
+
 # A bare machine that can run its part, in the order in which it is asked. The URL list is in a language of its own.
 FINE: dict[str, list[Step]] = {
     "program": [kind(PROGRAM, "ABSENT")],
@@ -81,6 +96,7 @@ FINE: dict[str, list[Step]] = {
     "dns": [dns(f"ADDRESSES:{ALL_IPS} fe80::1")],
     "urls": [ran(*urlacl.SHOW, out="")],
     "permissions": [missing(path) for path in TRUSTED],
+    "firewall": [],
     "data": [],
     "temporary": [kind(TEMPORARY, "ABSENT")],
     "mark": [kind(MARK, "ABSENT")],
@@ -112,7 +128,7 @@ def look(given: dict[str, t.Any], **answers: list[Step]) -> dict[str, t.Any]:
     }
     written = [content(f"d:\\es-data\\{name}", None) for name in ("epoch.chk", "writer.chk", "truncate.chk")]
     steps = {**FINE, "directories": list(directories.values()), "data": written, **answers}
-    with Scripted(*(step for name in FINE for step in steps[name])) as there:
+    with Scripted(*(step for name in FINE for step in steps[name]), check_mode="firewall" in answers) as there:
         return preflight.inspect(there, given)
 
 
@@ -311,6 +327,29 @@ def test_what_the_services_account_could_replace_is_noted(sddl: str, is_told: bo
     answers = [said(script.query_permissions(TRUSTED[0]), f"SDDL:{sddl}"), missing(TRUSTED[1])]
     notes = look(planned(), permissions=answers)["notes"]
     assert ["icacls c:\\EventStore /inheritance:r" in note for note in notes] == [True] * is_told
+
+
+@pytest.mark.parametrize(
+    ("clients", "answer", "told"),
+    [
+        (None, profiles("True"), "blocks the TCP ports 1112, 1113, 2112, 2113, 30777, 30778 unless"),
+        (None, profiles("False"), ""),
+        (["any"], profiles("True"), ""),
+        (["any"], profiles("True", "False"), "group policy ignores local firewall rules in the profile Public"),
+        (None, said(script.list_firewall_profiles(), "ERROR:0|There are no more endpoints."), ""),
+    ],
+)
+def test_a_firewall_that_may_block_a_new_cluster_is_noted(clients: list[str] | None, answer: Step, told: str) -> None:
+    done = look(planned(eventstore_firewall_clients=clients), firewall=[answer])
+    assert (done["problems"], [told in note for note in done["notes"]]) == ([], [True] * bool(told))
+
+
+def test_with_nssm_every_version_can_be_deployed() -> None:
+    nssm = {"eventstore_windows_wrapper": "nssm.exe", "eventstore_windows_wrapper_checksum": f"sha256:{'0' * 64}"}
+    for version in ("5.0.11", "23.10.8"):
+        given = planned(eventstore_version=version, eventstore_cluster_mode="nodes", **nssm)
+        assert list(preflight._check_services(given)) == []
+        assert [problem.code for problem in preflight._check_services({**given, "wrapper": None})] == ["no-service"]
 
 
 def test_a_linux_plan_is_refused_before_anything_is_asked() -> None:

@@ -550,7 +550,7 @@ def test_check_mode_tells_the_commands_and_runs_none(wanted: str, steps: list[St
         ({"group": "x"}, "group"),
         ({"upgrade": {"from": "3.3.0"}}, "upgrade"),
         ({"state": "reloaded"}, "no signal"),
-        ({"replaces": "eventstore"}, "replaces"),
+        ({"wrapper": "c:\\nssm.exe"}, "a manager is a service itself"),
     ],
 )
 def test_options_that_would_be_ignored_are_refused(given: dict[str, t.Any], told: str) -> None:

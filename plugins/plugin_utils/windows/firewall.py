@@ -1,0 +1,109 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Keeps the firewall rules of a Windows host as planned, and warns of a firewall that would block a new cluster."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint, is_any, is_ip
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import HostError
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
+    MachinePlan,
+    Plan,
+    list_machine_servers,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
+from ansible_collections.eventstore.cluster.plugins.module_utils.windows import answers, firewall, script
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.servers import find_listeners
+
+
+def bring_to(host: Host, plan: Plan, state: str) -> dict[str, t.Any]:
+    """Bring the rules of the host to ``present`` or ``absent``, and return the result of the task."""
+    machine, result = plan["hosts"][host.name], Outcome()
+    settings = machine["firewall"]
+    if not settings:
+        return {"changed": False}
+    names = firewall.name_rules(script.check_service_name(settings["name"]))
+    found, wanted = _read(host, names), {}
+    if state == "present":
+        servers = [server["options"] for server in list_machine_servers(machine)]
+        planned = firewall.plan_rules(settings["name"], servers, _list_peers(host, plan), settings["clients"])
+        wanted = {name: _keep_used_ports(host, rule, found.get(name.lower())) for name, rule in planned.items()}
+    for name in names:
+        _change(host, name, found.get(name.lower()), wanted.get(name), result)
+    if result.changed and not host.check_mode:
+        _verify(host, names, wanted)
+    return {"changed": result.changed, "diff": {"before": result.before, "after": result.after}}
+
+
+def _read(host: Host, names: t.Sequence[str]) -> dict[str, firewall.Rule]:
+    return firewall.read_rules(host.ask_rows(script.list_firewall_rules(names), 4, where="firewall rules"))
+
+
+def _list_peers(host: Host, plan: Plan) -> list[str]:
+    """Return the addresses of the other machines, also of those that are leaving; the host resolves names."""
+    known = []
+    for name, advertised in plan["hosts"][host.name]["peers"].items():
+        other = plan["hosts"][name]
+        known += [other["int_ip"], other["ext_ip"], *(Endpoint.parse(text).host for text in advertised)]
+    found = []
+    for address in dict.fromkeys(known):
+        if not is_ip(address):
+            resolved = host.ask(script.resolve_addresses(address), expected="ADDRESSES", where=f"DNS name {address}")
+            found += [ip for ip in resolved.split() if ":" not in ip]
+        elif not is_any(address):
+            found.append(address)
+    return found
+
+
+def _keep_used_ports(host: Host, rule: firewall.Rule, found: firewall.Rule | None) -> firewall.Rule:
+    """Keep a port open that the plan has lost and that is still in use: its node waits for a restart."""
+    if not found or found.ports <= rule.ports:
+        return rule
+    used = {str(listener.endpoint.port) for listener in find_listeners(host)}
+    return rule._replace(ports=rule.ports | (found.ports & used))
+
+
+def _change(host: Host, name: str, found: firewall.Rule | None, wanted: firewall.Rule | None, result: Outcome) -> None:
+    if found == wanted:
+        return
+    result.change(f"firewall rule {name}", f"{found}\n" if found else "", f"{wanted}\n" if wanted else "")
+    if wanted:
+        part = script.set_firewall_rule(name, sorted(wanted.ports), sorted(wanted.sources), is_new=not found)
+        host.change(part, shown=f"{'Set' if found else 'New'}-NetFirewallRule -Name {name}")
+    else:
+        host.change(script.remove_firewall_rule(name), shown=f"Remove-NetFirewallRule -Name {name}")
+
+
+def _verify(host: Host, names: t.Sequence[str], wanted: t.Mapping[str, firewall.Rule]) -> None:
+    found = _read(host, names)
+    for name in names:
+        if found.get(name.lower()) != wanted.get(name):
+            raise HostError(
+                f"expected {wanted.get(name) or 'no rule'}, found {found.get(name.lower()) or 'no rule'}",
+                where=f"{host.name}, firewall rule {name}",
+                hint=f"Remove it with Remove-NetFirewallRule -Name {name}, and run it again",
+            )
+
+
+def collect_notes(host: Host, machine: MachinePlan) -> t.Iterator[str]:
+    """Yield advice if the firewall may block the ports. It is no problem: rules of the operator may open them."""
+    said = host.say(script.list_firewall_profiles(), where="firewall")
+    if said.kind != "ROWS":  # the service of the firewall is off
+        return
+    blocking = firewall.find_blocking_profiles(answers.parse_rows(said.value, 4))
+    ports = sorted({Endpoint.parse(text).port for server in list_machine_servers(machine) for text in server["listen"]})
+    listed = ", ".join(map(str, ports))
+    if ports and not all(blocking.values()):
+        profiles = ", ".join(name for name, is_local in blocking.items() if not is_local)
+        yield f"group policy ignores local firewall rules in the profile {profiles}. Open the TCP ports {listed} there"
+    elif ports and blocking and not machine["firewall"]:
+        yield (
+            f"the Windows firewall is on, and blocks the TCP ports {listed} unless you have opened them. To have them "
+            "opened, set eventstore_firewall_clients to the addresses or networks of the clients and the controller"
+        )
+
+
+__all__ = ["bring_to", "collect_notes"]

@@ -1,0 +1,86 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Installs programs that consist of one file on a Windows host, such as NSSM, and finds the programs that NSSM runs."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible.errors import AnsibleError
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import DistributionError, Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import MachinePlan
+from ansible_collections.eventstore.cluster.plugins.module_utils.software.archive import compute_checksum
+from ansible_collections.eventstore.cluster.plugins.module_utils.windows import nssm, script
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+
+
+class Program(t.NamedTuple):
+    """A file on the controller, its checksum, and its path on the host."""
+
+    source: str
+    checksum: str
+    path: str
+
+
+def check_source(source: str, checksum: str | None, path: str) -> Program:
+    """Return the program; raise DistributionError if its file has another checksum, or is no program of Windows."""
+    found = compute_checksum(source)
+    if checksum and found != checksum.lower():
+        hint = "Nothing was copied. Use the file that the checksum is of, or correct the checksum"
+        raise DistributionError(f"expected {checksum}, found {found}", where=source, hint=hint)
+    with open(source, "rb") as file:
+        if file.read(2) != b"MZ":
+            hint = "Nothing was copied. Unpack the download, and name the program in it, such as win64/nssm.exe"
+            raise DistributionError("is not a program of Windows", where=source, hint=hint)
+    return Program(source, found, script.check_path(path, where="programs.dest"))
+
+
+def is_installed(host: Host, program: Program) -> bool:
+    return _read_checksum(host, program.path) == program.checksum
+
+
+def install(host: Host, program: Program) -> None:
+    """Transfer a program, and put it in its place if it has arrived whole."""
+    new = f"{program.path}.es-new"
+    host.send(program.source, new)
+    found = _read_checksum(host, new)
+    if found != program.checksum:
+        host.forget(new)
+        raise DistributionError(
+            f"was damaged in transfer: expected {program.checksum}, found {found or 'no file'}",
+            where=f"{host.name}, {new}",
+            hint="Run the task again. If a virus scanner removes the file, exclude it there",
+        )
+    host.do(script.replace([(new, program.path, f"{program.path}.es-old")], keep=False), where=program.path)
+
+
+def _read_checksum(host: Host, path: str) -> str:
+    said = host.answer(script.query_checksum(path), where=path)
+    return f"sha256:{said.value.lower()}" if said.kind == "HASH" else ""
+
+
+def check_wrapper(host: Host, machine: MachinePlan) -> t.Iterator[Problem]:
+    """Yield a problem if the host lacks the planned NSSM, and the controller cannot give it."""
+    wrapper = machine.get("wrapper")
+    if not wrapper or _read_checksum(host, wrapper["dest"]) == wrapper["checksum"]:
+        return
+    try:
+        check_source(host.action._find_needle("files", wrapper["src"]), wrapper["checksum"], wrapper["dest"])
+    except DistributionError as error:
+        hint = error.hint.removeprefix("Nothing was copied. ")
+        yield Problem("archive", f"eventstore_windows_wrapper {error.where}: {error.problem}", hint)
+    except (AnsibleError, OSError):
+        text = f"eventstore_windows_wrapper {wrapper['src']} cannot be read on the controller"
+        yield Problem("archive", text, "Put the file there, or fix the path")
+
+
+def list_wrapped(host: Host) -> list[str]:
+    """Return the command lines that the services with NSSM start, whether they run or not."""
+    rows = host.ask_rows(script.list_services(), 4, where="services")
+    keys = [nssm.locate_parameters(name) for _pid, _mode, name, line in rows if nssm.is_nssm(line)]
+    host.prefetch(*map(script.query_registry, keys))
+    return [nssm.read_command(host.read_registry(key)) for key in keys]
+
+
+__all__ = ["Program", "check_source", "check_wrapper", "install", "is_installed", "list_wrapped"]
