@@ -39,7 +39,7 @@
         msg: "{{ adopt_stopped if adopt_found.stopped else adopt_elsewhere if adopt_addresses else adopt_unset if adopt_found.elsewhere else adopt_none }}"
       vars:
         adopt_addresses: "{{ adopt_found.elsewhere | select | join(', ') }}"
-        adopt_stopped: "{{ adopt_found.stopped | join('. ') }}. Start it with systemctl or net start, then run this again: only a running node shows its options."
+        adopt_stopped: "{{ adopt_found.stopped | join('. ') }}. Start it with systemctl or net start, then run this again: a stopped node shows no options."
         adopt_elsewhere: No inventory was written. The servers of {{ inventory_hostname }} have the addresses {{ adopt_addresses }}. Set eventstore_int_ip
           of this host to the one that belongs to this cluster.
         adopt_unset: No inventory was written. The node of {{ inventory_hostname }} has no address in its options, so it listens on 127.0.0.1 only. Set

@@ -88,8 +88,10 @@ def _verify(host: Host, names: t.Sequence[str], wanted: t.Mapping[str, firewall.
             )
 
 
-def collect_notes(host: Host, machine: MachinePlan) -> t.Iterator[str]:
+def collect_notes(host: Host, machine: MachinePlan, *, runs: bool) -> t.Iterator[str]:
     """Yield advice if the firewall may block the ports. It is no problem: rules of the operator may open them."""
+    if runs or not (host.check_mode or machine.get("firewall")):  # the question takes a start of PowerShell
+        return
     said = host.say(script.list_firewall_profiles(), where="firewall")
     if said.kind != "ROWS":  # the service of the firewall is off
         return
@@ -99,7 +101,7 @@ def collect_notes(host: Host, machine: MachinePlan) -> t.Iterator[str]:
     if ports and not all(blocking.values()):
         profiles = ", ".join(name for name, is_local in blocking.items() if not is_local)
         yield f"group policy ignores local firewall rules in the profile {profiles}. Open the TCP ports {listed} there"
-    elif ports and blocking and not machine["firewall"]:
+    elif ports and blocking and not machine.get("firewall"):
         yield (
             f"the Windows firewall is on, and blocks the TCP ports {listed} unless you have opened them. To have them "
             "opened, set eventstore_firewall_clients to the addresses or networks of the clients and the controller"

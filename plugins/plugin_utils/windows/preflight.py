@@ -32,6 +32,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types impo
     InspectedMachine,
     list_machine_servers,
     list_machine_units,
+    read_service_name,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, planned
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import last_version
@@ -94,8 +95,7 @@ def inspect(host: Host, machine: InspectedMachine) -> dict[str, t.Any]:
         *peers.check_cluster_dns(machine, functools.partial(_resolve, host)),
     ]
     notes = [*map(format_space_note, tight), *_collect_notes(host, machine)]
-    if not running and (host.check_mode or machine.get("firewall")):  # the question takes a start of PowerShell
-        notes += firewall.collect_notes(host, machine)
+    notes += firewall.collect_notes(host, machine, runs=bool(running))
     checkpoints = {node["name"]: _read_checkpoints(host, node["options"]["Db"]) for node in machine["nodes"]}
     for node in machine["nodes"]:
         problem = _check_temporary_disk(host, node["options"]["Db"])
@@ -104,7 +104,7 @@ def inspect(host: Host, machine: InspectedMachine) -> dict[str, t.Any]:
         elif problem:  # a cluster that runs there must still be operated
             notes.append(f"{problem.text}. {problem.hint}")
     others = _find_replaced_services(host, machine, problems, runs=bool(running))
-    if not problems and not last_versions and not manager and any(found[WRITER] for found in checkpoints.values()):
+    if not problems and _has_data_without_service(machine, last_versions, checkpoints):
         problems += _check_stopped_services(host)
     return {
         "changed": False,
@@ -153,6 +153,12 @@ def _find_replaced_services(
     return found
 
 
+def _has_data_without_service(
+    machine: InspectedMachine, last_versions: t.Mapping[str, str], checkpoints: t.Mapping[str, t.Mapping[str, t.Any]]
+) -> bool:
+    return not last_versions and not machine["manager"] and any(found[WRITER] for found in checkpoints.values())
+
+
 def _check_stopped_services(host: Host) -> Problems:
     """Report stopped foreign services, where a database has no service of this collection: it may be theirs."""
     for text in search.Machine(host).report_stopped_services():
@@ -189,10 +195,9 @@ def _prefetch(host: Host, machine: InspectedMachine) -> None:
         [manager["watchdog"]["path"]] if manager else []
     )
     files += [ntpath.join(path, name) for path in databases for name in (EPOCH, WRITER, TRUNCATE)]
-    files += [] if manager else [foreign.locate_record(node["config"]) for node in machine["nodes"]]
     names = [script.check_service_name(unit["service"]) for unit in list_machine_units(machine)]
     commands = [
-        *map(services.query, [*names, *([] if manager or not names else [_name_manager(machine)])]),
+        *map(services.query, names),
         *map(services.query_settings, names),
         *(network.SESSION, network.ADDRESSES, network.LISTENERS, network.QUEUES),
         urlacl.SHOW,
@@ -206,9 +211,20 @@ def _prefetch(host: Host, machine: InspectedMachine) -> None:
         *map(script.query_process, names),
         *(script.query_permissions(path) for path in _list_trusted_directories(machine)),
         *(script.query_free_bytes(drive) for drive in sorted(drives)),
-        *([script.query_checksum(wrapper["dest"])] if (wrapper := machine.get("wrapper")) else []),
+        *_list_parts_for_nodes(machine),
         *([script.resolve_addresses(machine["dns"]["name"])] if machine["dns"] else []),
     )
+
+
+def _list_parts_for_nodes(machine: InspectedMachine) -> t.Iterator[str]:
+    """Yield what is asked only where nodes have no manager: a former manager, records of take-overs, and NSSM."""
+    if machine["manager"] or not machine["nodes"]:
+        return
+    yield script.run(*services.query(read_service_name(machine)))
+    yield from (script.read_file(foreign.locate_record(node["config"])) for node in machine["nodes"])
+    wrapper = machine.get("wrapper")
+    if wrapper:
+        yield script.query_checksum(wrapper["dest"])
 
 
 def _find_services(host: Host, machine: InspectedMachine) -> tuple[list[dict[str, t.Any]], dict[str, str]]:
@@ -220,7 +236,7 @@ def _find_services(host: Host, machine: InspectedMachine) -> tuple[list[dict[str
         name = script.check_service_name(service["service"])
         state = services.read_state(host.run(*services.query(name)), name=name)
         if state is None and not has_managers:  # until the upgrade from 5.x, a manager runs the node
-            name = _name_manager(machine)
+            name = read_service_name(machine)
             state = services.read_state(host.run(*services.query(name)), name=name)
         if state is not None:
             versions[service["service"]] = command.parse_program_version(read_settings(host, name).program)
@@ -230,12 +246,6 @@ def _find_services(host: Host, machine: InspectedMachine) -> tuple[list[dict[str
         pid = int(said.value.partition(" ")[0]) if said.kind == "PROCESS" else None
         found.append({"service": service["service"], "config": service["config"], "pid": pid})
     return found, {name: version for name, version in versions.items() if version}
-
-
-def _name_manager(machine: InspectedMachine) -> str:
-    """Return the name that the service of a manager would have on a machine with nodes."""
-    node = machine["nodes"][0]
-    return node["service"].removesuffix(f"-{node['name']}")
 
 
 def _check_session(host: Host) -> Problems:

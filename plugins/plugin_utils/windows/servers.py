@@ -173,6 +173,15 @@ class Server:
         """Return the nodes below the service; raise ServiceError if its processes are unknown, or of another kind."""
         answer = self._host.ask(script.list_processes(), expected="PROCESSES", where="processes")
         family = network.find_process_tree(network.read_processes(answer), self.found.pid or 0)
+        self._require_own_process(family)
+        is_wrapped = bool(self.found.settings.wrapper)
+        found = self._describe_nodes(family if self.is_node and not is_wrapped else family[1:], files)
+        if is_wrapped and not found.addresses and files.nodes:  # NSSM can start the node again at any moment
+            (node,) = files.nodes.values()
+            return Running({family[0].pid: node.http}, node.cluster_size)
+        return found
+
+    def _require_own_process(self, family: t.Sequence[network.Process]) -> None:
         if not family or not family[0].command:
             raise ServiceError(
                 f"the processes of the service are not known: process {self.found.pid or 'unknown'} is not shown",
@@ -180,18 +189,19 @@ class Server:
                 hint="Nothing was stopped. Connect as an administrator",
             )
         programs = network.NODE_PROGRAMS if self.is_node else (network.MANAGER_PROGRAM,)
-        is_wrapped = bool(self.found.settings.wrapper)
-        if not is_wrapped and not family[0].is_program(*programs):
+        if not self.found.settings.wrapper and not family[0].is_program(*programs):
             raise ServiceError(
                 f"kind is {self.kind}, but the service runs {family[0].program} (process {family[0].pid}), "
                 f"not {' or '.join(programs)}",
                 where=self._name,
                 hint=f"Nothing was stopped. Check the name of the {self.kind} service",
             )
+
+    def _describe_nodes(self, processes: t.Sequence[network.Process], files: Files) -> Running:
         listening = find_listeners(self._host)
         addresses: dict[int, frozenset[Endpoint]] = {}
         sizes: list[int | None] = []
-        for process in family if self.is_node and not is_wrapped else family[1:]:
+        for process in processes:
             held = network.find_held_endpoints(process.pid, listening)
             if held or process.is_program(*network.NODE_PROGRAMS):
                 path = next((path for path in files.nodes if path in process.command), "")
@@ -199,9 +209,6 @@ class Server:
                 # A node counts by the size with which it was started.
                 is_current = path and files.written.get(path, "") <= self.found.started
                 sizes.append(files.nodes[path].cluster_size if is_current else None)
-        if is_wrapped and not addresses and files.nodes:  # NSSM can start the node again at any moment
-            (node,) = files.nodes.values()
-            return Running({family[0].pid: node.http}, node.cluster_size)
         return Running(addresses, None if None in sizes else max(filter(None, sizes), default=None))
 
     def taken(self, files: Files) -> list[str]:
