@@ -41,11 +41,13 @@
     - upgrade_hop | length > 0
     - not __upgrade_on_windows
 
-# There the file has no content: the command line of the service tells the version.
+# There no one reads the content: the command line of the service tells the version.
 - name: Record on Windows that the full stop began from a healthy cluster
   eventstore.cluster.es_config:
     path: "{{ preflight_look.full_stop_mark }}"
-    options: {}
+    kind: database
+    version: 3.4.0 # any version that would start with this file
+    options: {ClusterSize: 1} # es_config writes no empty file
   when:
     - upgrade_hop | length > 0
     - __upgrade_on_windows
