@@ -17,6 +17,7 @@ action_groups:
     - es_definitions
     - es_distribution
     - es_drift
+    - es_firewall
     - es_gossip_facts
     - es_health
     - es_jobs

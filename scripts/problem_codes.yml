@@ -284,7 +284,8 @@ codes:
   checksum-missing:
     severity: [inventory]
     meaning: >-
-      `eventstore_archive` is set, but `eventstore_archive_checksum` is not.
+      `eventstore_archive` is set, but `eventstore_archive_checksum` is not; or the same with
+      `eventstore_windows_wrapper`.
     remedy: >-
       Run `sha256sum` on a copy of the file that you trust. Set `eventstore_archive_checksum` to `sha256:` followed by
       the result.
@@ -1009,11 +1010,10 @@ codes:
   no-service:
     severity: [preflight]
     meaning: >-
-      A node cannot run as a Windows service in this version. Nodes of 3.x to 5.x need a manager there, and those of
-      20.6 to 24.10.5 cannot be a service at all.
+      A node cannot run as a Windows service by itself in this version. Nodes of 3.x to 5.x need a manager or NSSM, and
+      those of 20.6 to 24.10.5 and of 25.0 need NSSM.
     remedy: >-
-      For 3.x to 5.x, set `eventstore_cluster_mode: managers`. Otherwise deploy 24.10.6, 25.1.0 or a later version, or
-      use Linux.
+      Set `eventstore_windows_wrapper` to the path of `nssm.exe`, or deploy 24.10.6, 25.1.0 or a later version.
 
   no-software:
     severity: [preflight]
@@ -1268,7 +1268,7 @@ codes:
     meaning: >-
       Playbook `take_over` found that the node runs under another account than `eventstore_user`.
     remedy: >-
-      Set `eventstore_user` to the account in the message.
+      Set `eventstore_user` to the account in the message. On Windows, let the former service run as LocalSystem first.
 
   other-cluster:
     severity: [preflight]
@@ -1284,7 +1284,8 @@ codes:
     meaning: >-
       Playbook `take_over` found that the node has its data in another directory than the inventory says.
     remedy: >-
-      Set `eventstore_data_dir` to the directory in the message.
+      Set `eventstore_data_dir` to the directory in the message. On Windows, the data must also be open in the running
+      node, and outside the directories of Chocolatey and of the planned software.
 
   other-directory:
     severity: [refusal]

@@ -127,13 +127,13 @@ class ActionModule(Action):
             "executable": software["executable"],
         }
         self._create_account(wanted)
-        program = self._find_manager_path()
+        program, wrapper = self._find_manager_path(), self._machine.get("wrapper")
         self._call(
             "es_distribution",
             {
                 **wanted,
                 "keep_versions": software["keep_versions"],
-                "programs": [{"src": manager(), "dest": program}] if program else [],
+                "programs": [{"src": manager(), "dest": program}] if program else [wrapper] if wrapper else [],
                 "config_dir": self._machine["config_dir"],
                 "directories": self._machine["directories"],
                 "owner": owner,
@@ -208,6 +208,8 @@ class ActionModule(Action):
             self._call("es_config", given)
         if self._machine["urlacls"]:
             self._call("es_urlacl", {"urls": self._machine["urlacls"]})
+        if self._machine.get("firewall"):
+            self._call("es_firewall", {})
 
     def _start_services(self, cluster: Result | None, *, start_empty: bool) -> Result:
         """Start the services, reload what needs no restart, and set up the exporter and the timers."""

@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The controller half of es_servers: limits the time for one machine, and refuses a Windows host."""
+"""The controller half of es_servers: limits the time for one machine, and does the work for a Windows host."""
 
 from __future__ import annotations
 
 import time
+import typing as t
 
 from ansible.errors import AnsibleError
 
@@ -18,6 +19,9 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.limits i
 )
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.relays import find_last_reason
 
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+
 # An inspection takes about 1 s. With this, playbook status shows its table within 30 s beside a machine that hangs.
 LOOK_S = 12.0
 _LAST_LOOK = "seconds of a look"
@@ -26,7 +30,13 @@ _LAST_LOOK = "seconds of a look"
 class ActionModule(HostAction):
     """Runs the module es_servers on a POSIX host."""
 
-    on_windows_hint = "Write the inventory of this machine by hand, then run playbook site with --check --diff"
+    def on_windows(self, host: Host) -> Result:
+        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import search
+
+        if "nodes" in self._task.args:
+            return super().on_windows(host)
+        params = self.read_arguments({"ip": {"required": True}, "search": {"type": "bool", "default": False}})
+        return search.find_servers(host, params["ip"], anywhere=params["search"])
 
     def run_on_posix(self) -> Result:
         nodes = self._task.args.get("nodes")

@@ -43,11 +43,12 @@ class ActionModule(HostAction):
             RULES,
             make_stop_policy,
         )
-        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import service
+        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import exchange, service
 
         params = self.read_arguments(ARGUMENTS, **RULES)
         service.refuse_unsupported(params)
-        return service.WindowsService(host, params).bring_to(params["state"], make_stop_policy(params))
+        kind = exchange.Exchange if params["replaces"] else service.WindowsService
+        return kind(host, params).bring_to(params["state"], make_stop_policy(params))
 
     def _run_exclusively(self, run: t.Callable[[], Result]) -> Result:
         """Run the module, and let no other play of this user stop a node of the cluster meanwhile."""

@@ -114,7 +114,7 @@ options:
     description: Group of O(directories), as name or gid. Defaults to the group of O(owner).
     type: str
 notes:
-  - On Windows the archive is a zip, which the controller downloads from O(url). O(owner), O(group), O(programs) and
+  - On Windows the archive is a zip, which the controller downloads from O(url). O(owner), O(group) and
     O(remote_src) are refused, and directories inherit their permissions. Only the session of an elevated administrator
     can remove a version, because no other session shows all processes.
   - Not tested on Windows itself, but with Ansible's Windows connections against a simulated host.

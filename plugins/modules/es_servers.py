@@ -13,12 +13,14 @@ description:
     environment and account of each. Changes nothing.
   - If another service runs a node, such as that of the vendor's package, the options are those that the node printed
     when it started, to the journal or to its own log, wherever they came from.
-  - Recognizes only the built-in manager. Does not support Windows.
+  - On Linux, recognizes only the built-in manager.
+  - On Windows, reads the options from the command line, the file and the registry, and does not take O(nodes).
   - Leaves out the values of options and variables that hold secrets.
 extends_documentation_fragment:
   - eventstore.cluster.attributes
 attributes:
   diff_mode: {support: none}
+  platform: {platforms: "linux, windows"}
 options:
   ip:
     description: The C(IntIp) of the servers, from 20.6 on their C(ReplicationIp) or C(NodeIp). Required without

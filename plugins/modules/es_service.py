@@ -265,7 +265,7 @@ options:
   replaces:
     description:
       - The name of another service that has run this node so far, and that this collection did not write, such as
-        V(eventstore) of the vendor's package. Only for nodes, with systemd.
+        V(eventstore) of the vendor's package. Only for nodes, with systemd or on Windows.
       - With O(state=started), the module stops the node in that service, makes sure that neither a boot nor a person
         starts it there again, and starts the node here. With O(state=stopped), the node goes back. If it runs where it
         belongs, nothing is stopped.
@@ -274,6 +274,11 @@ options:
         it goes back to where it ran, and the task fails with the reason.
     type: str
     version_added: 2.1.0
+  wrapper:
+    description: On Windows, the path of C(nssm.exe) on the host. The service runs NSSM, which runs the node and
+      restarts it after any exit. Required for nodes of versions that cannot be services.
+    type: path
+    version_added: 2.2.0
   start_empty:
     description:
       - A file next to the configuration, with C(.data) after the name, records the directory of a node's database. If
@@ -327,10 +332,10 @@ options:
         default: true
 notes:
   - Needs PyYAML on a managed Linux host, and on the controller for Windows hosts.
-  - On Windows, up to 5.x only managers are supported. O(executable) is the vendor's C(EventStore.WindowsManager.exe),
+  - For a manager on Windows, O(executable) is the vendor's C(EventStore.WindowsManager.exe),
     which installs and removes the service. A node of 24.10.6, 25.1.0 or later is a service itself, which C(sc)
     creates, and which a scheduled task starts again after any exit. Nodes of 20.6 to 24.10.5 and of 25.0.0 and
-    25.0.1 are refused, because they do not answer the service control manager.
+    25.0.1, and nodes of 3.x to 5.x, need O(wrapper), because they do not answer the service control manager.
   - On Windows, C(net) starts and stops the service, and a stop also disables it. Program, configuration file and
     account change only while it is stopped. O(user) is V(LocalService), the default, or V(LocalSystem), and
     O(enabled) is true by default. O(arguments), O(environment), O(group) and O(state=reloaded) are refused, and

@@ -182,6 +182,7 @@ def parsers() -> dict[str, Parser]:
         "windows number": Parser(answers.parse_error, ["-2147024891 QUFB"]),
         "windows listeners": Parser(lambda text: network.read_listeners(text, text), [NETSTAT, QUEUES]),
         "windows processes": Parser(network.read_processes, ["NDcxMSA0IEM6XHguZXhl"]),
+        "windows rows": Parser(lambda text: answers.parse_rows(text, 2), ["YQliAGMJZA=="]),
         "windows sddl": Parser(
             lambda text: (urlacl.parse_sddl(text), urlacl.check_sddl(text)),
             ["D:(A;;GX;;;LS)", "D:(A;;0x20000000;;;S-1-5-19)"],

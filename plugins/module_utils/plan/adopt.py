@@ -14,7 +14,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan import packaged
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan import on_windows, packaged
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import (
     PlannedServer,
@@ -68,7 +68,7 @@ def adopt(running: Found, name: str = "", own: t.Mapping[str, str] | None = None
 
 def _add_free_options(hosts: t.Mapping[str, Values], machines: Found) -> list[str]:
     """Add to the variables of each host the options that only its files have. Return lines about what still differs."""
-    planned = plan(hosts)
+    planned = plan({host: on_windows.add_platform(values, machines[host]) for host, values in hosts.items()})
     unknown = []
     for problem in planned["problems"]:
         where = f"{problem['where']}: " if problem["where"] else ""
@@ -98,6 +98,8 @@ def _list_unknown_variables(hosts: t.Mapping[str, Values], machines: Found) -> t
         yield "eventstore_archive and its checksum: without them site installs no software, and an upgrade needs them"
         if any("eventstore_tls" not in values and _has_tls(values) for values in hosts.values()):
             yield "eventstore_certificates: where this computer has the CA and the machines' certificates"
+    if any(map(on_windows.needs_wrapper, machines.values())):
+        yield "eventstore_windows_wrapper and its checksum: where this computer has nssm.exe, which runs the nodes"
     processes = [values for values in hosts.values() if values.get("eventstore_service_provider") == "process"]
     if any("eventstore_run_dir" not in values for values in processes):
         yield "eventstore_run_dir: where the services, which are plain processes, have their pid files"
@@ -164,7 +166,7 @@ def _compare_with_plan(server: RunningServer, machine: MachinePlan) -> tuple[Val
             f"{file}: site would add {name}" for name in added if not packaged.is_default(name, wanted[name], version)
         ]
     home, command = machine["software"]["home"], server["command"]
-    is_there = any(word.startswith(f"{home}/") for word in command)
+    is_there = any(word.startswith((f"{home}/", f"{home}\\")) for word in command)
     elsewhere = f"the software is not in {home}, where the roles would have it: {' '.join(command)}"
     return free, [*(f"{file}: site would add {name}" for name in added), *([] if is_there else [elsewhere])]
 
@@ -213,7 +215,7 @@ def _read_service(server: RunningServer) -> Values:
     }
     if server["unit"] and (server["user"], server["group"]) != (DEFAULT_USER, DEFAULT_USER):
         values |= {"user": server["user"], "group": None if server["group"] == server["user"] else server["group"]}
-    return values
+    return on_windows.correct_variables(values, server)
 
 
 def _read_manager(options: Values) -> Values:

@@ -15,6 +15,7 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan import on_windows
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import RunningServer
 
 SEEDS = "GossipSeed"
@@ -63,7 +64,7 @@ def _convert_to_deployed(server: RunningServer, name: str, *, alone: bool) -> Ru
     name_of_unit = re.sub(r"[^A-Za-z0-9._-]+", "-", server["name"].removeprefix("es-"))[:40]
     node = "database" if alone or server["name"] in ("eventstore", "kurrentdb") else name_of_unit
     config = f"/etc/es-{name}/{node}.yaml"
-    return {
+    converted: RunningServer = {
         **server,
         "name": node,
         "config": config,
@@ -73,6 +74,7 @@ def _convert_to_deployed(server: RunningServer, name: str, *, alone: bool) -> Ru
         "command": [f"/opt/eventstore/{release}/{traits.executable}", "--config", config],
         "unit": f"es-{name}-{node}.service",
     }
+    return t.cast("RunningServer", {**converted, **on_windows.place_files(server, name, node, release)})
 
 
 def _add_http_port(options: dict[str, t.Any], release: str) -> dict[str, t.Any]:
@@ -129,7 +131,7 @@ def is_same_place(name: str, planned: str, server: t.Mapping[str, t.Any]) -> boo
 
 def list_settings_left_behind(server: t.Mapping[str, t.Any]) -> list[str]:
     """Return a line, with its remedy, for each setting of the node's unit that an inventory cannot express."""
-    unit, lines = server["unit"], []
+    unit, lines = server["unit"], list(on_windows.list_left_behind(server))
     if server.get("variables"):
         lines.append(
             f"{unit} sets {', '.join(server['variables'])}. Write their values into eventstore_environment, secrets "

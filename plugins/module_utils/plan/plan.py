@@ -31,6 +31,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types impo
     Plan,
     PlannedEndpoint,
     Software,
+    Wrapper,
     list_machine_servers,
     list_machine_units,
 )
@@ -42,6 +43,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.variables 
     read_machine,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import quorum
+from ansible_collections.eventstore.cluster.plugins.module_utils.windows import nssm
 
 
 def plan(machines: t.Mapping[str, t.Mapping[str, t.Any]], *, with_leaving: bool = False) -> Plan:
@@ -193,6 +195,10 @@ def _plan_machine(
         "urlacls": _list_urlacls(running)
         if variables.windows and server_traits.traits(made["version"]).url_acls
         else [],
+        "wrapper": _plan_wrapper(variables),
+        "firewall": None
+        if variables["firewall_clients"] is None
+        else {"name": variables["service_name"], "clients": variables["firewall_clients"]},
         "certificates": plan_certificates(variables, nodes, made["dns"]),
     }
     if manager:
@@ -228,6 +234,13 @@ def _plan_software(variables: HostVariables) -> Software:
         "executable": variables["executable"],
         "keep_versions": variables["keep_versions"],
     }
+
+
+def _plan_wrapper(variables: HostVariables) -> Wrapper | None:
+    source, checksum = variables["windows_wrapper"], (variables["windows_wrapper_checksum"] or "").lower()
+    if not source or not variables.windows or variables["cluster_mode"] == "managers":
+        return None
+    return {"src": source, "checksum": checksum, "dest": join(variables["root"], nssm.name_file(checksum))}
 
 
 def _plan_node(

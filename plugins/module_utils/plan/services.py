@@ -39,7 +39,9 @@ def build_service_entries(machine: MachinePlan) -> list[dict[str, t.Any]]:
         files = [manager["config"], *(node["config"] for node in nodes)]
         return [_build_entry("manager", manager, manager["program"], files, manager["arguments"])]
     executable = join(machine["software"]["home"], machine["software"]["executable"])
-    return [_build_entry("database", node, executable, [node["config"]]) for node in nodes]
+    wrapper = machine.get("wrapper")
+    wrapped = {"wrapper": wrapper["dest"]} if wrapper else {}
+    return [{**_build_entry("database", node, executable, [node["config"]]), **wrapped} for node in nodes]
 
 
 def _build_entry(

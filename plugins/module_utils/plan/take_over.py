@@ -16,7 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.options 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret import is_secret_variable, split_secrets
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.values import plain
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ProblemFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan import packaged, starts
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan import on_windows, packaged, starts
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import map_options_to_variables
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import MachinePlan, NodePlan, Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import group_by_statement
@@ -93,7 +93,7 @@ def take_over(
         "problems": [*(problem.facts() for problem in problems), *_select_preflight_problems(machines, matches)],
         "order": sorted(stopped, key=lambda host: (not stopped[host], host == leader.get("host"))),
         "turns": work,
-        "lines": list(_describe_changes(matches)),
+        "lines": list(_describe_changes(plan, matches)),
     }
 
 
@@ -139,6 +139,9 @@ def _check_match(
     if match.server and match.state == RUNS:
         if not back:
             yield from _check_running_node(plan, match.name, planned, match.node, match.server, accepted=accepted)
+    elif planned["platform"] == "windows":  # there only a turn that has begun records the other service
+        if not match.other_service and (back or match.state != DONE):
+            yield on_windows.report_missing_service(match.name, back=back)
     elif match.state == ABSENT or (back and not match.other_service):
         yield _report_missing_service(match.name, match.other_service, back=back)
 
@@ -198,11 +201,14 @@ def _check_running_node(
     if not accepted:
         yield from _check_secrets(where, server, planned_secrets, accept)
         yield from _check_variables(where, node, server, accept)
+        yield from on_windows.check_unaccepted(where, server, accept)
 
 
 def _check_service(where: str, planned: MachinePlan, node: NodePlan, server: Facts) -> t.Iterator[Problem]:
     """Refuse another account, another data directory, and units that systemd would stop with the old service."""
-    if server["user"] != planned["user"]:
+    if on_windows.is_windows(server):
+        yield from on_windows.check_service(where, planned, node, server)
+    elif server["user"] != planned["user"]:
         text = f"it runs as {server['user']}, and eventstore_user is {planned['user']}"
         yield Problem("other-account", text, f"Set eventstore_user: {server['user']}", where)
     if server["data"] and not _has_data_of(node, server):
@@ -322,11 +328,12 @@ def _check_cluster(plan: Plan, gossip: Facts, stopped: t.Container[str], stop: s
         yield Problem("not-healthy", text, hint, plan["cluster_name"])
 
 
-def _describe_changes(matches: t.Mapping[str, t.Sequence[NodeMatch]]) -> t.Iterator[str]:
+def _describe_changes(plan: Plan, matches: t.Mapping[str, t.Sequence[NodeMatch]]) -> t.Iterator[str]:
     for host, of_host in matches.items():
         for match in of_host:
             if match.server and match.state == RUNS:
                 yield from _describe_change(host, match.node, match.server)
+                yield from (f"{host}: {line}" for line in on_windows.describe_change(plan["hosts"][host], match.server))
 
 
 def _describe_change(host: str, node: NodePlan, server: Facts) -> t.Iterator[str]:

@@ -63,7 +63,29 @@ class Certificates(t.TypedDict):
     names: list[str]
 
 
-class MachinePlan(t.TypedDict):
+class Wrapper(t.TypedDict):
+    """NSSM: its file on the controller, its checksum, and its path on the machine."""
+
+    src: str
+    checksum: str
+    dest: str
+
+
+class Firewall(t.TypedDict):
+    """The first part of the names of a machine's firewall rules, and who may connect to the ports for clients."""
+
+    name: str
+    clients: list[str]
+
+
+class _Added(t.TypedDict, total=False):
+    """The keys that a plan of an earlier release lacks, which es_preflight must still take."""
+
+    wrapper: Wrapper | None  # runs the nodes of a Windows machine without a manager
+    firewall: Firewall | None  # None: no rule is changed
+
+
+class MachinePlan(_Added):
     """The part of the plan for one machine."""
 
     platform: str  # linux or windows
@@ -206,6 +228,7 @@ def list_machine_units(machine: MachinePlan) -> list[ServicePlan]:
 __all__ = [
     "Certificates",
     "Dns",
+    "Firewall",
     "InspectedMachine",
     "MachinePlan",
     "ManagerPlan",
@@ -216,6 +239,7 @@ __all__ = [
     "RunningServer",
     "ServicePlan",
     "Software",
+    "Wrapper",
     "list_machine_servers",
     "list_machine_units",
     "list_voting_nodes",

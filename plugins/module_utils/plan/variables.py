@@ -101,6 +101,20 @@ def _check_exporter_port(value: int, windows: bool) -> str:
     return _check_port(value, windows) if value else ""
 
 
+def _check_clients(value: list[str], windows: bool) -> str:
+    if not windows:
+        return "is set, but firewall rules are made on Windows only"
+    wrong = ", ".join(repr(text) for text in value if text.lower() != "any" and not _is_network(text))
+    return f"has {wrong}; expected addresses, networks such as 10.1.0.0/16, or any" if wrong else ""
+
+
+def _is_network(text: str) -> bool:
+    try:
+        return bool(ipaddress.ip_network(text))
+    except ValueError:
+        return False
+
+
 def _check_nameservers(value: list[str], _windows: bool) -> str:
     try:
         servers = {Endpoint.parse(f"{text}:53" if is_ip(text) else text) for text in value}
@@ -171,10 +185,12 @@ _CHECKS: dict[str, Check] = {
     **dict.fromkeys(("backup_schedule", "scavenge_schedule", "certificates_schedule"), _check_schedule),
     "advertise_host": _check_advertised_host,
     "archive": _check_archive,
-    "archive_checksum": _require_pattern(
-        r"sha256:[0-9a-fA-F]{64}", "sha256: and 64 hexadecimal digits, as sha256sum prints them"
+    **dict.fromkeys(
+        ("archive_checksum", "windows_wrapper_checksum"),
+        _require_pattern(r"sha256:[0-9a-fA-F]{64}", "sha256: and 64 hexadecimal digits, as sha256sum prints them"),
     ),
-    "certificates": lambda value, _windows: "" if value.strip() else "is empty",
+    **dict.fromkeys(("certificates", "windows_wrapper"), lambda value, _windows: "" if value.strip() else "is empty"),
+    "firewall_clients": _check_clients,
     "cluster_dns": _require_pattern(rf"(?=.{{1,253}}$){DNS_NAME}", "a DNS name"),
     "exporter_port": _check_exporter_port,
     "name": _require_pattern(
@@ -285,10 +301,10 @@ def _derive(given: t.Container[str], values: dict[str, t.Any], *, windows: bool)
         values["eventstore_cluster_mode"] = "nodes"
         text = f"eventstore_cluster_mode is managers, but {version} has none: they ended with 5.x"
         yield Problem("wrong-value", text, "Remove eventstore_cluster_mode")
-    if values["eventstore_archive"] not in (None, PACKAGE) and "eventstore_archive_checksum" not in given:
-        text = "eventstore_archive is set, but eventstore_archive_checksum is not"
-        hint = "Set eventstore_archive_checksum: sha256:HEX, with the output of sha256sum for an archive that you trust"
-        yield Problem("checksum-missing", text, hint)
+    for name, kind in (("eventstore_archive", "an archive"), ("eventstore_windows_wrapper", "a file")):
+        if values[name] not in (None, PACKAGE) and f"{name}_checksum" not in given:
+            hint = f"Set {name}_checksum: sha256:HEX, with the output of sha256sum for {kind} that you trust"
+            yield Problem("checksum-missing", f"{name} is set, but {name}_checksum is not", hint)
 
 
 def _find_other_versions_variables(

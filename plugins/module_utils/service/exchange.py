@@ -152,10 +152,10 @@ class Exchange(Change):
             self._refuse_files(self._previous if is_back else self)
         if isinstance(old, Others) and old.is_barred() and not old.pids() and data.noted(new.config):
             # The node was taken over before, and may have been moved or upgraded since.
-            stale = _find_mismatch(_describe_last_run(new), _describe_next_run(old), old.config, is_back=True)
+            stale = find_mismatch(_describe_last_run(new), _describe_next_run(old), old.config, is_back=True)
             self._no_rollback = stale.problem if stale else ""
         else:
-            refusal = _find_mismatch(_describe_last_run(old), _describe_next_run(new), new.config, is_back=is_back)
+            refusal = find_mismatch(_describe_last_run(old), _describe_next_run(new), new.config, is_back=is_back)
             if refusal:
                 raise refusal
             _refuse_dependants(self._start, self._end)
@@ -186,7 +186,7 @@ class Exchange(Change):
         self.install(result, present=None, enabled=False)
 
 
-def _find_mismatch(last: Run, coming: Run, config: str, *, is_back: bool) -> ServiceError | None:
+def find_mismatch(last: Run, coming: Run, config: str, *, is_back: bool) -> ServiceError | None:
     """Explain why the ``coming`` start, with the file ``config``, would not continue the ``last`` run; else None."""
     where = config or coming.service
     return (
@@ -325,4 +325,4 @@ def exchange_services(own: Running, replaces: str, state: str, **given: t.Any) -
     return new, exchange.bring_to("restarted")
 
 
-__all__ = ["Exchange", "exchange_services"]
+__all__ = ["Exchange", "Run", "exchange_services", "find_mismatch"]

@@ -48,7 +48,7 @@ with contextlib.suppress(ImportError):  # the module requires it
 
 ANSWER_S = 20.0  # a node that starts, or a machine that is busy
 # Options that name a file or a directory. LogConfig without a slash is looked for in several directories.
-_PATH = re.compile("Db|Index|Log|.+(File|Path|Config)")
+PATH_OPTIONS = re.compile("Db|Index|Log|.+(File|Path|Config)")
 
 
 def servers(ip: str, elsewhere: list[str] | None = None) -> list[RunningServer]:
@@ -65,7 +65,7 @@ def servers(ip: str, elsewhere: list[str] | None = None) -> list[RunningServer]:
             continue
         effective = _read_start_options(pid, others) if others else None
         options = _gather_options(pid, path, others, effective)
-        if ip in _collect_addresses(options):
+        if ip in collect_addresses(options):
             with contextlib.suppress(FileNotFoundError):  # the process has just exited
                 by_path[path] = _describe_server(pid, path, options, others, effective)
         elif elsewhere is not None:
@@ -88,11 +88,11 @@ def _gather_options(
         options = {"Db": directory, **options}
     on_command_line = None if others else process_tree.read_process_options(pid)
     if on_command_line:
-        options = {**options, **_select_options(on_command_line, [layers.COMMAND_LINE])}
+        options = {**options, **select_options(on_command_line, [layers.COMMAND_LINE])}
     return options
 
 
-def _collect_addresses(options: t.Mapping[str, t.Any]) -> set[t.Any]:
+def collect_addresses(options: t.Mapping[str, t.Any]) -> set[t.Any]:
     """Return the addresses and names of a server inside the cluster."""
     ports = addresses.find_port_options(options)
     known = [ports[name] for name in addresses.list_internal_ports(options)]
@@ -119,11 +119,11 @@ def _read_foreign_options(service: packaged.Service, effective: Effective | None
     sections = {name: value for name, value in written.items() if isinstance(value, dict)}
     # Also without the option: the default of KurrentDB is another directory than the plan's.
     log = {} if effective.options.traits.managers else {"Log": str(effective.value("Log"))}
-    given = {**log, **_select_options(effective, {setting.source for setting in effective.values()} - {layers.DEFAULT})}
+    given = {**log, **select_options(effective, {setting.source for setting in effective.values()} - {layers.DEFAULT})}
     paths = {
         name: os.path.normpath(os.path.join(service.working_directory, value))
         for name, value in given.items()
-        if _PATH.fullmatch(name) and value and isinstance(value, str) and (name != "LogConfig" or "/" in value)
+        if PATH_OPTIONS.fullmatch(name) and value and isinstance(value, str) and (name != "LogConfig" or "/" in value)
     }
     return {**sections, **given, **paths}
 
@@ -134,7 +134,7 @@ def _read_start_options(pid: int, service: packaged.Service) -> Effective | None
     return read_printed_options(pid, [str(known.value("Log"))] if known else _LOGS) or known
 
 
-def _select_options(effective: Effective, sources: t.Container[str]) -> dict[str, t.Any]:
+def select_options(effective: Effective, sources: t.Container[str]) -> dict[str, t.Any]:
     """Return the options from these sources, in the types of JSON, that can be in a file."""
     given = {name: setting for name, setting in effective.items() if setting.source in sources and name != "Config"}
     return {name: values.plain(setting.value) for name, setting in given.items() if not setting.option.environment_only}
@@ -307,4 +307,11 @@ def _search_log_file(path: Path, pid: int) -> str:
 _LOGS = sorted({traits.log for traits in map(server_traits.traits, server_traits.SAMPLES)})
 
 
-__all__ = ["read_printed_options", "report_stopped_services", "servers"]
+__all__ = [
+    "PATH_OPTIONS",
+    "collect_addresses",
+    "read_printed_options",
+    "report_stopped_services",
+    "select_options",
+    "servers",
+]

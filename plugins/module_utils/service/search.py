@@ -17,14 +17,18 @@ class Found(t.TypedDict):
     elsewhere: list[str]
 
 
-def find(ip: str, *, search: bool) -> Found:
-    """Find the servers with ``ip``; with ``search``, fall back to the one address that the servers here have."""
+def find(ip: str, *, search: bool, list_servers: t.Callable[..., list[RunningServer]] | None = None) -> Found:
+    """Find the servers with ``ip``; with ``search``, fall back to the one address that the servers here have.
+
+    ``list_servers``: replaces ``running.servers`` for a Windows host.
+    """
     seen: list[str] = []
-    servers = running.servers(ip, seen)
+    list_servers = list_servers or running.servers
+    servers = list_servers(ip, seen)
     # Each address of the loopback network is a machine of its own, as in the lab.
     others = sorted({address for address in seen if not (ip.startswith("127.") and address.startswith("127."))})
     if not servers and search and len(others) == 1 and others[0]:
-        servers = running.servers(others[0])
+        servers = list_servers(others[0])
     return {"servers": servers, "elsewhere": [] if servers else others}
 
 

@@ -42,6 +42,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "provider": {"type": "str", "choices": ["auto", "systemd", "windows", "process"], "default": "auto"},
     "enabled": {"type": "bool"},
     "executable": {"type": "path"},
+    "wrapper": {"type": "path"},
     "config": {"type": "path"},
     "version": {"type": "str", "default": "3.4.0"},
     "arguments": {"type": "list", "elements": "str", "default": []},
@@ -131,6 +132,8 @@ def _choose_provider(params: t.Mapping[str, t.Any], definition: Definition) -> P
             where="provider windows",
             hint="Use provider: auto",
         )
+    if params.get("wrapper"):
+        raise ServiceError("this machine is not Windows", where="wrapper", hint="Remove the option")
     if systemd.runs(name):
         return systemd.SystemdProvider(definition)
     if params["enabled"] is not None:
