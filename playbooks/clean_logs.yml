@@ -13,8 +13,9 @@
   strategy: ansible.builtin.linear
   gather_facts: false
   vars:
-    clean_logs_nodes: "{{ preflight_plan.hosts[inventory_hostname].nodes }}"
-    clean_logs_paths: "{{ clean_logs_nodes | map(attribute='log') | map('default', '/var/log/eventstore', true) | unique }}"
+    clean_logs_machine: "{{ preflight_plan.hosts[inventory_hostname] }}"
+    clean_logs_default: "{{ clean_logs_machine.software.home ~ '/logs' if clean_logs_machine.platform == 'windows' else '/var/log/eventstore' }}"
+    clean_logs_paths: "{{ clean_logs_machine.nodes | map(attribute='log') | map('default', clean_logs_default, true) | unique }}"
   tasks:
     - name: Check the number of days
       ansible.builtin.fail:
@@ -23,17 +24,9 @@
       run_once: true
 
     # Nodes do not hold their log files open, so they need no signal (measured on 3.4.0 and 4.1.4).
-    - name: Find the directories of days before
-      ansible.builtin.find:
-        paths: "{{ clean_logs_paths }}"
-        patterns: ['^\d{4}-\d{2}-\d{2}$']
-        use_regex: true
-        file_type: directory
-        age: "{{ clean_logs_days | default(30) | int }}d"
-      register: clean_logs_found
-
-    - name: Remove them
+    - name: Remove the directories of days before
       eventstore.cluster.es_data:
-        directories: "{{ clean_logs_found.files | map(attribute='path') }}"
+        directories: "{{ clean_logs_paths }}"
+        days: "{{ clean_logs_days | default(30) | int }}"
         content: logs
         state: absent

@@ -10,6 +10,7 @@ sections:
       - guide_certificates
       - guide_several_clusters
       - guide_windows
+      - guide_windows_data
       - guide_awx
   - title: Operating
     toctree:

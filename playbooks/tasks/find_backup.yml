@@ -2,16 +2,18 @@
 ---
 # Finds restore_backup of the cluster restore_cluster. In vars/find_backup.yml, restore_having are the machines that have it.
 - name: Look for the backup on each machine
-  ansible.builtin.stat:
-    path: "{{ eventstore_backup_dir | default('/var/backups/eventstore') }}/{{ restore_cluster }}/{{ restore_backup }}/backup.json"
+  eventstore.cluster.es_backup_info:
+    cluster: "{{ restore_cluster }}"
+    backup: "{{ restore_backup }}"
+    path: "{{ eventstore_backup_dir | default(omit) }}"
   register: restore_own
 
 # These only by delegation: it would reach the wrong machine where ansible_host is made of inventory_hostname.
 - name: Look for the backup on the machines outside of --limit
-  ansible.builtin.stat:
-    path: "{{ restore_directory }}/{{ restore_cluster }}/{{ restore_backup }}/backup.json"
-  vars:
-    restore_directory: "{{ hostvars[item].eventstore_backup_dir | default('/var/backups/eventstore') }}"
+  eventstore.cluster.es_backup_info:
+    cluster: "{{ restore_cluster }}"
+    backup: "{{ restore_backup }}"
+    path: "{{ hostvars[item].eventstore_backup_dir | default(omit) }}"
   loop: "{{ preflight_plan.hosts | difference(ansible_play_hosts_all) }}"
   delegate_to: "{{ item }}"
   ignore_unreachable: true

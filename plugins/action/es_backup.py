@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import functools
 import os
 import typing as t
 
@@ -13,21 +14,38 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.fetching import
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.turns import ExclusiveAction
 
+if t.TYPE_CHECKING:
+    from pathlib import Path
+
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+
 
 class ActionModule(ExclusiveAction):
-    """Runs the module es_backup on a POSIX host."""
+    """Runs the module es_backup on a POSIX host, or on Windows does its work from here."""
 
-    on_windows_hint = "Nothing was copied. Use snapshots of the disk, that of the index first if it is another disk"
     work = "backup"
 
     def run_on_posix(self) -> Result:
-        result, path = super().run_on_posix(), self._task.args.get("fetch")
+        return self._fetch(super().run_on_posix(), Fetcher(self._run_command).fetch)
+
+    def run_on_windows(self) -> Result:
+        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import backups, host
+
+        fetch = functools.partial(backups.fetch_backup, host.Host(self, self.host, check_mode=False))
+        return self._fetch(super().run_on_windows(), fetch)
+
+    def on_windows(self, host: Host) -> Result:
+        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import backups
+
+        return backups.make_backup(host, self.read_arguments(ARGUMENTS))
+
+    def _fetch(self, result: Result, fetch: t.Callable[[str, str, int], Path]) -> Result:
+        """Copy the new backup to the controller if the task asks for it, and return the result of the task."""
+        path = self._task.args.get("fetch")
         if path and "position" in result:
             keep = int(self._task.args.get("keep", ARGUMENTS["keep"]["default"]))
             try:
-                made = Fetcher(self._run_command).fetch(
-                    result["directory"], os.path.abspath(os.path.expanduser(path)), keep
-                )
+                made = fetch(result["directory"], os.path.abspath(os.path.expanduser(path)), keep)
             except (EventStoreError, OSError) as error:
                 raise TaskFailure(
                     f"the backup is in {result['directory']} of the machine, but was not copied to {path}: {error}"

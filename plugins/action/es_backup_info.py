@@ -3,15 +3,34 @@
 
 from __future__ import annotations
 
+import typing as t
+
 from ansible.errors import AnsibleError
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import HostError
+from ansible_collections.eventstore.cluster.plugins.modules.es_backup_info import ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
 
 
 class ActionModule(HostAction):
-    """Runs the module es_backup_info on a POSIX host."""
+    """Runs the module es_backup_info on a POSIX host, or on Windows does its work from here."""
 
-    on_windows_hint = "This collection makes no backups on Windows"
+    def on_windows(self, host: Host) -> Result:
+        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import backups
+
+        params = self.read_arguments(ARGUMENTS)
+        if params["backup"] is not None:
+            exists = backups.has_backup(host, params["path"], params["cluster"], params["backup"])
+            return {"changed": False, "backups": [], "last": {}, "jobs": {}, "exists": exists}
+        try:
+            return backups.describe_backups(host, params)
+        except (AnsibleError, HostError):
+            if params["brief"]:
+                return {"changed": False}
+            raise
 
     def run_on_posix(self) -> Result:
         if not self._task.args.get("brief"):

@@ -7,11 +7,13 @@ import os
 import typing as t
 
 from ansible.errors import AnsibleError
+from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.certificates import checks, sets
 from ansible_collections.eventstore.cluster.plugins.module_utils.certificates.sets import Certificates
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     ConfigError,
+    EventStoreError,
     Problem,
     format_problem_lines,
 )
@@ -23,13 +25,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificat
     parse_pem_blocks,
     read,
 )
-from ansible_collections.eventstore.cluster.plugins.modules.es_certificates import ARGUMENTS
+from ansible_collections.eventstore.cluster.plugins.modules.es_certificates import ARGUMENTS, RULES, run
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.certificate_folder import Folder, make_authority
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.certificates import ENDINGS, require_cryptography
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
 
 ANSWER_S = 5.0
 
@@ -38,12 +41,21 @@ class ActionModule(HostAction):
     """Runs the module once, or twice if a CA on the controller signs the certificate."""
 
     _supports_async = False
-    on_windows_hint = "Copy the certificates there, and name them in eventstore_database_options"
+    _windows: Host | None = None
 
     def run_on_posix(self) -> Result:
-        plan, host = self.plan, self.host
-        if plan is None or "authorities" in self._task.args:
+        if self.plan is None or "authorities" in self._task.args:
             return super().run_on_posix()
+        return self._follow_plan()
+
+    def on_windows(self, host: Host) -> Result:
+        self._windows = host
+        if self.plan is None or "authorities" in self._task.args:
+            return self._run_with(self._task.args)
+        return self._follow_plan()
+
+    def _follow_plan(self) -> Result:
+        plan, host = self.plan, self.host
         _valid, params = self.validate_argument_spec(ARGUMENTS)
         if params["state"] == "tried" and plan["tls"] and not plan["hosts"][host]["certificates"]:
             return {"changed": False, "certificate": served(plan, host), "fault": "", "refused_by": {}}
@@ -96,7 +108,17 @@ class ActionModule(HostAction):
         return self._run_with({**arguments, **given})
 
     def _run_with(self, arguments: Result) -> Result:
-        return {**self.run_module(arguments), "invocation": {"module_args": self._task.args}}
+        if self._windows is None:
+            return {**self.run_module(arguments), "invocation": {"module_args": self._task.args}}
+        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import certificates
+
+        checked = ArgumentSpecValidator(ARGUMENTS | {"directory": {}}, **RULES).validate(arguments)
+        if checked.error_messages:
+            raise TaskFailure("; ".join(checked.error_messages))
+        try:
+            return certificates.manage(self._windows, checked.validated_parameters, run)
+        except EventStoreError as error:
+            return {"failed": True, "msg": str(error), "codes": list(error.codes)}
 
 
 def refuse_second_authority(folder: str, plan: Plan) -> None:

@@ -6,11 +6,13 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.action import es_restore
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import Result
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result
 
 
 class ActionModule(es_restore.ActionModule):
     """Runs the module es_clone on a POSIX host."""
+
+    on_windows = HostAction.on_windows  # which refuses
 
     @property
     def source(self) -> tuple[str, str]:

@@ -5,15 +5,26 @@ from __future__ import annotations
 
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.modules.es_patch import ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
 
 SHOWN = 5  # packages; --diff shows all
 
 
 class ActionModule(HostAction):
-    """Runs the module es_patch on a POSIX host."""
+    """Runs the module es_patch on a POSIX host, and on Windows the actions of ansible.windows."""
 
-    on_windows_hint = "Nothing was changed. Install its updates while playbook eventstore.cluster.stop has stopped it"
+    def on_windows(self, host: Host) -> Result:
+        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import patches
+
+        result = patches.patch(host, self.read_arguments(ARGUMENTS), self.run_step)
+        for line in self.describe(result):
+            show(f"{self.subject}: {line}")
+        return result
 
     def run_on_posix(self) -> Result:
         result = super().run_on_posix()
@@ -43,5 +54,10 @@ class ActionModule(HostAction):
         yield (
             f"{found} {'pending' if self._task.check_mode else 'installed'}{names}; "
             f"{'must reboot: ' + '; '.join(reboot) if reboot else 'no reboot needed'}"
+            + (
+                f"; {len(result['after_reboot'])} can be installed only after that"
+                if result.get("after_reboot")
+                else ""
+            )
             + (f"; has not booted kernel {result['not_booted']}" if result.get("not_booted") else "")
         )

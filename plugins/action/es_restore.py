@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import functools
 import os
 import shlex
 import sys
@@ -11,13 +12,26 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import store
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.modules.es_restore import ARGUMENTS, RULES
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.fetching import Fetcher, Sender, suppress_logging
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
 
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+
+
+class Route(t.NamedTuple):
+    """The way between the controller and the backups of a cluster in ``directory`` of a machine."""
+
+    directory: str
+    has: t.Callable[[str], bool]
+    fetch: t.Callable[[str, str, int], Path]
+    send: t.Callable[[Path], None]
+
 
 class ActionModule(HostAction):
-    """Runs the module es_restore on a POSIX host."""
+    """Runs the module es_restore on a POSIX host, or on Windows does its work from here."""
 
     _supports_async = False
 
@@ -29,40 +43,67 @@ class ActionModule(HostAction):
     def run_on_posix(self) -> Result:
         """Transfer the backup if necessary, then run the module."""
         self._inline_authorities()
-        fetch, name = self._task.args.get("fetch"), self._task.args.get("backup")
-        if fetch and name:
-            try:
-                found = self._transfer(os.path.abspath(os.path.expanduser(fetch)), str(name), *self.source)
-            except (EventStoreError, OSError) as error:
-                raise TaskFailure(f"Nothing was restored. The backup was not copied: {error}") from None
-            if found is not None:
-                return found
-        return super().run_on_posix()
+        cluster, data = self.source
+        there = f"{self._task.args.get('path', store.DIRECTORY)}/{cluster}"
+
+        def has(name: str) -> bool:
+            return (
+                self._run_command(f"test -e {shlex.quote(f'{there}/{name}')} || echo missing").strip()[-7:] != "missing"
+            )
+
+        def send(here: Path) -> None:
+            shell = self._connection._shell
+            scratch = shell.join_path(shell.tmpdir or self._make_tmp_path(), "part")
+            Sender(self._run_command, self._transfer_file).send(here, there, scratch, data, self.host)
+
+        found = self._transfer(Route(there, has, Fetcher(self._run_command).fetch, send))
+        return super().run_on_posix() if found is None else found
+
+    def on_windows(self, host: Host) -> Result:
+        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import backups, restore
+
+        self._inline_authorities()
+        params = self.read_arguments(ARGUMENTS, **RULES)
+        path, cluster = backups.locate_backups(params["path"]), params["cluster"]["name"]
+        route = Route(
+            f"{path}\\{cluster}",
+            functools.partial(backups.has_backup, host, path, cluster),
+            functools.partial(backups.fetch_backup, host),
+            lambda here: backups.send_backup(host, here, path, cluster),
+        )
+        result = self._transfer(route) or restore.restore_node(host, params)
+        for line in self.describe(result):
+            show(f"{self.subject}: {line}")
+        return result
 
     def describe(self, result: Result) -> t.Iterator[str]:
         if result.get("previous"):
             yield f"restored up to position {result['position']}. The data that were there are in {result['previous']}"
 
-    def _transfer(self, fetch: str, name: str, cluster: str, data: str) -> Result | None:
+    def _transfer(self, route: Route) -> Result | None:
         """Copy the backup from or to ``fetch`` on the controller; return the result if the module need not run."""
-        args = self._task.args
-        here, there = Path(fetch, cluster, name), f"{args.get('path', store.DIRECTORY)}/{cluster}"
+        fetch, name = self._task.args.get("fetch"), self._task.args.get("backup")
+        if not fetch or not name:
+            return None
+        try:
+            return self._copy(route, os.path.abspath(os.path.expanduser(fetch)), str(name))
+        except (EventStoreError, OSError) as error:
+            raise TaskFailure(f"Nothing was restored. The backup was not copied: {error}") from None
+
+    def _copy(self, route: Route, fetch: str, name: str) -> Result | None:
+        here = Path(fetch, self.source[0], name)
         is_here = (here / store.MANIFEST).exists()
-        if args.get("state") == "fetched":
+        if self._task.args.get("state") == "fetched":
             if not (is_here or self._task.check_mode):
-                Fetcher(self._run_command).fetch(f"{there}/{name}", fetch, sys.maxsize)
+                route.fetch(f"{route.directory}/{name}", fetch, sys.maxsize)
             return {"changed": not is_here}
-        if (
-            not is_here
-            or self._run_command(f"test -e {shlex.quote(f'{there}/{name}')} || echo missing").strip()[-7:] != "missing"
-        ):
+        if not is_here or route.has(name):
             return None
         if self._task.check_mode:
             backup = store.load(here)
             return {"changed": True, "position": backup.position, "size": backup.size}
-        scratch = self._connection._shell.join_path(self._connection._shell.tmpdir or self._make_tmp_path(), "part")
-        Sender(self._run_command, self._transfer_file).send(here, there, scratch, data, self.host)
-        show(f"{args.get('name')}: got backup {name} from {here} of the controller")
+        route.send(here)
+        show(f"{self._task.args.get('name')}: got backup {name} from {here} of the controller")
         return None
 
     def _run_command(self, command: str) -> str:

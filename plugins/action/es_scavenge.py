@@ -3,15 +3,25 @@
 
 from __future__ import annotations
 
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.modules.es_scavenge import ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.turns import ExclusiveAction
 
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+
 
 class ActionModule(ExclusiveAction):
-    """Runs the module es_scavenge on a POSIX host."""
+    """Runs the module es_scavenge on a POSIX host, or on Windows does its work from here."""
 
-    on_windows_hint = "Nothing was started. Send POST /admin/scavenge as user ops to one node after the other"
     work = "scavenge"
+
+    def on_windows(self, host: Host) -> Result:
+        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import scavenge
+
+        return scavenge.scavenge_node(host, self.read_arguments(ARGUMENTS))
 
     def describe(self, result: Result) -> list[str]:
         if "after" not in result:

@@ -22,6 +22,7 @@ extends_documentation_fragment:
   - eventstore.cluster.attributes
   - eventstore.cluster.nodes.exclusive
 attributes:
+  platform: {platforms: "linux, windows"}
   check_mode: {details: Makes all checks and copies nothing.}
   diff_mode: {support: none}
 options:
@@ -30,7 +31,7 @@ options:
     type: path
   path:
     description: The directory for backups, which is created if necessary. Use another disk than that of O(data). A
-      backup is in O(path)/O(cluster.name)/TIME-NODE.
+      backup is in O(path)/O(cluster.name)/TIME-NODE. On Windows the default is C(c:\EventStore-Backups).
     type: path
     default: /var/backups/eventstore
   keep:

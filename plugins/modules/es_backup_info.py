@@ -14,6 +14,7 @@ description:
 extends_documentation_fragment:
   - eventstore.cluster.attributes
 attributes:
+  platform: {platforms: "linux, windows"}
   diff_mode: {support: none}
 options:
   cluster:
@@ -32,6 +33,10 @@ options:
       the machine cannot be read, the task returns no values instead of failing.
     type: bool
     default: false
+  backup:
+    description: The name of a backup. The task then only says whether the machine has it, in RV(exists).
+    type: str
+    version_added: 2.2.0
 """
 
 EXAMPLES = r"""
@@ -57,6 +62,11 @@ backups:
     failed: {description: When it failed a check., type: float}
     sent: {description: When it was sent., type: float}
     due: {description: Whether it waits to be sent., type: bool}
+exists:
+  description: Whether the machine has the backup of this name.
+  returned: with O(backup)
+  type: bool
+  version_added: 2.2.0
 last:
   description: The C(name) and the C(age) in seconds of the last C(backup), C(sent) copy and C(verified) backup of the
     machine, if there was one. C(failed) is the backup of the last verification, if that has failed.
@@ -71,6 +81,7 @@ jobs:
 """
 
 import typing as t
+from pathlib import Path
 
 from ansible.module_utils.basic import AnsibleModule
 
@@ -83,6 +94,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "path": {"type": "path", "default": store.DIRECTORY},
     "data": {"type": "path"},
     "brief": {"type": "bool", "default": False},
+    "backup": {"type": "str"},
 }
 
 
@@ -90,6 +102,8 @@ def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     """Return the result of the module."""
     data = params["data"] or ""
     found: dict[str, t.Any] = {"changed": False, "backups": [], "last": {}, "jobs": {}}
+    if params["backup"] is not None:
+        return {**found, "exists": Path(params["path"], params["cluster"], params["backup"], store.MANIFEST).exists()}
     if data:
         found["last"] = results.read_last(data)
         for job, result in results.read_results(data).items():

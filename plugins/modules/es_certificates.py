@@ -17,12 +17,14 @@ description:
   - Then tries the certificate on all running nodes, from its own machine. Fails if a node accepts the present
     certificate but not the new one. In that case, use the playbook C(eventstore.cluster.renew_certificates).
   - If the controller has C(ca/ca.key), this CA signs a certificate for each machine without files there. The key
-    of the machine is sent to it and never written to a disk of the controller.
+    of the machine is sent to it and never written to a disk of the controller. For Windows, the controller keeps it
+    in C(/dev/shm) during the task, or else in its temporary directory.
   - A running node uses new files only after a reload or a restart.
 extends_documentation_fragment:
   - eventstore.cluster.attributes
   - eventstore.cluster.attributes.files
 attributes:
+  platform: {platforms: "linux, windows"}
   diff_mode: {details: "Shows subjects, names and dates, and never a key."}
 options:
   state:

@@ -15,8 +15,11 @@ description:
   - Fails before it removes anything if another file system is mounted below a directory, or if a path contains a link
     that belongs to an account other than C(root) or the user of the task. Does not follow links inside the directories.
   - Fails if a process has a file open in one of the directories, except in check mode.
+  - On Windows it removes only logs.
 extends_documentation_fragment:
   - eventstore.cluster.attributes
+attributes:
+  platform: {platforms: "linux, windows"}
 options:
   directories:
     description: Absolute paths of the directories, which may be missing.
@@ -29,6 +32,11 @@ options:
     choices: [database, logs]
     default: database
     version_added: 2.1.0
+  days:
+    description: With O(content=logs), O(directories) are those of the option C(Log). The logs are then removed from
+      their subdirectories for single days that have not changed for this many days.
+    type: int
+    version_added: 2.2.0
   nodes:
     description: The database nodes of the machine, each with C(config) and C(data) as the plan has them. The module
       then fails unless their planned directories are those in which they had their data.
@@ -73,16 +81,18 @@ left:
 
 import os
 import typing as t
+from pathlib import Path
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate, removal
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate, old_logs, removal
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "directories": {"type": "list", "elements": "path", "required": True},
     "content": {"choices": ["database", "logs"], "default": "database"},
+    "days": {"type": "int"},
     "nodes": {"type": "list", "elements": "dict", "default": []},
     "state": {"choices": ["absent"], "required": True},
 }
@@ -90,19 +100,17 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
 
 def remove_logs(module: AnsibleModule) -> dict[str, t.Any]:
     """Remove directories of logs, and return the result of the module."""
-    removed, left = [], []
-    for path in sorted(directory.path for directory in removal.look(module.params["directories"])):
-        content = gate.survey_logs(path)
-        left += [os.path.join(path, name) for name in content.foreign]
-        if content.known or not content.foreign:
-            removed.append(path)
+    paths, days = module.params["directories"], module.params["days"]
+    if days is not None:
+        paths = [str(day) for path in paths for day in old_logs.find_days(Path(path), days)]
+    found = old_logs.sort_out(Path(directory.path) for directory in removal.look(paths))
     if not module.check_mode:
-        for path in removed:
+        for path in found.removed:
             gate.remove_logs(path)
-    if left:
-        module.warn(f"These are not logs of a node, and stay: {gate.list_names(left)}")
-    diff = {"before": {"logs": removed}, "after": {"logs": []}}
-    return {"changed": bool(removed), "removed": removed, "kept": [], "left": left, "diff": diff}
+    result = found.report()
+    for warning in result.pop("warnings", ()):
+        module.warn(warning)
+    return result
 
 
 def run(module: AnsibleModule) -> dict[str, t.Any]:

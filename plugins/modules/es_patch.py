@@ -13,11 +13,13 @@ description:
     because their scripts stop the node at each upgrade.
   - Fails if a package repository does not answer, if another process holds the lock of apt for two minutes, or if an
     update is still pending after the installation.
-  - Neither stops services, nor reboots, nor asks the cluster. The playbook C(eventstore.cluster.patch) runs this module
+  - On Windows, installs the critical updates, security updates and update rollups with C(ansible.windows.win_updates).
+  - Neither stops services, nor asks the cluster. The playbook C(eventstore.cluster.patch) runs this module
     while the services of the machine are stopped.
 extends_documentation_fragment:
   - eventstore.cluster.attributes
 attributes:
+  platform: {platforms: "linux, windows"}
   check_mode: {details: Also fetches the lists of packages in check mode.}
   diff_mode: {details: Shows the packages with their versions.}
 options:
@@ -35,6 +37,10 @@ options:
     description: Whether to fail if the machine still has to reboot, or has booted an older kernel than its newest one.
     type: bool
     default: false
+  reboot_timeout:
+    description: On Windows, first reboot the machine, and wait this many seconds for it. Not for Linux.
+    type: int
+    version_added: 2.2.0
 """
 
 EXAMPLES = r"""
@@ -52,6 +58,12 @@ updates:
   type: list
   elements: str
   sample: [libc6 2.36-9 to 2.36-10]
+after_reboot:
+  description: The updates that Windows installs only after a reboot that is pending already.
+  returned: on Windows
+  type: list
+  elements: str
+  version_added: 2.2.0
 held:
   description: The packages of the database that were put on hold.
   returned: success
@@ -99,11 +111,14 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "update": {"type": "bool", "default": True},
     "services": {"type": "list", "elements": "str", "default": []},
     "verify": {"type": "bool", "default": False},
+    "reboot_timeout": {"type": "int"},
 }
 
 
 def run(module: AnsibleModule) -> dict[str, t.Any]:
     """Install the updates, and report why the machine must reboot."""
+    if module.params["reboot_timeout"]:
+        raise DistributionError("is for Windows only", where="reboot_timeout", hint="Use ansible.builtin.reboot")
     ask = module.run_command
     held, files = vendor.list_database_packages(ask), patches.find_unprotected(module.params["services"])
     found = patches.find_updates(ask) if module.params["update"] else patches.Updates([])

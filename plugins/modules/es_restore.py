@@ -18,6 +18,7 @@ extends_documentation_fragment:
   - eventstore.cluster.attributes
   - eventstore.cluster.nodes.cluster
 attributes:
+  platform: {platforms: "linux, windows"}
   check_mode: {details: "Checks the backup, but not whether a server runs."}
   diff_mode: {support: none}
 options:
@@ -100,19 +101,12 @@ previous:
   sample: /var/lib/eventstore/before-restore-20261219T081512Z
 """
 
-import os
 import typing as t
-from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import identity
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import choice, copying, restoring, store
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election, query, view
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import store
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule, finish, require_yaml
-from ansible_collections.eventstore.cluster.plugins.module_utils.operations.backup import require_readable
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, history
-from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.policy import SWEEP_TIMEOUT_S
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations import restore
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "name": {"type": "str", "required": True},
@@ -127,92 +121,13 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "version": {"type": "str", "required": True},
     "cluster": query.CLUSTER,
 }
-
-
-def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
-    """Bring the data of the node to ``state``, and return the result of the module."""
-    db, config, name = params["data"], params["config"], params["history"]
-    index = params["index"] or os.path.join(db, copying.INDEX)
-    if params["state"] == "finished":
-        is_unfinished = bool(history.read_unfinished(config))
-        if not check:
-            history.note_unfinished(config, "")
-        return {"changed": is_unfinished}
-    if name and name.split() != [name]:
-        raise ServiceError(f"expected a name without spaces, found {name!r}", where="history")
-    if config:
-        data.require_own(config, db, index, refused="Nothing was restored")
-    backups = store.Store(params["path"], params["cluster"]["name"])
-    backup = choice.require_backup(backups, params["backup"])
-    require_readable(backup, params["version"])
-    restorer = restoring.Restorer(db, index, backup)
-    result: dict[str, t.Any] = {"position": backup.position, "size": backup.size}
-    if backup.cluster != params["cluster"]["name"]:
-        result["warnings"] = [
-            f"{backup.name} is a backup of {backup.cluster}, whose passwords work in it, and whose connectors write to "
-            "their targets. Playbook eventstore.cluster.clone restores it without them"
-        ]
-    is_copied = params["state"] == "copied"
-    mark = history.read_mark(db)
-    is_done = bool(mark and mark.history == name) if name else restorer.is_done
-    if is_done or (is_copied and restorer.is_copied):
-        return {**result, "changed": False, **({} if is_copied or check else {"previous": ""})}
-    if check:
-        copying.require_whole(backup)
-        return {**result, "changed": True}
-    with copying.lock_directory(Path(db), "another restore of this node is in progress"):
-        if is_copied:
-            restorer.copy()
-            return {**result, "changed": True}
-        require_stopped(params, backup)
-        restorer.copy()
-        require_stopped(params, backup)
-        return {**result, "changed": True, "previous": put(restorer, params)}
-
-
-def put(restorer: restoring.Restorer, params: t.Mapping[str, t.Any]) -> str:
-    """Replace the data with the copy and record its history; return the directory of the old data."""
-    db, config, name = params["data"], params["config"], params["history"]
-    mark = history.read_mark(db)
-    if not name:  # the node gets its log from the others, so its history stays
-        kept = mark or next(iter(history.read_noted(config) if config else ()), None)
-        previous = restorer.put()
-        if kept:
-            history.record(config, db, kept)
-        return previous
-    if config:
-        history.note_unfinished(config, name)
-    if data.find(db) and (not mark or mark.history == identity.ANY_HISTORY):
-        # If the operator copies the old data back, this mark replaces the new one.
-        history.record(config, db, history.make_mark(identity.ORIGINAL, params["version"]))
-    previous = restorer.put()
-    history.record(config, db, history.make_mark(name, params["version"]))
-    return previous
-
-
-def require_stopped(params: t.Mapping[str, t.Any], backup: store.Backup) -> None:
-    """Raise ServiceError if a running server would use or replace the data."""
-    pids = procfs.find_writers(params["data"], procfs.all_pids())
-    if pids:
-        raise ServiceError(
-            f"nothing was restored: process {', '.join(map(str, pids))} has the database in {params['data']} open",
-            where=params["name"],
-            hint="Stop it with playbook eventstore.cluster.stop",
-        )
-    given = params["cluster"]
-    targets, sweeper = query.read_endpoints(given["endpoints"], names=True), query.build_sweeper(given["tls"])
-    host = next((target.host for target in targets if target.name == params["name"]), "")
-    size = given["cluster_size"]
-    cluster = election.await_election_end(lambda: view.ClusterView(query.ask(targets, SWEEP_TIMEOUT_S, sweeper), size))
-    choice.require_restorable(cluster, host, backup.position)
+RULES: dict[str, t.Any] = {"required_if": [("state", "finished", ["config"])]}
 
 
 def main() -> None:
-    module = DiscreetModule(
-        argument_spec=ARGUMENTS, required_if=[("state", "finished", ["config"])], supports_check_mode=True
-    )
+    module = DiscreetModule(argument_spec=ARGUMENTS, supports_check_mode=True, **RULES)
     require_yaml(module)
-    finish(module, lambda: run(module.params, check=module.check_mode))
+    finish(module, lambda: restore.run(restore.Target(module.params), check=module.check_mode))
 
 
 if __name__ == "__main__":

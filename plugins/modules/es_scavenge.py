@@ -22,6 +22,7 @@ extends_documentation_fragment:
   - eventstore.cluster.attributes
   - eventstore.cluster.nodes.exclusive
 attributes:
+  platform: {platforms: "linux, windows"}
   check_mode: {details: Makes all checks and starts nothing.}
   diff_mode: {support: none}
 options:

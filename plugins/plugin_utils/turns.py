@@ -197,13 +197,22 @@ class ExclusiveAction(HostAction):
     work: t.ClassVar[str]
 
     def run_on_posix(self) -> Result:
+        return self._run_exclusively(super().run_on_posix)
+
+    def run_on_windows(self) -> Result:
+        result = self._run_exclusively(super().run_on_windows)
+        for line in self.describe(result):
+            show(f"{self.subject}: {line}")
+        return result
+
+    def _run_exclusively(self, run: t.Callable[[], Result]) -> Result:
         cluster = self._inline_authorities()
         if not isinstance(cluster, dict) or self._task.check_mode or self._task.args.get("state") == "stopped":
-            return super().run_on_posix()
+            return run()
         owner = f"{self.work} by {identify_play()}:{self.host}"
         self._task.args["cluster"] = {"owner": owner, **cluster}
         with lock_stops(cluster, owner, shared=False):
-            return super().run_on_posix()
+            return run()
 
 
 __all__ = [

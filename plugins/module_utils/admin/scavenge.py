@@ -33,6 +33,7 @@ CHUNK_BYTES = 256 * 1024 * 1024
 # One result next to its sources, from 22.10 on also a new active chunk, and a tenth more.
 NEEDED_BYTES = 2 * CHUNK_BYTES * 11 // 10
 TEMPORARY = "*.scavenge.tmp"
+LOGS, RECENT_S = (".log", ".json"), 2 * 24 * 3600
 # Without a line in the log: for so long no temporary file. A switch of chunks takes some seconds.
 QUIET_S = 10.0
 POLL_S = 2.0
@@ -48,38 +49,52 @@ _RESULTS = {"InProgress": RUNNING, "Success": SUCCESS, "Stopped": STOPPED}
 _END_LINE, _ERROR_LINE = b"scavenging: total time taken", b"scavenging: error while scavenging"
 
 
-def _measure_logs(directory: Path) -> dict[Path, int]:
-    """Return the sizes of all recent log files, whatever their names: a scavenge can run past midnight."""
-    recent = time.time() - 2 * 24 * 3600
-    files = {path: path.stat() for path in directory.rglob("*") if path.suffix in (".log", ".json") and path.is_file()}
-    return {path: status.st_size for path, status in files.items() if status.st_mtime > recent}
+class NodeFiles:
+    """The directories of a node on this machine. Windows has a subclass."""
 
+    def __init__(self, data: Path, index: Path, log: Path) -> None:
+        self.data, self.index, self.log = data, index, log
 
-def _read_log_since(directory: Path, sizes: t.Mapping[Path, int]) -> bytes:
-    """Return the log lines about scavenges, in lower case, written since the log files had these sizes."""
-    lines = b""
-    for path in _measure_logs(directory):
+    def measure_logs(self) -> dict[Path, int]:
+        """Return the sizes of all recent log files, whatever their names: a scavenge can run past midnight."""
+        files = {path: path.stat() for path in self.log.rglob("*") if path.suffix in LOGS and path.is_file()}
+        return {path: status.st_size for path, status in files.items() if status.st_mtime > time.time() - RECENT_S}
+
+    def read_lines(self, path: Path, start: int) -> t.Iterator[bytes]:
+        """Yield the lines of a log file from this byte on."""
         with path.open("rb") as stream:
-            stream.seek(sizes.get(path, 0))
-            lines += b"".join(line.lower() for line in stream if b"SCAVENGING:" in line)
-    return lines
+            stream.seek(start)
+            yield from stream
 
+    def measure_largest_table(self) -> int:
+        """Return the size of the largest table of the index: a scavenge writes each anew beside the old one."""
+        sizes = [0]
+        for path in self.index.glob("*"):
+            with contextlib.suppress(FileNotFoundError):  # the node has merged it meanwhile
+                sizes += [path.stat().st_size] if path.is_file() else []
+        return max(sizes)
 
-def _measure_largest_file(directory: Path) -> int:
-    """The size of the largest table of an index: a scavenge writes each anew beside the old one, one at a time."""
-    sizes = [0]
-    for path in directory.glob("*"):
-        with contextlib.suppress(FileNotFoundError):  # the node has merged it meanwhile
-            sizes += [path.stat().st_size] if path.is_file() else []
-    return max(sizes)
+    def measure_chunks(self) -> int:
+        """Return the bytes that the chunks take."""
+        return sum(path.stat().st_blocks * 512 for path in self.data.glob("chunk-*"))
+
+    def measure_free_bytes(self, directory: Path) -> int:
+        space = os.statvfs(directory)
+        return space.f_bavail * space.f_frsize
+
+    def is_on_one_disk(self) -> bool:
+        return self.index.stat().st_dev == self.data.stat().st_dev
+
+    def has_temporary_file(self) -> bool:
+        return any(self.data.glob(TEMPORARY))
 
 
 class Scavenge:
-    """The scavenge of one node. ``data``, ``log``: its directories on this machine. ``notes``: for the operator."""
+    """The scavenge of one node. ``notes``: for the operator."""
 
-    def __init__(self, node: Target, admin: Admin, data: str, log: str) -> None:
+    def __init__(self, node: Target, admin: Admin, files: NodeFiles) -> None:
         self._traits = server_traits.traits(admin.version)
-        self._node, self._admin, self._data, self._log = node, admin, Path(data), Path(log or self._traits.log)
+        self._node, self._admin, self._files = node, admin, files
         self._log_sizes: dict[Path, int] = {}  # before the run
         self._id = ""
         self._has_waited = False  # for one that someone else began
@@ -89,20 +104,20 @@ class Scavenge:
 
     # -- before ------------------------------------------------------------------------------------------------------
 
-    def require_space(self, index: Path) -> None:
-        """Raise ServiceError if the file system of the data, or that of the directory ``index``, is too full."""
-        tables = _measure_largest_file(index) * 11 // 10 if self._traits.scavenges_index else 0
+    def require_space(self) -> None:
+        """Raise ServiceError if the file system of the data, or that of the index, is too full."""
+        files = self._files
+        tables = files.measure_largest_table() * 11 // 10 if self._traits.scavenges_index else 0
         if not tables:
-            self._require_free(self._data, NEEDED_BYTES, "new chunks")
-        elif index.stat().st_dev == self._data.stat().st_dev:
-            self._require_free(self._data, NEEDED_BYTES + tables, "new chunks and tables of the index")
+            self._require_free(files.data, NEEDED_BYTES, "new chunks")
+        elif files.is_on_one_disk():
+            self._require_free(files.data, NEEDED_BYTES + tables, "new chunks and tables of the index")
         else:
-            self._require_free(self._data, NEEDED_BYTES, "new chunks")
-            self._require_free(index, tables, "new tables of the index")
+            self._require_free(files.data, NEEDED_BYTES, "new chunks")
+            self._require_free(files.index, tables, "new tables of the index")
 
     def _require_free(self, directory: Path, needed: int, purpose: str) -> None:
-        space = os.statvfs(directory)
-        free = space.f_bavail * space.f_frsize
+        free = self._files.measure_free_bytes(directory)
         if free < needed:
             raise self._build_refusal(
                 f"{free // 2**20} MiB are free in {directory}, and {needed // 2**20} MiB are needed for {purpose} "
@@ -171,8 +186,9 @@ class Scavenge:
 
     def _begin(self, path: str) -> None:
         self._process, self._seen = self._ask_process(), time.monotonic()
-        self._log_sizes = _measure_logs(self._log)
-        is_running = self._traits.scavenge == server_traits.BY_LOG and self._has_temporary_file()
+        is_running = False
+        if self._traits.scavenge == server_traits.BY_LOG:
+            self._log_sizes, is_running = self._files.measure_logs(), self._files.has_temporary_file()
         answer = self._admin.send("POST", self._node, path)
         is_running = is_running or answer.status == 400
         if not is_running and answer.status != 200:
@@ -206,19 +222,20 @@ class Scavenge:
         return _RESULTS.get(last["scavengeResult"], FAILED) if last["scavengeId"] == self._id else ENDED
 
     def _read_outcome_from_files(self, now: float) -> str:
-        lines = _read_log_since(self._log, self._log_sizes)
+        lines = self._read_new_lines()
         if _ERROR_LINE in lines or _END_LINE in lines:
             return FAILED if _ERROR_LINE in lines else SUCCESS
-        if self._has_temporary_file():
+        if self._files.has_temporary_file():
             self._seen = now
         return RUNNING if now - self._seen < QUIET_S else ENDED
 
-    def _has_temporary_file(self) -> bool:
-        return any(self._data.glob(TEMPORARY))
-
-    def size(self) -> int:
-        """The bytes that the chunks take."""
-        return sum(path.stat().st_blocks * 512 for path in self._data.glob("chunk-*"))
+    def _read_new_lines(self) -> bytes:
+        """Return the log lines about scavenges, in lower case, that were written since the run began."""
+        lines = b""
+        for path in self._files.measure_logs():
+            new = self._files.read_lines(path, self._log_sizes.get(path, 0))
+            lines += b"".join(line.lower() for line in new if b"SCAVENGING:" in line)
+        return lines
 
     # -- its end -----------------------------------------------------------------------------------------------------
 
@@ -256,4 +273,4 @@ class Scavenge:
         return stats and (stats["proc"].get("startTime"), stats["proc"]["id"])
 
 
-__all__ = ["CUT_OFF", "ENDED", "FAILED", "STOPPED", "SUCCESS", "Scavenge"]
+__all__ = ["CUT_OFF", "ENDED", "FAILED", "STOPPED", "SUCCESS", "NodeFiles", "Scavenge"]

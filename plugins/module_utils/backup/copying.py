@@ -73,35 +73,46 @@ def fill(backups: Store, new: Backup, db: str, index: str, last: Backup | None, 
     Raise Moved if the files do not fit together. ``last``: a backup whose files may be linked. ``keep`` is called
     repeatedly until the end.
     """
-    new.files = {}
-    with backups.begun(new):
-        copier = _Copier(Path(db), Path(index), new, last, keep)
-        copier.run()
-        require_whole(new)
-        backups.finish(new)
-        return copier.copied_bytes
+    return Copier(Path(db), Path(index), new, last, keep).fill(backups)
 
 
-class _Copier:
+class Wanted(t.NamedTuple):
+    """A file for a backup, up to ``used``. ``is_final``: the node never changes it."""
+
+    name: str
+    used: int = sys.maxsize
+    is_final: bool = False
+
+
+class Copier:
+    """One attempt at a backup. For a Windows host, a subclass replaces ``_look`` and ``_take``."""
+
     def __init__(self, db: Path, index: Path, new: Backup, last: Backup | None, keep: t.Callable[[], None]) -> None:
         self._data_dirs = {DB: db, INDEX: index}
         self._new, self._last, self._keep = new, last, keep
         self._is_doubtful = bool(last and has_failed(last))
-        self.copied_bytes = 0
+        self._copied_bytes = 0
 
-    def run(self) -> None:
+    def fill(self, backups: Store) -> int:
+        """Do as the function ``fill``."""
+        self._new.files = {}
+        with backups.begun(self._new):
+            self._run()
+            require_whole(self._new)
+            backups.finish(self._new)
+        return self._copied_bytes
+
+    def _run(self) -> None:
         """Copy the index, the checkpoints and the log. Raise Moved if the copy has to start over."""
-        db = self._data_dirs[DB]
         try:
             self._copy_index()
-            for name in contents.order_checkpoints(os.listdir(db)):
-                self._take(DB, name)
+            self._take(DB, [Wanted(name) for name in contents.order_checkpoints(os.listdir(self._look(DB)))])
             positions = contents.read_positions(self._new.path / DB)
             contents.require_positions(positions)
             self._new.position, self._new.epoch = positions[WRITER], positions.get(EPOCH, -1)
-            for chunk in contents.log(db, positions[WRITER]):
-                self._take(DB, chunk.name, chunk.used, is_final=chunk.is_full)
-            after = contents.read_positions(db)
+            chunks = contents.log(self._look(DB), positions[WRITER])
+            self._take(DB, [Wanted(chunk.name, chunk.used, chunk.is_full) for chunk in chunks])
+            after = contents.read_positions(self._look(DB))
         except FileNotFoundError as error:
             raise Moved(f"{error.filename} has vanished") from None
         except FormatError as error:
@@ -111,45 +122,57 @@ class _Copier:
 
     def _copy_index(self) -> None:
         """Copy the tables that the map names. A merge replaces tables, and then the map, so it is read again."""
-        index = self._data_dirs[INDEX]
+        index = self._look(INDEX)
         if not (index / INDEX_MAP).exists():  # a small node keeps its index in memory
             if any(contents.find_table_names(path.name) for path in index.glob("*")):
                 raise Moved("the node replaces the map of its index")
             return
         for _attempt in range(ATTEMPTS):
             with contextlib.suppress(FileNotFoundError):
-                names = contents.read_index_tables(index)
-                for name in names:
-                    self._take(INDEX, name, is_final=True)
-                    with contextlib.suppress(FileNotFoundError):  # only tables from 21.10 on have one
-                        self._take(INDEX, f"{name}.bloomfilter")
-                self._take(INDEX, INDEX_MAP)
+                names = contents.read_index_tables(self._look(INDEX))
+                tables = [Wanted(name, is_final=True) for name in names if f"{INDEX}/{name}" not in self._new.files]
+                # Only tables from 21.10 on have a filter.
+                filters = [Wanted(f"{name}.bloomfilter") for name in names if (index / f"{name}.bloomfilter").exists()]
+                self._take(INDEX, [*tables, *filters, Wanted(INDEX_MAP)])
                 if contents.read_index_tables(self._new.path / INDEX) == names:
                     return
         raise Moved("the node merges its index")
 
-    def _take(self, part: str, name: str, used: int = sys.maxsize, *, is_final: bool = False) -> None:
-        """Copy a file, or link it. ``is_final``: the node never changes it."""
-        key, source = f"{part}/{name}", self._data_dirs[part] / name
-        if key in self._new.files and is_final:
-            return
-        target = self._new.path / key
-        gate.remove_file(target)
-        file = self._link(source, key) if is_final else None
-        if file is None:
-            file = copy_file(source, target, used, self._keep)
-            self.copied_bytes += file.used
-        self._new.files[key] = file
+    def _look(self, part: str) -> Path:
+        """Return the directory with the present files of the node."""
+        return self._data_dirs[part]
 
-    def _link(self, source: Path, key: str) -> File | None:
+    def _take(self, part: str, wanted: t.Sequence[Wanted]) -> None:
+        """Copy or link files, in their order."""
+        for name, used, is_final in wanted:
+            key = f"{part}/{name}"
+            target = self._new.path / key
+            self._new.files.pop(key, None)
+            gate.remove_file(target)
+            file = self._link(part, name) if is_final else None
+            if file is None:
+                file = copy_file(self._data_dirs[part] / name, target, used, self._keep)
+                self._copied_bytes += file.used
+            self._new.files[key] = file
+
+    def _link(self, part: str, name: str) -> File | None:
         """Link the file from the last backup if it has not changed, and return it; None if it has to be copied."""
-        if self._last and key in self._last.files:
-            file, old = self._last.files[key], self._last.path / key
+        file = self._find_unchanged(part, name)
+        if file and self._last:
+            old = self._last.path / part / name
             with contextlib.suppress(OSError):  # also where the file system has no links, or no more of them
+                if not self._is_doubtful or is_sound(old, file, self._keep):
+                    os.link(old, self._new.path / part / name)
+                    return file
+        return None
+
+    def _find_unchanged(self, part: str, name: str) -> File | None:
+        """Return the file of the last backup if the node still has the same one."""
+        file = self._last.files.get(f"{part}/{name}") if self._last else None
+        if file and self._last:
+            source, old = self._data_dirs[part] / name, self._last.path / part / name
+            with contextlib.suppress(OSError):
                 if file.used == file.size == source.stat().st_size and read_ends(source) == read_ends(old):
-                    if self._is_doubtful and not is_sound(old, file, self._keep):
-                        return None
-                    os.link(old, self._new.path / key)
                     return file
         return None
 
@@ -236,8 +259,11 @@ def lock_directory(directory: Path, refused: str) -> t.Iterator[None]:
         os.close(descriptor)
 
 
-def estimate_bytes(db: str, index: str, last: Backup | None) -> int:
-    """Return the most space that a backup takes: that of all files that are not in the last one with their size."""
+def estimate_bytes(db: str, index: str, last: Backup | None, *, has_holes: bool = True) -> int:
+    """Return the most space that a backup takes: that of all files that are not in the last one with their size.
+
+    ``has_holes``: the part of a file that was never written takes no space.
+    """
     had = last.files if last else {}
     total = 0
     for part, directory in ((DB, db), (INDEX, index)):
@@ -247,7 +273,7 @@ def estimate_bytes(db: str, index: str, last: Backup | None) -> int:
                     status = entry.stat(follow_symlinks=False)
                     old = had.get(f"{part}/{entry.name}")
                     if stat.S_ISREG(status.st_mode) and not (old and old.used == old.size == status.st_size):
-                        total += min(status.st_size, status.st_blocks * 512)
+                        total += min(status.st_size, status.st_blocks * 512) if has_holes else status.st_size
     return total
 
 
@@ -257,7 +283,11 @@ def require_space(directory: Path, needed: int) -> None:
     while not there.exists():
         there = there.parent
     space = os.statvfs(there)
-    free = space.f_bavail * space.f_frsize
+    require_free(directory, space.f_bavail * space.f_frsize, needed)
+
+
+def require_free(directory: Path, free: int, needed: int) -> None:
+    """Do as ``require_space``, with the free bytes given."""
     if free < needed + RESERVE_BYTES:
         raise ServiceError(
             f"{free // MIB} MiB are free, and {needed // MIB} MiB for the copy and {RESERVE_BYTES // MIB} MiB for the "
@@ -278,7 +308,9 @@ def read_ends(path: Path) -> bytes:
 __all__ = [
     "DB",
     "INDEX",
+    "Copier",
     "Moved",
+    "Wanted",
     "copy_file",
     "estimate_bytes",
     "fill",
@@ -288,6 +320,7 @@ __all__ = [
     "note_failure",
     "read_ends",
     "report_damage",
+    "require_free",
     "require_sound",
     "require_space",
     "require_whole",

@@ -45,11 +45,16 @@ def clear(data_dirs: DataDirectories, aside: DataDirectories, stays: t.Callable[
     for path in data_dirs.values():
         gate.require_unused(path, (name for name in gate.survey(path).known if not name.startswith((COPY, ASIDE))))
     for part, path in data_dirs.items():
-        for name in sorted(os.listdir(path), key=writer_last, reverse=True):
-            if _belongs_to_node(part, name) and not stays(part, name):
-                gate.move(path / name, _find_free_name(aside[part] / name))
+        for name in list_leaving(part, path, stays):
+            gate.move(path / name, find_free_name(aside[part] / name))
         atomic.sync(aside[part])
         atomic.sync(path)
+
+
+def list_leaving(part: str, path: Path, stays: t.Callable[[str, str], bool]) -> list[str]:
+    """List the names that go aside, in the order in which they do."""
+    names = sorted(os.listdir(path), key=writer_last, reverse=True)
+    return [name for name in names if _belongs_to_node(part, name) and not stays(part, name)]
 
 
 def _belongs_to_node(part: str, name: str) -> bool:
@@ -76,7 +81,7 @@ def writer_last(name: str) -> tuple[bool, str]:
     return name == WRITER, name
 
 
-def _find_free_name(path: Path) -> Path:
+def find_free_name(path: Path) -> Path:
     """Return the path, with ``~`` appended while it exists: a node that was started meanwhile has left such files."""
     while path.exists():
         path = path.with_name(f"{path.name}~")
@@ -88,6 +93,8 @@ __all__ = [
     "INDEX",
     "DataDirectories",
     "clear",
+    "find_free_name",
+    "list_leaving",
     "locate_data_directories",
     "now",
     "open_subdirectories",

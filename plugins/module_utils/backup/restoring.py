@@ -19,11 +19,25 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic, directories, gate
 
+if t.TYPE_CHECKING:
+    from pathlib import Path
+
 LAST = f"{DB}/{WRITER}"
 
 
+def make_arrival_test(copies: move_aside.DataDirectories) -> t.Callable[[str, str], bool]:
+    """Return a function that tells whether a file among the data has already come from the copy, and so stays."""
+    new = store.load(copies[DB]).files
+    return lambda part, name: f"{part}/{name}" in new and not (copies[part] / name).exists()
+
+
+def list_coming(copy: Path) -> list[str]:
+    """List the files of a copy in the order in which they come."""
+    return sorted(set(os.listdir(copy)) - {store.MANIFEST}, key=move_aside.writer_last)
+
+
 class Restorer:
-    """Restores a backup to the directories of one node."""
+    """Restores a backup to the directories of one node. For Windows, a subclass replaces what changes files."""
 
     def __init__(self, db: str, index: str, backup: store.Backup) -> None:
         self._data_dirs = move_aside.locate_data_directories(db, index)
@@ -60,7 +74,10 @@ class Restorer:
         if self._is_restored():
             return
         copying.require_whole(self._backup)
-        tag = move_aside.now()
+        self._fill(move_aside.now())
+
+    def _fill(self, tag: str) -> None:
+        """Make the copy of this tag, writer.chk last."""
         owner = store.read_owner(self._data_dirs[DB])
         if not self._data_dirs[INDEX].exists():
             directories.give(str(self._data_dirs[INDEX]), owner, ())
@@ -103,13 +120,9 @@ class Restorer:
 
     def _replace(self, tag: str) -> None:
         with self._open_subdirectories(COPY, tag) as copies, self._open_subdirectories(ASIDE, tag) as old:
-            new = store.load(copies[DB]).files
-            # What has already come from the copy stays.
-            move_aside.clear(
-                self._data_dirs, old, lambda part, name: f"{part}/{name}" in new and not (copies[part] / name).exists()
-            )
+            move_aside.clear(self._data_dirs, old, make_arrival_test(copies))
             for part in (INDEX, DB):
-                for name in sorted(set(os.listdir(copies[part])) - {store.MANIFEST}, key=move_aside.writer_last):
+                for name in list_coming(copies[part]):
                     if name == WRITER:
                         atomic.sync(self._data_dirs[part])
                     gate.move(copies[part] / name, self._data_dirs[part] / name)
@@ -127,4 +140,4 @@ class Restorer:
         return move_aside.open_subdirectories(self._data_dirs, f"{prefix}{tag}")
 
 
-__all__ = ["Restorer"]
+__all__ = ["LAST", "Restorer", "list_coming", "make_arrival_test"]

@@ -31,7 +31,7 @@ UNFINISHED = ".unfinished-"
 FORMAT = 1
 NOTES = ".notes"
 # The kinds of notes. DUE: the backup waits to be sent. FAILED has the names of the damaged files, one in each line.
-DUE, SENT, VERIFIED, FAILED = "due", "sent", "verified", "failed"
+DUE, SENT, VERIFIED, FAILED = KINDS = "due", "sent", "verified", "failed"
 # backup.json begins with the fields that a list of backups needs. The files come after them, and can be thousands.
 _HEAD_BYTES = 4096
 _FILES = re.compile(rb',\s*"files"\s*:')
@@ -256,7 +256,7 @@ class Store:
 
     def forget(self, name: str, *kinds: str) -> None:
         """Remove notes of a backup, by default all."""
-        for kind in kinds or (DUE, SENT, VERIFIED, FAILED):
+        for kind in kinds or KINDS:
             self._locate_note(name, kind).unlink(missing_ok=True)
 
     def _locate_note(self, name: str, kind: str) -> Path:
@@ -270,7 +270,7 @@ class Store:
         """Note that a backup has failed a check, and so have all backups with a link to one of its damaged files."""
         failed = {name: list(files)}
         for entry in self.all():
-            shared = [file for file in files if _is_same(entry.path / file, self.path / name / file)]
+            shared = [file for file in files if self._is_shared(entry.path, self.path / name, file)]
             if shared:
                 failed.setdefault(entry.name, shared)
         for holder, names in failed.items():
@@ -278,6 +278,13 @@ class Store:
                 known = sorted({*self.damaged_files(holder), *names})
                 self.note(holder, FAILED, "".join(f"{file}\n" for file in known))
                 self.forget(holder, VERIFIED)
+
+    def _is_shared(self, one: Path, other: Path, file: str) -> bool:
+        """Tell whether two backups have links to the same file."""
+        try:
+            return (one / file).samefile(other / file)
+        except OSError:
+            return False
 
     @contextlib.contextmanager
     def unfinished(self, name: str) -> t.Iterator[Path]:
@@ -341,13 +348,6 @@ class Store:
             return False
         self.forget(backup.name)
         return True
-
-
-def _is_same(one: Path, other: Path) -> bool:
-    try:
-        return one.samefile(other)
-    except OSError:
-        return False
 
 
 __all__ = [

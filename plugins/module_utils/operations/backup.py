@@ -24,20 +24,64 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.matrix 
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import Version, is_release
 
 ATTEMPTS = 5
+REFUSED = "no backup was made"
 
 
-def run(params: t.Mapping[str, t.Any], *, check: bool, alive: t.Callable[[], None] = lambda: None) -> dict[str, t.Any]:
+class Source:
+    """The node to back up, and the store on its machine. Windows has a subclass."""
+
+    def __init__(self, params: t.Mapping[str, t.Any]) -> None:
+        db = params["data"]
+        self.place = data.Place("", db, params["index"] or os.path.join(db, copying.INDEX), in_memory=False, option="")
+        self.backups = store.Store(params["path"], params["cluster"]["name"])
+        self.stops = exclusive.Exclusive(params["cluster"], REFUSED)
+
+    def contains_backups(self) -> bool:
+        """Tell whether the backups would be inside the data directories."""
+        path = f"{os.path.realpath(self.backups.path.parent)}/"
+        return any(path.startswith(f"{os.path.realpath(inner)}/") for inner in (self.place.db, self.place.index))
+
+    def find_activity(self) -> tuple[bool, bool]:
+        """Tell whether a process has the database open, and whether it scavenges."""
+        pids = procfs.find_writers(self.place.db, procfs.all_pids())
+        return bool(pids), data.is_scavenged(self.place, pids)
+
+    def require_mounted(self) -> None:
+        mounts.require_mounted(str(self.backups.path), self.place.db)
+
+    def estimate_bytes(self, last: store.Backup | None) -> int:
+        return copying.estimate_bytes(self.place.db, self.place.index, last)
+
+    def require_space(self, needed: int) -> None:
+        copying.require_space(self.backups.path, needed)
+
+    def fill(self, new: store.Backup, last: store.Backup | None, keep: t.Callable[[], None]) -> int:
+        return copying.fill(self.backups, new, self.place.db, self.place.index, last, keep)
+
+    def note(self, name: str, began: float) -> None:
+        """Note the last backup next to the data."""
+        store.note(self.place.db, LAST_BACKUP, f"{name}\n", began)
+        mounts.remember(str(self.backups.path), self.place.db)
+
+
+def run(
+    params: t.Mapping[str, t.Any],
+    *,
+    check: bool,
+    alive: t.Callable[[], None] = lambda: None,
+    source: Source | None = None,
+) -> dict[str, t.Any]:
     """Make a backup, and return the result of es_backup. ``alive`` is called as long as the copy advances."""
-    stops = exclusive.Exclusive(params["cluster"], "no backup was made")
+    source = source or Source(params)
+    stops, backups = source.stops, source.backups
     node = stops.target(params["name"])
-    db = params["data"]
-    place = data.Place("", db, params["index"] or os.path.join(db, copying.INDEX), in_memory=False, option="")
     version = stops.version(node)
-    require_apart(params["path"], place)
-    require_quiet(node.name, place)
-    require_local(node.name, db)
-    backups = store.Store(params["path"], params["cluster"]["name"])
-    mounts.require_mounted(str(backups.path), db)
+    if source.contains_backups():  # they would be lost with the data
+        hint = "Use another directory and disk"
+        raise ServiceError("is in a directory of the node's data", where=params["path"], hint=hint)
+    require_quiet(node.name, source)
+    require_local(node.name, source.place.db)
+    source.require_mounted()
     began = time.time()
     new = store.Backup(
         cluster=params["cluster"]["name"],
@@ -47,10 +91,10 @@ def run(params: t.Mapping[str, t.Any], *, check: bool, alive: t.Callable[[], Non
         event=params["event"],
     )
     last = backups.last_of(node.name)
-    needed = copying.estimate_bytes(place.db, place.index, last)
+    needed = source.estimate_bytes(last)
     directory = str(backups.path / new.name)
     if check:
-        copying.require_space(backups.path, needed)
+        source.require_space(needed)
         return {"changed": True, "directory": directory, "size": needed}
     with stops.held(node) as renew:
 
@@ -60,10 +104,9 @@ def run(params: t.Mapping[str, t.Any], *, check: bool, alive: t.Callable[[], Non
 
         backups.create()
         backups.clear()  # what a killed run has left takes space
-        copying.require_space(backups.path, needed)
-        copied = make(backups, new, place, last, keep)
-        store.note(db, LAST_BACKUP, f"{new.name}\n", began)
-        mounts.remember(str(backups.path), db)
+        source.require_space(needed)
+        copied = make(source, new, last, keep)
+        source.note(new.name, began)
         outcome = retention.apply(backups, params["keep"], new.name)
     warnings = [*stops.warnings, *_warn(backups, new, outcome)]
     return {
@@ -89,14 +132,12 @@ def _warn(backups: store.Store, new: store.Backup, outcome: retention.Outcome) -
         yield f"{new.name} is the newest backup, but {ahead[-1]} has a later date. Check the clock of this machine"
 
 
-def make(
-    backups: store.Store, new: store.Backup, place: data.Place, last: store.Backup | None, keep: t.Callable[[], None]
-) -> int:
+def make(source: Source, new: store.Backup, last: store.Backup | None, keep: t.Callable[[], None]) -> int:
     """Fill and finish the new backup, and return the number of bytes copied."""
     for attempt in range(1, ATTEMPTS + 1):
-        require_quiet(new.node, place)
+        require_quiet(new.node, source)
         try:
-            return copying.fill(backups, new, place.db, place.index, last, keep)
+            return source.fill(new, last, keep)
         except copying.Moved as moved:
             if attempt == ATTEMPTS:
                 raise ServiceError(
@@ -105,15 +146,6 @@ def make(
                     hint="Check the log of the node, and try again when the cluster is stable",
                 ) from None
     raise AssertionError("each attempt returns or raises")  # pragma: no cover
-
-
-def require_apart(path: str, place: data.Place) -> None:
-    """Raise ServiceError if the backups would be inside the data directories, and be lost with them."""
-    for directory in (place.db, place.index):
-        if f"{os.path.realpath(path)}/".startswith(f"{os.path.realpath(directory)}/"):
-            raise ServiceError(
-                "is in a directory of the node's data", where=path, hint="Use another directory and disk"
-            )
 
 
 def require_local(name: str, db: str) -> None:
@@ -128,16 +160,16 @@ def require_local(name: str, db: str) -> None:
         )
 
 
-def require_quiet(name: str, place: data.Place) -> None:
+def require_quiet(name: str, source: Source) -> None:
     """Raise ServiceError unless the node runs with these data and does not replace them."""
-    pids = procfs.find_writers(place.db, procfs.all_pids())
-    if not pids:
+    is_open, is_scavenged = source.find_activity()
+    if not is_open:
         raise ServiceError(
-            f"no process has the database in {place.db} open",
+            f"no process has the database in {source.place.db} open",
             where=name,
             hint="Run the task on the machine of the node, as root, with its Db. After a change of Db restart the node",
         )
-    if data.is_scavenged(place, pids):
+    if is_scavenged:
         raise ServiceError(
             "no backup was made: the node is being scavenged, which replaces its files",
             where=name,
@@ -155,4 +187,4 @@ def require_readable(backup: store.Backup, version: str) -> None:
         )
 
 
-__all__ = ["make", "require_readable", "run"]
+__all__ = ["REFUSED", "Source", "make", "require_readable", "run"]

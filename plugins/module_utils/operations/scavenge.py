@@ -8,6 +8,7 @@ import time
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin import scavenge
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import store
@@ -15,23 +16,42 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import exclusive
 
+REFUSED = "not scavenged"
 
-def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
-    """The result of the module es_scavenge with these arguments."""
-    stops = exclusive.Exclusive(params["cluster"], "not scavenged")
+
+class Machine:
+    """The machine of the node. Windows has a subclass. ``params``: the arguments of es_scavenge."""
+
+    def __init__(self, params: t.Mapping[str, t.Any]) -> None:
+        self._params = params
+        self.stops = exclusive.Exclusive(params["cluster"], REFUSED)
+
+    def open_files(self, version: str) -> scavenge.NodeFiles:
+        data, log = Path(self._params["data"]), self._params["log"] or server_traits.traits(version).log
+        return scavenge.NodeFiles(data, Path(self._params.get("index") or data / "index"), Path(log))
+
+    def note_end(self) -> None:
+        store.note(self._params["data"], LAST_SCAVENGE, "", time.time())
+
+
+def run(params: t.Mapping[str, t.Any], *, check: bool, machine: Machine | None = None) -> dict[str, t.Any]:
+    """Return the result of the module es_scavenge with these arguments."""
+    machine = machine or Machine(params)
+    stops = machine.stops
     node = stops.target(params["name"])
     admin = Admin.of([node], stops.tls, params["user"], params["password"] or "")
-    work = scavenge.Scavenge(node, admin, params["data"], params["log"] or "")
+    files = machine.open_files(admin.version)
+    work = scavenge.Scavenge(node, admin, files)
     if params["state"] == "stopped":
         changed = bool(work.current()) if check else work.stop()
         return {"changed": changed, "notes": []}
-    hours = hours_since(Path(params["data"], LAST_SCAVENGE))
+    hours = hours_since(files.data / LAST_SCAVENGE)
     if hours < params["every"]:
-        return {"changed": False, "notes": [f"scavenged {hours:.1f} hours ago"], "before": work.size()}
+        return {"changed": False, "notes": [f"scavenged {hours:.1f} hours ago"], "before": files.measure_chunks()}
     stops.require_spare(node)
-    work.require_space(Path(params.get("index") or Path(params["data"], "index")))
+    work.require_space()
     work.require_chunk_size()
-    before = work.size()
+    before = files.measure_chunks()
     if check:
         return {"changed": True, "notes": [], "before": before}
     with stops.held(node) as keep:
@@ -43,9 +63,9 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
             hint="Read the log of the node; the old chunks are as they were. Then run this again",
         )
     if outcome != scavenge.STOPPED:
-        store.note(params["data"], LAST_SCAVENGE, "", time.time())
+        machine.note_end()
     notes = [*work.notes, *stops.warnings]
-    return {"changed": True, "outcome": outcome, "notes": notes, "before": before, "after": work.size()}
+    return {"changed": True, "outcome": outcome, "notes": notes, "before": before, "after": files.measure_chunks()}
 
 
 def hours_since(last: Path) -> float:
@@ -53,4 +73,4 @@ def hours_since(last: Path) -> float:
     return (time.time() - last.stat().st_mtime) / 3600 if last.exists() else float("inf")
 
 
-__all__ = ["hours_since", "run"]
+__all__ = ["REFUSED", "Machine", "hours_since", "run"]

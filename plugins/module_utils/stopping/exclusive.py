@@ -15,7 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import G
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election, query, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import conditions
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.claim import Claim
-from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.lease import LEASE_S, LeaseHeld
+from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.lease import LEASE_S, LeaseClient, LeaseHeld
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.policy import StopPolicy
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
@@ -75,7 +75,7 @@ class Exclusive:
 
         LeaseHeld if a stop is in progress. A later loss is only added to ``warnings``: an operator may break a lease.
         """
-        lease, claim = self._policy.make_lease_client(self._refused), Claim([node.address])
+        lease, claim = self._make_lease(), self._make_claim(node)
         # Its own node too, where a stop and other work on the same machine look.
         nodes = [target.address for target in self._policy.targets]
         if lease:
@@ -110,6 +110,12 @@ class Exclusive:
             claim.drop()
             if lease:
                 lease.release()
+
+    def _make_lease(self) -> LeaseClient | None:
+        return self._policy.make_lease_client(self._refused)
+
+    def _make_claim(self, node: view.Target) -> Claim:
+        return Claim([node.address])
 
     def _warn(self, text: str) -> None:
         if text not in self.warnings:

@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Collects the logs and settings of the servers on a Windows host. The controller filters and masks them."""
+"""Collects the logs and settings of the servers on a Windows host, and removes old logs.
+
+The controller filters and masks what is collected.
+"""
 
 from __future__ import annotations
 
@@ -12,9 +15,14 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin import collect
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, HostError
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import old_logs
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import answers, restarts, script, services
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import read_file_text
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import open_mirror
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import MachinePlan
 
 # One answer is held several times in the memory of PowerShell, which WinRM limits.
 PART_BYTES = 4 * 2**20
@@ -49,14 +57,14 @@ def gather(
 def _read_logs(host: Host, directories: t.Iterable[str], span: collect.Span, budget: int) -> collect.Files:
     """Yield the lines of the time span, the newest files first, until ``budget`` bytes are spent."""
     zone = host.ask(script.query_local_time(), expected="TIME", where="clock")[-6:]
-    logs = sorted({log for directory in directories for log in _list_logs(host, directory)}, reverse=True)
+    logs = sorted({log for directory in directories for log in list_logs(host, directory)}, reverse=True)
     # Windows may update the time of a file only when its writer closes it (docs: File Times).
     newest = [log for log in logs if logs[0].written - log.written < OPEN_S]
     for log in logs:
         if (log.written < span.since and log not in newest) or budget <= 0:
             continue
         try:
-            lines = _read_content(host, log).splitlines(keepends=True)
+            lines = read_content(host, log.path).splitlines(keepends=True)
         except HostError as error:  # one file must not cost the others
             yield f"{log.path}.not-collected.txt", f"{error}\n".encode()
             continue
@@ -66,18 +74,20 @@ def _read_logs(host: Host, directories: t.Iterable[str], span: collect.Span, bud
             budget -= len(text)
 
 
-def _list_logs(host: Host, directory: str) -> t.Iterator[Log]:
+def list_logs(host: Host, directory: str) -> t.Iterator[Log]:
+    """List the log files below a directory."""
     for row in answers.split_strings(host.ask(script.list_files_below(directory), expected="FILES", where=directory)):
         written, _blank, path = row.partition(" ")
         if path.lower().endswith(collect.LOGS):
             yield Log(datetime.datetime.fromisoformat(f"{written}+00:00").timestamp(), path)
 
 
-def _read_content(host: Host, log: Log) -> bytes:
+def read_content(host: Host, path: str, start: int = 0) -> bytes:
+    """Read a file that a node may have open, from the byte ``start`` on."""
     parts: list[bytes] = []
     while not parts or len(parts[-1]) == PART_BYTES:
-        part = script.read_part(log.path, len(parts) * PART_BYTES, PART_BYTES)
-        parts.append(answers.decode_content(host.ask(part, expected="PART", where=log.path)))
+        part = script.read_part(path, start + len(parts) * PART_BYTES, PART_BYTES)
+        parts.append(answers.decode_content(host.ask(part, expected="PART", where=path)))
     return b"".join(parts)
 
 
@@ -90,4 +100,26 @@ def _describe_service(host: Host, name: str) -> bytes:
     return "\n".join([*lines, ""]).encode()
 
 
-__all__ = ["gather"]
+def locate_default(machine: MachinePlan) -> str:
+    """Return the directory in which a node without the option Log writes: next to its program (Locations.cs)."""
+    return ntpath.join(machine["software"]["home"], "logs")
+
+
+def remove_old(host: Host, directories: t.Sequence[str], days: int | None) -> dict[str, t.Any]:
+    """Do the work of es_data for logs."""
+    with open_mirror(host) as mirror:
+        found = [mirror.mount(directory, where="directories") for directory in directories]
+        for path in found:
+            mirror.look(path)
+        if days is not None:
+            found = [day for path in found for day in old_logs.find_days(path, days)]
+            for path in found:
+                mirror.look(path)
+        sorted_logs = old_logs.sort_out(path for path in found if path.is_dir())
+        if not host.check_mode:
+            for path in sorted_logs.removed:
+                mirror.remove_logs(path)
+        return sorted_logs.report(mirror.spell)
+
+
+__all__ = ["PART_BYTES", "gather", "list_logs", "locate_default", "read_content", "remove_old"]

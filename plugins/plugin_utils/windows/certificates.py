@@ -1,0 +1,124 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""The certificates of a Windows host: copied to the controller's memory, changed there by es_certificates, sent back.
+
+A new set is written to a directory next to the present one, whose permissions are set and read back before the key is
+sent. Files are transferred, never written by a script, whose text Windows can log. Two renames then exchange the
+directories; if a run is killed between them, the next one does the second.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import ntpath
+import os
+import typing as t
+from pathlib import Path
+
+from ansible.errors import AnsibleError
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.certificates import installed, sets
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, EventStoreError, Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.windows import acl, script
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import ABSENT, DIRECTORY, Host
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import Mirror, open_mirror
+
+# Python's ssl loads a key only from a file. Where the controller has this directory, no key reaches its disks.
+_MEMORY = "/dev/shm"  # noqa: S108 -- the mirror is a private directory in it
+_TRUSTED = {acl.ALIASES[alias] for alias in ("BA", "SY", "LS")}
+
+
+class Task(t.NamedTuple):
+    """Replaces the AnsibleModule that the same code gets on Linux."""
+
+    params: dict[str, t.Any]
+    check_mode: bool
+    tmpdir: str
+
+
+def open_private_mirror(host: Host) -> t.ContextManager[Mirror]:
+    """Do as ``open_mirror``, for keys."""
+    return open_mirror(host, parent=_MEMORY if os.access(_MEMORY, os.W_OK) else None)
+
+
+def manage(host: Host, params: t.Mapping[str, t.Any], run: t.Callable[[t.Any], dict[str, t.Any]]) -> dict[str, t.Any]:
+    """Do the work of es_certificates. ``run``: the function of that module."""
+    if not params["directory"]:
+        return run(Task(dict(params), host.check_mode, ""))  # which refuses a state that needs a plan
+    with open_private_mirror(host) as mirror:
+        directory = mirror.mount_file(params["directory"], where="directory")
+        fresh, old = (directory.with_name(f".{directory.name}-{age}") for age in ("new", "old"))
+        remotes = [mirror.locate(path) for path in (directory, fresh, old)]
+        host.prefetch(*map(script.query_kind, remotes))
+        is_between = [host.kind_of(remote) for remote in remotes] == [ABSENT, DIRECTORY, DIRECTORY]
+        may_change = params["state"] == "present" and not host.check_mode
+        if is_between and may_change:
+            mirror.rename(fresh, directory)
+        _read(mirror, fresh if is_between and not may_change else directory, directory)
+        mirrored = {**params, "directory": str(directory), "owner": None, "group": None}
+        result = run(Task(mirrored, host.check_mode, str(directory.parent)))
+        if result["changed"] and may_change:
+            _install(mirror, installed.read(str(directory)), directory, fresh, old)
+        elif is_between and may_change:
+            mirror.remove_scratch(old)
+        if "fault" in result:
+            result["fault"] = mirror.translate(result["fault"])
+        return {**result, "changed": result["changed"] or (is_between and params["state"] == "present")}
+
+
+def _read(mirror: Mirror, source: Path, directory: Path) -> None:
+    """Mirror the files of ``source`` as those of ``directory``. The mode of the key says whether it is private."""
+    if not mirror.look(source):
+        return
+    mirror.look(source / sets.FOLDER)
+    key = mirror.locate(source / sets.KEY)
+    mirror.pull(*(source / name for name in installed.read(str(source))))
+    if (source / sets.KEY).exists():
+        (source / sets.KEY).chmod(0o600 if _is_private(mirror.host, key) else 0o644)
+    if source != directory:
+        source.rename(directory)
+
+
+def _is_private(host: Host, path: str) -> bool:
+    """Tell whether the service can read a file or a directory, and no one else but administrators."""
+    sddl = host.ask(script.query_permissions(path), expected="SDDL", where=path)
+    allowed = {entry.sid for entry in acl.parse_entries(sddl) or () if entry.kind == "A"}
+    return acl.is_for_local_service(sddl) and allowed <= _TRUSTED
+
+
+def _install(mirror: Mirror, files: t.Mapping[str, str], directory: Path, fresh: Path, old: Path) -> None:
+    host, remote = mirror.host, mirror.locate(fresh)
+    source = directory.resolve()
+    for leftover in (fresh, old):
+        mirror.remove_scratch(leftover)
+    if host.kind_of(ntpath.dirname(remote)) != DIRECTORY:
+        raise ConfigError("its parent directory is missing", where=str(directory), hint="Create it first")
+    try:
+        mirror.make_directories(fresh)
+        command = acl.protect(remote, writable=False)
+        host.require(command, host.change_all([command], then=[script.query_permissions(remote)])[0])
+        if not _is_private(host, remote):
+            text = "the key was not sent: other accounts than administrators and LOCAL SERVICE could read it"
+            hint = "Nothing was changed. Set eventstore_config_dir to a directory on a drive with NTFS"
+            raise ConfigError.of(Problem("certificates-on-windows", text, hint, remote))
+        mirror.make_directories(fresh / sets.FOLDER)
+        for name in files:
+            host.send(str(source / name), mirror.locate(fresh / name))
+    except (AnsibleError, EventStoreError):
+        with contextlib.suppress(AnsibleError, EventStoreError):  # the next run removes it
+            mirror.remove_scratch(fresh)
+        raise
+    _exchange(host, *map(mirror.locate, (directory, fresh, old)))
+    mirror.remove_scratch(old)
+
+
+def _exchange(host: Host, directory: str, fresh: str, old: str) -> None:
+    """Do both renames in one start of PowerShell, so that a node that starts finds no directory only for a moment."""
+    steps = [script.move(directory, old)] if host.kind_of(directory) == DIRECTORY else []
+    steps.append(script.move(fresh, directory))
+    host.prefetch(*steps)
+    for step in steps:
+        host.do(step, where=directory)
+
+
+__all__ = ["manage", "open_private_mirror"]
