@@ -2,7 +2,7 @@
 """What the scripts for the files of a database use: streams, listings, hard links, the copier in C#, the registry.
 
 ``tests/integration/windows/test_data_on_windows.py`` runs the same work here and in a real PowerShell. A link of this
-computer stands for a junction. registry.json: {key: true}.
+computer stands for a junction. registry.json: {key below HKLM in lower case: its values}.
 """
 
 from __future__ import annotations
@@ -123,7 +123,7 @@ def _link(machine: Machine, given: Object) -> None:
 def _test_key(machine: Machine, given: Object) -> bool:
     if set(given) != {"literalpath"} or not given["literalpath"].startswith("HKLM:\\"):
         raise NotUnderstood(f"Test-Path {given}")
-    return given["literalpath"] in machine.read("registry")
+    return given["literalpath"].removeprefix("HKLM:\\").lower() in machine.read("registry")
 
 
 def defines_copier(given: Object) -> bool:

@@ -2,7 +2,7 @@
 """Stands for the actions win_updates and win_reboot of ansible.windows, whose modules the stand-in cannot run.
 
 ``install`` makes a collection of this file. It works on the folder of a machine, below the variable
-``stand_in_folder``. updates.json: {"pending": [title], "fails": bool, "reboots": how many there were}.
+``stand_in_folder``. updates.json: {"pending": [title], "reboots": how many there were}.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from pathlib import Path
 
 from ansible.plugins.action import ActionBase
 
-KEY = r"HKLM:\SOFTWARE\Microsoft\Windows\CurrentVersion\WindowsUpdate\Auto Update\RebootRequired"
+KEY = r"SOFTWARE\Microsoft\Windows\CurrentVersion\WindowsUpdate\Auto Update\RebootRequired".lower()
 
 
 def install(collections: Path) -> None:
@@ -37,15 +37,16 @@ class ActionModule(ActionBase):
             assert [(service["pid"], service["start"]) for service in services] == [(None, 4)]  # 4: disabled
         if self._task.action == "ansible.windows.win_reboot":
             assert list(arguments) == ["reboot_timeout"]
-            state["reboots"], registry = state["reboots"] + 1, {}
+            state["reboots"] += 1
+            registry.pop(KEY, None)
         elif arguments == {"state": "installed", "reboot": False}:
-            if registry or state.get("fails"):
+            if KEY in registry:
                 return {"failed": True, "msg": "Failed to install all updates"}
-            state["pending"], registry = [], {KEY: True}
+            state["pending"], registry[KEY] = [], {}
         else:
             assert arguments == {"state": "searched"}
         (folder / "updates.json").write_text(json.dumps(state))
         (folder / "registry.json").write_text(json.dumps(registry))
         if self._task.action == "ansible.windows.win_reboot":
             return {"changed": True, "rebooted": True}
-        return {"updates": {title: {"title": title} for title in titles}, "reboot_required": bool(registry)}
+        return {"updates": {title: {"title": title} for title in titles}, "reboot_required": KEY in registry}

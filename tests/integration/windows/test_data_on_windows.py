@@ -390,7 +390,7 @@ def test_a_failed_update_and_a_pending_reboot_fail_the_task(stand_in: Direct, mo
     update = {"title": "KB1", "failure_hresult_code": 1, "failure_msg": "no space"}
     with pytest.raises(EventStoreError, match="win_updates has failed: KB1: no space"):
         patches.patch(stand_in.host(), params, lambda _name, _arguments: {"updates": {"1": update}})
-    stand_in.machine.write("registry", {updates.KEY: True})
+    stand_in.machine.write("registry", {updates.KEY: {}})
     with pytest.raises(EventStoreError, match="still has to reboot"):
         patches.patch(stand_in.host(), {**params, "verify": True}, lambda _name, _arguments: {})
 

@@ -153,7 +153,7 @@ def test_patch_needs_ansible_windows_and_reboots_only_stopped_machines(site: Sit
     assert (code, site.state()) == (2, before)
     assert "without the collection ansible.windows" in output
     updates.install(site.folder / "collections")
-    for machine, pending, registry in zip(three(site), (["KB1"], ["KB1"], []), ({}, {updates.KEY: True}, {})):
+    for machine, pending, registry in zip(three(site), (["KB1"], ["KB1"], []), ({}, {updates.KEY: {}}, {})):
         machine.machine.write("updates", {"pending": pending, "reboots": 0})
         machine.machine.write("registry", registry)
     site.works("patch")
