@@ -47,11 +47,7 @@ def patch(host: Host, params: t.Mapping[str, t.Any], step: Step) -> Result:
         raise HostError.of(missing)
     if params["reboot_timeout"] and not host.check_mode:
         _run(step, "win_reboot", host, reboot_timeout=params["reboot_timeout"])
-    found = _run(step, "win_updates", host, state="searched") if params["update"] else {}
-    # win_updates installs nothing while an earlier update waits for a reboot.
-    is_postponed = bool(found.get("updates") and found.get("reboot_required"))
-    if found.get("updates") and not is_postponed and not host.check_mode:
-        found = _run(step, "win_updates", host, state="installed", reboot=False)
+    found, is_postponed = _update(host, step) if params["update"] else ({}, False)
     reasons = _find_reboot_reasons(host) or (["Windows Update asks for it"] if found.get("reboot_required") else [])
     if params["verify"] and reasons:
         raise DistributionError(f"the machine still has to reboot: {'; '.join(reasons)}", hint="Run it again")
@@ -67,6 +63,15 @@ def patch(host: Host, params: t.Mapping[str, t.Any], step: Step) -> Result:
         **dict.fromkeys(("pinned_release", "unattended_reboot", "not_booted"), ""),
         "diff": {"before": "", "after": "".join(f"{title}\n" for title in updates)},
     }
+
+
+def _update(host: Host, step: Step) -> tuple[Result, bool]:
+    """Install the updates. Return the result of win_updates, and whether they have to wait for a pending reboot."""
+    found = _run(step, "win_updates", host, state="searched")
+    is_postponed = bool(found.get("updates") and found.get("reboot_required"))  # win_updates would refuse
+    if found.get("updates") and not is_postponed and not host.check_mode:
+        found = _run(step, "win_updates", host, state="installed", reboot=False)
+    return found, is_postponed
 
 
 def _run(step: Step, name: str, host: Host, **arguments: object) -> Result:
