@@ -264,12 +264,12 @@ codes:
       extended key usages `serverAuth` and `clientAuth`.
 
   certificates-on-windows:
-    severity: [inventory]
+    severity: [refusal]
     meaning: >-
-      The inventory has the collection install certificates on a Windows machine, which it cannot do.
+      The directory for the certificates on a Windows machine did not take the permissions that keep the key private,
+      so the key was not sent.
     remedy: >-
-      Copy the files to the machine yourself. Set `CertificateFile`, `CertificatePrivateKeyFile` and
-      `TrustedRootCertificatesPath` in `eventstore_database_options`.
+      Set `eventstore_config_dir` to a directory on a drive with NTFS.
 
   changes-together:
     severity: [preflight]

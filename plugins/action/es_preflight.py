@@ -100,10 +100,14 @@ class ActionModule(HostAction):
         return self._complete_problems(result, params["plan"])
 
     def on_windows(self, host: Host) -> Result:
-        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import preflight
+        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import admission, preflight
 
-        plan = self.read_arguments(ARGUMENTS, **RULES)["plan"]
+        params = self.read_arguments(ARGUMENTS, **RULES)
+        plan = params["plan"]
         result = preflight.inspect(host, plan)
+        admission.describe_nodes(host, plan, result["nodes"], is_operation=bool(self.variables.get("services_hold")))
+        if params["certificates"] and plan.get("certificates"):
+            result["problems"] += self._check_key()
         given = {name: self.variables.get(name) for name in settings.SCHEDULES.values()}
         for name, schedule in self._templar.template(given).items():
             if schedule:

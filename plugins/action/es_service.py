@@ -43,12 +43,24 @@ class ActionModule(HostAction):
             RULES,
             make_stop_policy,
         )
-        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import exchange, service
+        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import (
+            admission,
+            exchange,
+            reload,
+            service,
+        )
 
         params = self.read_arguments(ARGUMENTS, **RULES)
         service.refuse_unsupported(params)
-        kind = exchange.Exchange if params["replaces"] else service.WindowsService
-        return kind(host, params).bring_to(params["state"], make_stop_policy(params))
+        if params["state"] == "reloaded":
+            return reload.reload(host, params)
+        policy = make_stop_policy(params)
+        if params["replaces"]:
+            return exchange.Exchange(host, params).bring_to(params["state"], policy)
+        nodes = admission.HostAdmission(host, params, policy)
+        return reload.add_reasons(
+            host, params, service.WindowsService(host, params, nodes).bring_to(params["state"], policy)
+        )
 
     def _run_exclusively(self, run: t.Callable[[], Result]) -> Result:
         """Run the module, and let no other play of this user stop a node of the cluster meanwhile."""

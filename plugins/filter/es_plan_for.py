@@ -7,6 +7,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import support
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import patches
 
 DOCUMENTATION = r"""
 name: es_plan_for
@@ -46,6 +47,8 @@ def es_plan_for(plan: Plan, playbook: str, hosts: t.Sequence[str]) -> Plan:
     """Return the plan, with a refusal as its only problem if the playbook does not run on one of the hosts."""
     machines = [host for host, machine in plan["hosts"].items() if host in hosts and machine["platform"] == "windows"]
     refusal = support.check_playbook_support(playbook, machines)
+    if playbook == "patch":
+        refusal = patches.check_collection(machines)
     return {**plan, "problems": [refusal.facts()]} if refusal else plan
 
 

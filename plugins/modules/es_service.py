@@ -46,6 +46,7 @@ options:
       - V(stopped) stops the service and all its processes. V(restarted) stops and starts it.
       - V(reloaded) lets a running node from 20.6.1 on read its certificates and its log level again, without a restart.
         It fails unless the log of the node confirms it, and the node serves the certificate that is in its file.
+        On Windows only the served certificate is checked, and the node needs TLS with PEM files.
       - V(installed) creates the unit of systemd without a start or a stop. With O(provider=process) it creates only
         O(run_dir).
       - V(absent) stops the service, then removes its unit or its pid file.
@@ -154,7 +155,7 @@ options:
         has data. Servers count an empty node for a majority, so others could delete acknowledged events. On Windows,
         O(cluster.data) has to say which nodes of the host have data.
       - A node is not started next to nodes with another database, or with data from before or after a restore,
-        because one side would delete its events to join the other. Windows hosts are not checked for this.
+        because one side would delete its events to join the other.
       - Without O(cluster), a running node of a cluster with several nodes is not stopped. A stopped service, or a node
         with C(ClusterSize) 1, does not need it.
     type: dict
@@ -219,7 +220,7 @@ options:
           - The name of the operation, such as a playbook, for which the nodes are stopped.
           - With O(state=stopped), the module first checks that the service could start again. The nodes then stay
             stopped, also after a reboot, until a task with the same name starts them. Other tasks are refused.
-          - Not on Windows.
+          - On Windows, it is not checked first that the service could start again.
         type: str
         version_added: 2.1.0
       release_hold:

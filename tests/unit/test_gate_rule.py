@@ -31,6 +31,13 @@ ALLOWED = {
     "plugins/modules/es_timers.py": (2, "units and their stamps"),
     "plugins/plugin_utils/certificate_folder.py": (1, "certificates on the controller"),
     "plugins/plugin_utils/fetching.py": (2, "its own unfinished copy, by a shell on the machine"),
+    "plugins/plugin_utils/windows/backups.py": (3, "the names of backups on Windows, by the mirror"),
+    "plugins/plugin_utils/windows/certificates.py": (2, "certificates"),
+    "plugins/plugin_utils/windows/mirror.py": (7, "the mirror on the controller"),
+    "plugins/plugin_utils/windows/restore.py": (
+        2,
+        "files that come or go aside, by the mirror, which replaces nothing",
+    ),
     "roles/services/tasks/data.yml": (1, "the notes next to a configuration"),
     "roles/services/tasks/exporter_absent.yml": (1, "configuration files"),
     "roles/services/tasks/remove.yml": (2, "the manager's program, and a file of needrestart"),

@@ -333,20 +333,6 @@ def _check_roles(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
         yield Problem("archive-unset", text, "Set Archive once for all machines in eventstore_database_options")
 
 
-def _check_windows_certificates(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
-    hosts = [
-        host for host, machine in plan["hosts"].items() if machine["platform"] == "windows" and machine["certificates"]
-    ]
-    if hosts:
-        yield Problem(
-            "certificates-on-windows",
-            "this collection does not install certificates on Windows machines",
-            "Copy them there, and set CertificateFile, CertificatePrivateKeyFile and TrustedRootCertificatesPath in "
-            "eventstore_database_options",
-            ", ".join(hosts),
-        )
-
-
 RULES: tuple[Rule, ...] = (
     _check_cluster_size,
     _check_wildcards,
@@ -358,7 +344,6 @@ RULES: tuple[Rule, ...] = (
     _check_seeds,
     _check_managers,
     _check_roles,
-    _check_windows_certificates,
     _check_shared_files,
     _check_shared_data,
 )

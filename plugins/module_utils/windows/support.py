@@ -11,13 +11,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import P
 _SNAPSHOTS = "Restore snapshots of the disks while the nodes are stopped"
 # Those that are not here work, or their first module refuses a Windows host.
 INSTEAD = {
-    "backup": "Take snapshots of the disks",
     "move_data": "Stop one machine at a time, move its directories, and run playbook site with --limit",
     "clone": _SNAPSHOTS,
-    "restore": _SNAPSHOTS,
-    "patch": "Update one machine at a time, between playbooks stop and start with --limit",
-    "renew_certificates": "Replace the files on the machines, then run playbook rolling_restart",
-    "clean_logs": "Remove the old directories of the logs by hand",
 }
 
 

@@ -45,7 +45,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.windows import 
     services,
     urlacl,
 )
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import firewall, programs, search
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import admission, firewall, programs, search
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import read_file_text
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import FILE, Host
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.servers import (
@@ -208,6 +208,7 @@ def _prefetch(host: Host, machine: InspectedMachine) -> None:
         *(script.run(*words) for words in commands),
         *map(script.query_kind, paths),
         *map(script.read_file, files),
+        *(part for node in machine["nodes"] for part in admission.list_note_parts(node)),
         *map(script.query_process, names),
         *(script.query_permissions(path) for path in _list_trusted_directories(machine)),
         *(script.query_free_bytes(drive) for drive in sorted(drives)),

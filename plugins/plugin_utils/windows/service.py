@@ -45,6 +45,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.registr
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.admission import HostAdmission
 
 Params = t.Mapping[str, t.Any]
 
@@ -61,8 +62,8 @@ def refuse_unsupported(params: Params) -> None:
         problem = f"provider is {params['provider']}, but this machine is Windows"
     elif params["user"] and params["user"] not in services.ACCOUNTS:
         problem = f"user is {params['user']}, but on Windows it is {' or '.join(services.ACCOUNTS)}"
-    elif params["state"] == "reloaded":
-        problem = "state is reloaded, but Windows has no signal for that"
+    elif params["state"] == "reloaded" and not is_node:
+        problem = "state is reloaded, but a manager cannot reload"
     elif params["upgrade"] and params["state"] != "restarted":
         problem = f"state is {params['state']}, but an upgrade is a restart"
     elif params.get("wrapper") and not is_node:
@@ -92,8 +93,9 @@ class _Configurations(t.NamedTuple):
 class WindowsService:
     """One service on one host."""
 
-    def __init__(self, host: Host, params: Params) -> None:
+    def __init__(self, host: Host, params: Params, admission: HostAdmission | None = None) -> None:
         self._host = host
+        self._admission = admission
         self._params = params
         self._server = servers.Server(host, params)
         self._name: str = params["name"]
@@ -120,6 +122,8 @@ class WindowsService:
         self._result.warnings += files.warnings
         if starts:
             self._check_start(files, cluster, is_restart=stops)
+        if self._admission:
+            self._admission.admit(files, states.Steps(ends, stops, starts), self._result)
         missing = {}
         if state in states.PRESENT:
             self._require_wrapper()
@@ -132,6 +136,8 @@ class WindowsService:
                 stop = Stop(self._name, tuple(running.addresses.values()), running.cluster_size)
                 permitted = held.enter_context(guard.permit(self._host, cluster, stop, hold_s=2 * self._timeout_s))
             self._registration.grant(missing)
+            if self._admission:
+                self._admission.hold(files)
             if stops:
                 self._result.change(self._name, "running\n", "stopped\n" if ends else "running, restarted\n")
                 self._stop(running, permitted)

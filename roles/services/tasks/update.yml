@@ -22,4 +22,12 @@
 - name: Reboot the machine
   ansible.builtin.reboot:
     reboot_timeout: "{{ patch_reboot_timeout | default(600) }}"
-  when: services_patched.reboot | length > 0
+  when:
+    - services_patched.reboot | length > 0
+    - __services_host.platform == 'linux'
+
+- name: Reboot a Windows machine
+  ansible.builtin.include_tasks: reboot_windows.yml
+  when:
+    - services_patched.reboot | length > 0
+    - __services_host.platform == 'windows'

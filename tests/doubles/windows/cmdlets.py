@@ -20,7 +20,7 @@ import dns.exception
 import dns.resolver
 import psutil
 
-from tests.doubles.windows import firewall, registry, rights, services, sockets, software, tasks
+from tests.doubles.windows import data_files, firewall, registry, rights, services, sockets, software, tasks
 from tests.doubles.windows.accounts import sid_of
 from tests.doubles.windows.machine import Machine, NotUnderstood, Refused
 
@@ -149,6 +149,7 @@ def _local_time(_machine: Machine) -> dict[str, t.Any]:
 
 
 STATIC: dict[tuple[str, str], t.Callable[..., t.Any]] = {
+    **data_files.STATIC,
     ("system.io.file", "exists"): lambda machine, path: machine.path(path).is_file(),
     ("system.io.directory", "exists"): lambda machine, path: machine.path(path).is_dir(),
     ("system.io.file", "getlastwritetimeutc"): _written,
@@ -249,6 +250,8 @@ def _unblock(machine: Machine, given: dict[str, t.Any]) -> None:
 
 
 def _add_type(_machine: Machine, given: dict[str, t.Any]) -> None:
+    if data_files.defines_copier(given):
+        return
     (name,) = _take(given, "assemblyname")
     if name not in ("System.IO.Compression.FileSystem", "System.ServiceProcess"):
         raise NotUnderstood(f"Add-Type {name}")
@@ -352,6 +355,7 @@ def _acl(machine: Machine, given: dict[str, t.Any]) -> dict[str, str]:
 
 
 KNOWN: dict[str, t.Callable[..., t.Any]] = {
+    **data_files.KNOWN,
     "move-item": _move,
     "remove-item": _remove,
     "unblock-file": _unblock,

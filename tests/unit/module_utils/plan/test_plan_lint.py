@@ -1025,13 +1025,6 @@ WRONG = [
         id="managers of today",
     ),
     pytest.param(
-        machines({**TODAY, **WINDOWS, "eventstore_version": "24.10.6"}),
-        ["certificates-on-windows"],
-        ["node1, node2, node3"],
-        "CertificatePrivateKeyFile",
-        id="certificates on Windows",
-    ),
-    pytest.param(
         machines(TODAY, node2={"eventstore_int_ip": "fd00::2"}), ["wrong-value"], ["IPv6"], "", id="IPv6 today"
     ),
     pytest.param(

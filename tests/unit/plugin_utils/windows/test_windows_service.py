@@ -549,7 +549,7 @@ def test_check_mode_tells_the_commands_and_runs_none(wanted: str, steps: list[St
         ({"user": "x"}, "user"),
         ({"group": "x"}, "group"),
         ({"upgrade": {"from": "3.3.0"}}, "upgrade"),
-        ({"state": "reloaded"}, "no signal"),
+        ({"state": "reloaded"}, "a manager cannot reload"),
         ({"wrapper": "c:\\nssm.exe"}, "a manager is a service itself"),
     ],
 )
