@@ -365,8 +365,8 @@ releases:
       - es_preflight - names a Python older than 3.9, missing PyYAML and a read-only
         disk. It accepts stray files next to the data, and no longer causes warnings
         in the logs of running nodes.
-      - es_preflight - names a disk with ``noexec``. ``site`` and ``replace`` name all
-        missing files of your own certificates before they change anything.
+      - es_preflight - names a disk with ``noexec``. ``site`` and ``replace`` name
+        all missing files of your own certificates before they change anything.
       - es_service - a client with a source port from 61000 to 61999 is no longer
         taken for another stop, and a stop sees a backup or scavenge on its own machine.
         From 23.10 on, a service may write to its account's home.
@@ -552,5 +552,60 @@ releases:
       - description: Internal \- Plan how to take over a cluster from the vendor's
           package
         name: es_take_over
+        namespace: null
+    release_date: '2026-12-26'
+  2.2.0:
+    changes:
+      bugfixes:
+      - es_service - the provider ``process`` restarts a node that exits to truncate
+        its log.
+      - playbook full_stop_upgrade - no longer fails on Windows before its first stop.
+      - playbook remove - a refused removal no longer deletes the timers. It removes
+        the timers of a deleted schedule, and leaves the built-in manager to another
+        cluster that uses it.
+      - playbook start - no longer enables the collection's service beside that of
+        the vendor's package.
+      - playbook status - leaves out the disk that 24.6.0 to 24.10.1 report, which
+        need not be that of the data.
+      - playbook take_over - sets up the timers and the exporter, and refuses an empty
+        ``take_over_back``.
+      - playbooks - refuse an inventory with the machines of another cluster (``other-cluster``).
+        ``clone`` replaced the data of that cluster, and ``stop`` said that it had
+        stopped nodes that ran on.
+      - playbooks - the recap of a refused plan no longer says ``changed=1``.
+      - timers - the job for certificates loads PKCS 12 files or fails with the reason,
+        and no job needs ``TrustedRootCertificatesPath``.
+      minor_changes:
+      - Windows - ``eventstore_archive`` can be the vendor's Chocolatey package (``.nupkg``).
+      - Windows - ``eventstore_windows_wrapper`` runs any version below NSSM, and
+        ``eventstore_firewall_clients`` opens the ports.
+      - Windows - the playbooks adopt, take_over, certificates, renew_certificates,
+        scavenge, backup, backups, restore, patch and clean_logs work. ``patch`` needs
+        ``ansible.windows``.
+      - es_service - checks a PKCS 12 file and its password before a stop, if the
+        machine has ``openssl``.
+      - es_service - warns in check mode that a switchover needs ``eventstore_admin_password``.
+      - playbooks rolling_restart, rolling_upgrade and patch - print at most 100 lines
+        for three machines without hooks.
+      - playbooks site and start - ``site`` stages an option that all nodes must change
+        together, and ``start`` deploys it after ``stop``.
+      - preflight - refuses a program for another processor or C library, one that
+        fapolicyd denies, and a schedule in the form of cron.
+      release_summary: Most playbooks now work on simulated Windows hosts, with every
+        version; none has run on real Windows. An inventory that has the machines
+        of another cluster is refused. Rolling restarts, upgrades and patches print
+        at most 100 lines.
+    fragments:
+    - 2.2.0.yml
+    - short-rolls.yml
+    modules:
+    - description: Internal \- Open the ports of a machine's servers in the Windows
+        firewall
+      name: es_firewall
+      namespace: ''
+    plugins:
+      filter:
+      - description: Internal \- Order the hosts of a play, the leader's machine last
+        name: es_leader_last
         namespace: null
     release_date: '2026-12-26'
