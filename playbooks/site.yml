@@ -35,4 +35,4 @@
         quorum_until: healthy
         quorum_version: true
         quorum_done: "{{ 'staged' if preflight_together.staging else 'deployed' }}"
-        quorum_outcome: "{{ [preflight_together.staging] | select }}"
+        quorum_outcome: "{{ [preflight_together.staging] | select if ansible_play_hosts_all | difference(ansible_play_hosts) | length == 0 else [] }}"

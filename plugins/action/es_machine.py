@@ -221,8 +221,9 @@ class ActionModule(Action):
             if done.get("reload_needed"):
                 done = {**done, **self._call("es_service", {**common, **given, "state": "reloaded"})}
             results.append({**done, "item": service["name"]})
-        for path in (self.variables.get("preflight_look") or {}).get("staged_files", ()):
-            self._call("es_config", {"path": path, "state": "absent"})
+        if "files" in self._task.args["parts"]:  # the files in use are those of the inventory now
+            for path in (self.variables.get("preflight_look") or {}).get("staged_files", ()):
+                self._call("es_config", {"path": path, "state": "absent"})
         if self._machine["exporter"]:
             self._set_up_exporter(self._machine["exporter"], {**common, "version": EXPORTER_VERSION, "cluster": None})
         if results and self._read_schedules():

@@ -58,7 +58,7 @@ class ActionModule(HostAction):
             problems = es_machine_problems(gossip, plan, hosts, hostvars, **given)
             codes = [problem["code"] for problem in problems]
             if may_stage and codes == [in_use.CHANGES_TOGETHER] and in_use.can_stage(plan, looks, gossip):
-                staging = in_use.explain_staging(plan, looks)
+                staging = in_use.explain_staging(plan, looks, check_mode=bool(self._task.check_mode))
             elif problems:
                 raise TaskFailure("\n".join(format_problem_lines(problems)), codes=codes)
         return {**found, "warnings": warnings, "staging": staging}

@@ -94,11 +94,13 @@ def test_an_option_of_the_whole_cluster_waits_in_staged_files_until_all_nodes_st
     before, files = pids(site), site.files()
     changed = options(StatsPeriodSec=77, IntTcpPort=1212)
     assert "changes-together: IntTcpPort must" in site.refused("playbooks/site.yml", *changed, "--limit", "node1")
+    assert "without --check" in site.done("playbooks/site.yml", *changed, "--check")
     said = site.done("playbooks/site.yml", *changed)
     assert "NOT deployed yet: IntTcpPort must change on all nodes together" in said
     assert "deployed on" not in said
     assert {path: content for path, content in site.files().items() if not path.endswith(".staged")} == files
     assert pids(site) == before
+    assert "waits in staged files" in site.refused("playbooks/scale.yml", *changed)
 
     lose_power(site, "node2")  # it must come back with the port of the others
     assert "NOT deployed, because servers still run" in site.done("playbooks/start.yml", *changed)

@@ -64,12 +64,13 @@ def can_stage(plan: Plan, looks: t.Mapping[str, t.Mapping[str, t.Any]], gossip: 
     return bool(gossip["healthy"]) and all("staged_files" in looks.get(host, {}) for host in plan["hosts"])
 
 
-def explain_staging(plan: Plan, looks: t.Mapping[str, t.Mapping[str, t.Any]]) -> str:
+def explain_staging(plan: Plan, looks: t.Mapping[str, t.Mapping[str, t.Any]], *, check_mode: bool) -> str:
     """Say why files were only staged, and how to deploy them."""
     names = dict.fromkeys(name for look in looks.values() for name in look.get("stop_all_needed", ()))
+    waits, first = ("would wait", "this playbook without --check, then ") if check_mode else ("wait", "")
     return (
-        f"NOT deployed yet: {', '.join(names)} must change on all nodes together, so all changes wait in staged files. "
-        f"Run playbook eventstore.cluster.stop with -e stop_cluster={plan['cluster_name']}, then "
+        f"NOT deployed yet: {', '.join(names)} must change on all nodes together, so all changes {waits} in staged "
+        f"files. Run {first}playbook eventstore.cluster.stop with -e stop_cluster={plan['cluster_name']}, then "
         "eventstore.cluster.start: no client can read or write in between."
     )
 

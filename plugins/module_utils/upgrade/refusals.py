@@ -97,6 +97,7 @@ def _find_reasons(
     hop = hops[0]
     yield from _check_single_change(plan, looks, hops)
     if hop["mode"] != STOP_ALL:
+        yield from _check_staged_files(plan, looks, hop)
         yield from _check_certificates(gossip, plan)
         yield from _check_quorum(gossip, plan)
     elif asked.stop_all and not is_full_stop_interrupted(looks):
@@ -128,6 +129,17 @@ def _check_single_change(plan: Plan, looks: t.Mapping[str, Facts], hops: t.Seque
             f"eventstore_tls would change with the version, for {', '.join(names)}",
             f"Take one step after the other: first eventstore_tls, with -e eventstore_version={hop['from']}, or first "
             "the version",
+        )
+
+
+def _check_staged_files(plan: Plan, looks: t.Mapping[str, Facts], hop: Facts) -> t.Iterator[Reason]:
+    """Refuse while a change waits for a stop of all nodes: a node that got it alone would not find the others."""
+    hosts = [host for host, look in looks.items() if look.get("staged_files")]
+    if hosts:
+        yield Reason(
+            f"a change of all nodes of {plan['cluster_name']} waits in staged files on {', '.join(hosts)}",
+            f"With -e eventstore_version={hop['from']}, deploy it with the playbooks eventstore.cluster.stop and "
+            "start; or take it out of the inventory, and run playbook site",
         )
 
 

@@ -15,6 +15,14 @@
 - name: Choose the first step
   ansible.builtin.import_tasks: choose.yml
 
+- name: Check that no change of all nodes waits
+  ansible.builtin.fail:
+    msg: >-
+      Nothing was changed. A change of all nodes of {{ preflight_plan.cluster_name }} waits in staged files, and a node that got it alone would not find the
+      others. Deploy it with the playbooks eventstore.cluster.stop and start; or take it out of the inventory, and run playbook site.
+  when: ansible_play_hosts | map('extract', hostvars, 'preflight_look') | map(attribute='staged_files', default=[]) | select | length > 0
+  run_once: true
+
 # Else the play would end half way, with nodes of two sizes.
 - name: Check that the leader can be asked to resign
   eventstore.cluster.es_master:

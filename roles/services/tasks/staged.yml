@@ -19,13 +19,6 @@
     services_machines: "{{ ansible_play_hosts | map('extract', hostvars) }}"
   run_once: true
 
-- name: Say why the staged changes wait
-  eventstore.cluster.es_report:
-    outcome:
-      - "The staged changes are NOT deployed, because {{ services_obstacle }}. Nodes start with their current files. Run playbook eventstore.cluster.site."
-  when: services_obstacle != ''
-  run_once: true
-
 - name: Deploy the staged changes
   ansible.builtin.include_tasks: staged_deploy.yml
   when: services_obstacle == ''

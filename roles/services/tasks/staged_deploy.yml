@@ -18,4 +18,4 @@
 - name: Start the services, and remove the staged files
   ansible.builtin.import_tasks: deploy.yml
   vars:
-    services_parts: [services]
+    services_parts: [files, services]

@@ -73,6 +73,7 @@ REFUSED = [
         ),
         ["node2/database (without clientAuth).", "or set DisableClientAuthEkuValidation: true"],
     ),
+    (begin(looks={**RUN, "node2": {**RUNS, "staged_files": ["a.staged"]}}), ["waits in staged files on node2"]),
     (begin(gossip=DOWN), ["cluster1 has no quorum", "eventstore.cluster.recover", "- behind: "]),
     (begin([STOP], gossip=SICK, asked=NAMED), ["is not healthy", "eventstore_version=4.0.3", "- behind: "]),
     (begin([STOP]), ["needs a full stop", "eventstore.cluster.full_stop_upgrade"]),
