@@ -55,6 +55,13 @@ class HostAdmission:
                 admission.release(result)
                 result.before = mirror.translate(result.before)
 
+    def refuse_exchange(self, files: Files, *, is_stopped: bool) -> None:
+        """Raise ServiceError if a node is held, or is stopped with unfit data: a foreign service checks neither."""
+        with self._open(files, with_data=is_stopped) as (_mirror, admission, places):
+            admission.refuse_held()
+            for refusal in _find_refusals(admission, [place for place in places if not place.in_memory]).values():
+                raise refusal
+
     def hold(self, files: Files) -> None:
         """Hold the nodes for the operation of the task, if it has one. Call it before the stop."""
         if self._comes_back and not self._host.check_mode:
@@ -84,9 +91,7 @@ class HostAdmission:
         self, mirror: Mirror, admission: Admission, places: list[data.Place], result: states.Outcome
     ) -> None:
         on_disk = [place for place in places if not place.in_memory]
-        refusals = {place: ServiceError.of(problem) for place, problem in admission.find_strays(on_disk)}
-        refusals |= {place: _explain_half_restored(place) for place in on_disk if _is_half_restored(Path(place.db))}
-        for place, refusal in refusals.items():
+        for place, refusal in _find_refusals(admission, on_disk).items():
             if not self._params["start_empty"]:
                 raise refusal
             joining.refuse_to_empty(self._cluster, admission.name_nodes(places))
@@ -119,6 +124,12 @@ def _mirror_place(mirror: Mirror, place: data.Place, *, with_data: bool) -> data
     db = mirror.mount(place.db)
     mirror.look(db, LOG)
     return dataclasses.replace(place, config=config, db=str(db), index=str(mirror.mount(place.index)))
+
+
+def _find_refusals(admission: Admission, places: list[data.Place]) -> dict[data.Place, ServiceError]:
+    """Say why nodes must not start with their data: these are not the cluster's, or are half restored."""
+    refusals = {place: ServiceError.of(problem) for place, problem in admission.find_strays(places)}
+    return refusals | {place: _explain_half_restored(place) for place in places if _is_half_restored(Path(place.db))}
 
 
 def _is_half_restored(db: Path) -> bool:

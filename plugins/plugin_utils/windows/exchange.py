@@ -25,6 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.condit
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import command, foreign, nssm, script, services
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import guard, search, servers
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.admission import HostAdmission
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import write
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import FILE, Host
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.service import Params, WindowsService
@@ -130,6 +131,7 @@ class Exchange(WindowsService):
             self._registration.keep_task(is_wanted=False)
             return super().bring_to("stopped", cluster)
         files = self._server.files(required=not self._host.check_mode)
+        self._refuse_unfit(files, cluster, is_stopped=not (runs or other_runs))
         if state == "started":
             self._take_over(files, cluster)
         else:
@@ -141,7 +143,9 @@ class Exchange(WindowsService):
     def _finish_take_over(self, cluster: StopPolicy | None) -> dict[str, t.Any]:
         """Start this service where the other one is stopped already, but never on a directory without the data."""
         if not self._server.found.runs:
-            record, coming = self._read_record(), self._describe_own(self._server.files(required=True))
+            record, files = self._read_record(), self._server.files(required=True)
+            self._refuse_unfit(files, cluster, is_stopped=True)
+            coming = self._describe_own(files)
             if record.data and self._host.kind_of(ntpath.join(coming.directory or record.data, WRITER)) != FILE:
                 raise self._make_error(
                     f"{self._other.name} had its data in {record.data}, and {coming.directory} has no database",
@@ -214,6 +218,11 @@ class Exchange(WindowsService):
         )
         self._refuse_mismatch(coming, files, is_back=True)
         runs = self._server.found.runs
+        if not runs and record.data and self._host.kind_of(ntpath.join(record.data, WRITER)) != FILE:
+            raise self._make_error(
+                f"{other.name} had its data in {record.data}, which has no database now",
+                "Nothing was started. If the disk is offline, bring it online. If the data were moved, move them back",
+            )
         running = self._server.running(files) if runs else servers.Running({}, None)
         stop = Stop(self._name, tuple(running.addresses.values()), running.cluster_size)
         with guard.permit(self._host, cluster, stop, hold_s=2 * self._timeout_s) as permitted:
@@ -247,6 +256,9 @@ class Exchange(WindowsService):
         return found[1] if found else ""
 
     # -- both ways -----------------------------------------------------------------------------------------------------
+
+    def _refuse_unfit(self, files: servers.Files, cluster: StopPolicy | None, *, is_stopped: bool) -> None:
+        HostAdmission(self._host, self._params, cluster).refuse_exchange(files, is_stopped=is_stopped)
 
     def _read_record(self) -> foreign.Replaced:
         path = foreign.locate_record(self._config)

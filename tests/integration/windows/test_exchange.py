@@ -4,15 +4,18 @@
 from __future__ import annotations
 
 import pathlib
+import shutil
 import typing as t
 
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.task import ARGUMENTS
+from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.policy import StopPolicy
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import preflight, search
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.exchange import Exchange
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+from tests.doubles.database import Database
 from tests.doubles.windows import registry, services
 from tests.doubles.windows.wrappers import NSSM
 from tests.integration.windows.test_registration import CONFIG, DATA, NEW, OLD, PROGRAMS, Node
@@ -41,11 +44,13 @@ def connect(node: Node, *, check: bool = False) -> Host:
     return Host(t.cast("t.Any", node), "one", check)
 
 
-def exchange(node: Node, state: str, version: str = OLD, *, check: bool = False) -> bool:
+def exchange(
+    node: Node, state: str, version: str = OLD, *, check: bool = False, cluster: StopPolicy | None = None
+) -> bool:
     params = {name: spec.get("default") for name, spec in ARGUMENTS.items()}
     params |= {"name": "es", "kind": "database", "state": state, "version": version, "config": CONFIG}
     params |= {"executable": PROGRAMS[version], "replaces": OTHER}
-    return bool(Exchange(connect(node, check=check), params).bring_to(state, None)["changed"])
+    return bool(Exchange(connect(node, check=check), params).bring_to(state, cluster)["changed"])
 
 
 def list_enabled(node: Node) -> list[str]:
@@ -92,3 +97,33 @@ def test_a_failed_start_goes_back_in_both_directions_and_an_interrupted_one_is_f
     node.set()
     assert [exchange(node, "stopped") for _run in range(2)] == [True, False]
     assert (list_enabled(node), node.version, node.machine.read("tasks")) == ([OTHER], OLD, {})
+
+
+def test_a_held_node_and_data_that_are_not_whole_or_not_the_clusters_are_not_exchanged(node: Node) -> None:
+    def refuse(state: str, text: str, cluster: StopPolicy | None = None) -> None:
+        before = node.machine.read("services")
+        with pytest.raises(ServiceError, match=text):
+            exchange(node, state, cluster=cluster)
+        assert node.machine.read("services") == before
+
+    hold, data = node.machine.path(f"{CONFIG}.hold"), node.machine.path(DATA)
+    held = '{"operation": "restore", "owner": "me", "since": "now"}'
+    hold.write_text(held)
+    refuse("started", "held by playbook restore")
+    hold.unlink()
+    exchange(node, "started")
+    services.stop(node.machine, "es")
+    hold.write_text(held)
+    for state in ("started", "stopped"):
+        refuse(state, "held by playbook restore")
+    hold.unlink()
+    shutil.rmtree(data)
+    Database(data).write(100)
+    endpoints = [{"name": f"es{number}/database", "address": f"{IP}:{number}"} for number in (1, 3)]
+    restored = {endpoint["name"]: "/restored@then" for endpoint in endpoints}
+    refuse("stopped", "one from before a restore", StopPolicy({"name": "c", "endpoints": endpoints, "data": restored}))
+    (data / "writer.chk").unlink()
+    refuse("stopped", "has no database")
+    for name in (".restore-", "before-restore-"):
+        (data / f"{name}20260101T000000Z").mkdir()
+    refuse("stopped", "a restore was interrupted")

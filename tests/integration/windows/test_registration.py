@@ -31,7 +31,8 @@ class Node:
 
     def __init__(self, folder: pathlib.Path, ip: str = IP) -> None:
         self.ip = ip
-        self._connection = types.SimpleNamespace(transport="winrm")
+        self._play_context = types.SimpleNamespace(no_log=False, remote_addr=ip)
+        self._connection = types.SimpleNamespace(transport="winrm", _play_context=self._play_context)
         self.machine = Machine(folder)
         self.set()
         for version, program in PROGRAMS.items():
