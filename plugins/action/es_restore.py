@@ -69,7 +69,7 @@ class ActionModule(HostAction):
             f"{path}\\{cluster}",
             functools.partial(backups.has_backup, host, path, cluster),
             functools.partial(backups.fetch_backup, host),
-            lambda here: backups.send_backup(host, here, path, cluster),
+            lambda here: backups.send_backup(host, here, path, cluster, (params["data"], params["index"])),
         )
         result = self._transfer(route) or restore.restore_node(host, params)
         for line in self.describe(result):

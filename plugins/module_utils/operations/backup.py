@@ -17,6 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup import (
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import LAST_BACKUP
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import locations
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import exclusive
@@ -36,10 +37,10 @@ class Source:
         self.backups = store.Store(params["path"], params["cluster"]["name"])
         self.stops = exclusive.Exclusive(params["cluster"], REFUSED)
 
-    def contains_backups(self) -> bool:
-        """Tell whether the backups would be inside the data directories."""
-        path = f"{os.path.realpath(self.backups.path.parent)}/"
-        return any(path.startswith(f"{os.path.realpath(inner)}/") for inner in (self.place.db, self.place.index))
+    def overlaps_backups(self) -> bool:
+        """Tell whether the store is a data directory, lies in one, or contains one."""
+        path, directories = self.backups.path, (self.place.db, self.place.index)
+        return any(locations.is_inside(path, other) or locations.is_inside(other, path) for other in directories)
 
     def find_activity(self) -> tuple[bool, bool]:
         """Tell whether a process has the database open, and whether it scavenges."""
@@ -76,9 +77,8 @@ def run(
     stops, backups = source.stops, source.backups
     node = stops.target(params["name"])
     version = stops.version(node)
-    if source.contains_backups():  # they would be lost with the data
-        hint = "Use another directory and disk"
-        raise ServiceError("is in a directory of the node's data", where=params["path"], hint=hint)
+    if source.overlaps_backups():
+        raise explain_overlap(str(backups.path))
     require_quiet(node.name, source)
     require_local(node.name, source.place.db)
     source.require_mounted()
@@ -119,6 +119,12 @@ def run(
         "removed": outcome.removed,
         **({"warnings": warnings} if warnings else {}),
     }
+
+
+def explain_overlap(path: str) -> ServiceError:
+    """Refuse a store among the data: backups would be lost with them, and its permissions would lock the node out."""
+    hint = "Nothing was changed. Set eventstore_backup_dir to another directory and disk"
+    return ServiceError("is in a directory of the node's data, or contains one", where=path, hint=hint)
 
 
 def _warn(backups: store.Store, new: store.Backup, outcome: retention.Outcome) -> t.Iterator[str]:
@@ -187,4 +193,4 @@ def require_readable(backup: store.Backup, version: str) -> None:
         )
 
 
-__all__ = ["REFUSED", "Source", "make", "require_readable", "run"]
+__all__ = ["REFUSED", "Source", "explain_overlap", "make", "require_readable", "run"]

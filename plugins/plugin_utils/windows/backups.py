@@ -51,6 +51,11 @@ def mount_data(mirror: Mirror, params: Params) -> tuple[Path, Path]:
     return db, index
 
 
+def _overlap(one: str, other: str) -> bool:
+    one, other = normalize_path(one, windows=True), normalize_path(other, windows=True)
+    return is_within(one, other) or is_within(other, one)
+
+
 def has_backup(host: Host, path: str, cluster: str, name: str) -> bool:
     return bool(name) and host.kind_of(ntpath.join(locate_backups(path), cluster, name, store.MANIFEST)) == FILE
 
@@ -197,10 +202,10 @@ class HostSource(backup.Source):
         self.backups = HostStore(mirror, Path(params["path"]), params["cluster"]["name"])
         self.stops = HostExclusive(mirror, self._db, params["cluster"], backup.REFUSED)
 
-    def contains_backups(self) -> bool:
+    def overlaps_backups(self) -> bool:
         """Compare the paths, and look for a database above the store: a junction gives the data another path."""
-        path, *inner = map(self._mirror.locate, (self.backups.path.parent, self._db, self._index))
-        if any(is_within(normalize_path(path, windows=True), normalize_path(data, windows=True)) for data in inner):
+        path, *inner = map(self._mirror.locate, (self.backups.path, self._db, self._index))
+        if any(_overlap(path, data) for data in inner):
             return True
         while not self._mirror.has_database(path):
             if path == ntpath.dirname(path):
@@ -298,8 +303,11 @@ def fetch_backup(host: Host, directory: str, path: str, keep: int) -> Path:
         return HostFetcher(mirror).fetch(directory, path, keep)
 
 
-def send_backup(host: Host, source: Path, path: str, cluster: str) -> None:
-    """Copy a backup of the controller to the directory of the option ``path``."""
+def send_backup(host: Host, source: Path, path: str, cluster: str, data: t.Iterable[str | None] = ()) -> None:
+    """Copy a backup of the controller to the directory of the option ``path``. ``data``: the node's directories."""
+    there = ntpath.join(locate_backups(path), cluster)
+    if any(_overlap(there, directory) for directory in data if directory):
+        raise backup.explain_overlap(there)
     with open_mirror(host) as mirror:
         HostStore.open(mirror, path, cluster).receive(source)
 

@@ -405,3 +405,16 @@ def test_each_part_fits_into_a_script_with_the_longest_paths() -> None:
         data_script.write_through(path, bytes(data_script.ROOM)),
     ):
         assert script.encoded(script.together([part]))
+
+
+@pytest.mark.parametrize(
+    "given", [{"data": "d:\\es\\orders"}, {"data": "d:\\ES\\Orders\\db"}, {"index": "d:\\es\\orders"}]
+)
+def test_a_store_that_is_or_contains_the_data_is_refused(stand_in: Direct, cluster, of_linux, given) -> None:
+    database = Database(stand_in.machine.path(given.get("data", "d:\\other")))
+    database.write(10)
+    with running(database), pytest.raises(EventStoreError, match="the node's data, or contains one"):
+        make(stand_in, cluster, path="d:\\es", **{"data": "d:\\other", **given})
+    with pytest.raises(EventStoreError, match="the node's data, or contains one"):
+        backups.send_backup(stand_in.host(), of_linux.path, "d:\\es", "orders", given.values())
+    assert not stand_in.machine.read("acl")

@@ -21,6 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup import (
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import locations
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations import backup as operation
 from tests.doubles.database import Database
 
 FIRST, SECOND = "db/chunk-000000.000000", "db/chunk-000001.000000"
@@ -159,3 +160,17 @@ def test_400_backups_of_5000_chunks_are_listed_in_a_second_and_50_mib(backups: s
     tracemalloc.stop()
     shutil.rmtree(backups.path)
     assert peak < 10 * 2**20
+
+
+@pytest.mark.parametrize("option", ["data", "index"])
+@pytest.mark.parametrize("directory", ["es", "es/orders", "es/orders/db", "link/db"])
+def test_a_store_that_overlaps_the_data_is_refused(tmp_path: Path, monkeypatch, option: str, directory: str) -> None:
+    monkeypatch.setattr(operation.exclusive.Exclusive, "version", lambda _self, _target: "24.10.4")
+    (tmp_path / "link").symlink_to(tmp_path / "es/orders")
+    endpoints = [{"name": "n/db", "host": "n", "kind": "database", "address": "127.0.0.1:1"}]
+    cluster = {"name": "orders", "endpoints": endpoints, "cluster_size": 1, "tls": None}
+    params = {"name": "n/db", "cluster": cluster, "path": f"{tmp_path}/es", "data": f"{tmp_path}/es/db", "index": None}
+    with pytest.raises(ServiceError, match="no process has the database"):
+        operation.run(params, check=True)
+    with pytest.raises(ServiceError, match="is in a directory of the node's data"):
+        operation.run({**params, option: str(tmp_path / directory)}, check=True)
