@@ -34,7 +34,8 @@ options:
     version_added: 2.1.0
   days:
     description: With O(content=logs), O(directories) are those of the option C(Log). The logs are then removed from
-      their subdirectories for single days that have not changed for this many days.
+      their subdirectories for single days that have not changed for this many days. A directory that cannot be read
+      causes a warning. With O(content=database), the module fails if this is set.
     type: int
     version_added: 2.2.0
   nodes:
@@ -85,6 +86,7 @@ from pathlib import Path
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import DistributionError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate, old_logs, removal
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data
@@ -102,6 +104,8 @@ def remove_logs(module: AnsibleModule) -> dict[str, t.Any]:
     """Remove directories of logs, and return the result of the module."""
     paths, days = module.params["directories"], module.params["days"]
     if days is not None:
+        for warning in old_logs.warn_of_unreadable(map(Path, paths)):
+            module.warn(warning)
         paths = [str(day) for path in paths for day in old_logs.find_days(Path(path), days)]
     found = old_logs.sort_out(Path(directory.path) for directory in removal.look(paths))
     if not module.check_mode:
@@ -117,6 +121,9 @@ def run(module: AnsibleModule) -> dict[str, t.Any]:
     """Remove the files of the databases, or the logs, and return the result of the module."""
     if module.params["content"] == "logs":
         return remove_logs(module)
+    if module.params["days"] is not None:
+        hint = "Nothing was removed. Add content: logs; to remove the whole database, leave days out"
+        raise DistributionError("is for logs only, but content is database", where="days", hint=hint)
     for node in module.params["nodes"]:
         _require_own_directories(node)
     directories = removal.look(module.params["directories"])

@@ -48,13 +48,16 @@ class Place:
         self.folder = folder / "var"
         self.folder.mkdir()
 
-    def remove(self, prepare: str, *directories: str, check: bool = False, content: str = "database") -> Outcome:
+    def remove(
+        self, prepare: str, *directories: str, check: bool = False, content: str = "database", **more: int
+    ) -> Outcome:
         args = {
             "directories": [str(self.folder / each) for each in directories],
             "content": content,
             "state": "absent",
             "_ansible_check_mode": check,
             "_ansible_diff": True,
+            **more,
         }
         script = (
             f"set -e; mount --make-rprivate /; cd {self.folder}\n{prepare}\n"
@@ -173,3 +176,10 @@ def test_of_a_day_only_the_logs_of_nodes_go(place: Place) -> None:
     result, left = place.remove(f"{prepare} b/invoices.csv b/writer.chk", "a", "b", content="logs")
     assert left == ["b", "b/invoices.csv", "b/writer.chk"]
     assert result["left"] == [f"{place.folder}/b/invoices.csv", f"{place.folder}/b/writer.chk"]
+
+
+def test_days_are_refused_for_a_database_and_a_mistyped_directory_of_logs_is_named(place: Place) -> None:
+    done = place.remove("mkdir db; touch db/writer.chk", "db", days=30)
+    assert done.left == ["db", "db/writer.chk"]
+    assert "content: logs" in done.result["msg"]
+    assert "tpyo cannot be read" in str(place.remove("true", "tpyo", content="logs", days=30).result["warnings"])

@@ -36,6 +36,18 @@ def find_days(directory: Path, days: int) -> list[Path]:
     return [path for path in folders if time.time() - path.stat().st_mtime >= days * DAY_S]
 
 
+def warn_of_unreadable(directories: t.Iterable[Path], spell: t.Callable[[Path], str] = str) -> t.Iterator[str]:
+    """Yield a warning for each directory that cannot be listed: its logs would grow unnoticed."""
+    for path in directories:
+        try:
+            next(path.iterdir(), None)
+        except OSError as error:  # noqa: PERF203 - each directory gets its own warning
+            yield (
+                f"{spell(path)} cannot be read ({error.strerror}), so no logs were removed there. Check "
+                "eventstore_log_dir, or the option Log, and the permissions of the directory"
+            )
+
+
 def sort_out(directories: t.Iterable[Path]) -> Sorted:
     """Decide which of these directories have something to remove."""
     found = Sorted([], [])
@@ -47,4 +59,4 @@ def sort_out(directories: t.Iterable[Path]) -> Sorted:
     return found
 
 
-__all__ = ["Sorted", "find_days", "sort_out"]
+__all__ = ["Sorted", "find_days", "sort_out", "warn_of_unreadable"]

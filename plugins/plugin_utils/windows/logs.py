@@ -111,7 +111,9 @@ def remove_old(host: Host, directories: t.Sequence[str], days: int | None) -> di
         found = [mirror.mount(directory, where="directories") for directory in directories]
         for path in found:
             mirror.look(path)
+        warnings: list[str] = []
         if days is not None:
+            warnings += old_logs.warn_of_unreadable(found, mirror.spell)
             found = [day for path in found for day in old_logs.find_days(path, days)]
             for path in found:
                 mirror.look(path)
@@ -119,7 +121,8 @@ def remove_old(host: Host, directories: t.Sequence[str], days: int | None) -> di
         if not host.check_mode:
             for path in sorted_logs.removed:
                 mirror.remove_logs(path)
-        return sorted_logs.report(mirror.spell)
+        result = sorted_logs.report(mirror.spell)
+        return {**result, "warnings": [*result.get("warnings", ()), *warnings]}
 
 
 __all__ = ["PART_BYTES", "gather", "list_logs", "locate_default", "read_content", "remove_old"]

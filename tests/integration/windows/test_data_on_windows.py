@@ -365,6 +365,7 @@ def test_only_the_logs_of_old_days_are_removed(windows: Direct) -> None:
         result = logs.remove_old(windows.host(check_mode=check_mode), ["d:\\logs", "d:\\absent"], 30)
         assert result["removed"] == ["d:\\logs\\2020-01-01", "d:\\logs\\2020-01-02"]
         assert result["left"] == [f"d:\\logs\\2020-01-02\\{log}.txt"]
+        assert result["warnings"][-1].startswith("d:\\absent cannot be read")
     assert sorted(content(top)) == staying
     assert not (top / "2020-01-01").exists()
 
