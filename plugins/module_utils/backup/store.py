@@ -27,6 +27,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input
 DIRECTORY = "/var/backups/eventstore"
 MANIFEST = "backup.json"
 UNFINISHED = ".unfinished-"
+# A backup on its way out. Unlike an unfinished one, it can hold files of an operator.
+REMOVED = ".removed-"
 # The layout of a backup. Another one is not read.
 FORMAT = 1
 NOTES = ".notes"
@@ -309,10 +311,24 @@ class Store:
             yield
 
     def clear(self) -> None:
-        """Remove the unfinished backups that no run is writing."""
+        """Remove the unfinished backups that no run is writing, and finish the removals that were interrupted."""
         for path in self.path.glob(f"{UNFINISHED}*"):
             with contextlib.suppress(BlockingIOError, FileNotFoundError), _lock(path, fcntl.LOCK_EX | fcntl.LOCK_NB):
                 gate.remove_scratch(path)
+        for path in self.path.glob(f"{REMOVED}*"):
+            with contextlib.suppress(BlockingIOError, FileNotFoundError), _lock(path, fcntl.LOCK_EX | fcntl.LOCK_NB):
+                self._finish_removal(path)
+
+    def _finish_removal(self, hidden: Path) -> None:
+        if gate.remove_backup(hidden):
+            gate.move(hidden, self._locate_other_files(hidden))
+
+    def _locate_other_files(self, hidden: Path) -> Path:
+        """Return a free path for what an operator has put into a removed backup."""
+        path = f"{self.path}/{hidden.name.removeprefix(REMOVED)}.other-files"
+        while os.path.lexists(path):
+            path += "~"
+        return Path(path)
 
     def finish(self, backup: Backup) -> None:
         """Give the backup the next place in the order, and its name."""
@@ -341,9 +357,7 @@ class Store:
         """Remove a backup unless it is being sent or verified; return whether it was removed."""
         try:
             with _lock(backup.path, fcntl.LOCK_EX | fcntl.LOCK_NB):
-                hidden = gate.move(backup.path, self.path / f"{UNFINISHED}{backup.name}")
-                if gate.remove_backup(hidden):  # what an operator has put into it stays
-                    gate.move(hidden, self.path / f"{backup.name}.other-files")
+                self._finish_removal(gate.move(backup.path, self.path / f"{REMOVED}{backup.name}"))
         except BlockingIOError:
             return False
         self.forget(backup.name)

@@ -146,10 +146,17 @@ class HostStore(store.Store):
             raise
 
     def clear(self) -> None:
-        """Remove the unfinished backups; the lock says that no run is writing one."""
+        """Remove the unfinished and the half removed backups; the lock says that no run is writing one."""
         for path in self.path.glob(f"{store.UNFINISHED}*"):
             if not path.is_symlink():
                 self._mirror.remove_scratch(path)
+        for path in self.path.glob(f"{store.REMOVED}*"):
+            if not path.is_symlink():
+                self._finish_removal(path)
+
+    def _finish_removal(self, hidden: Path) -> None:
+        if self._mirror.remove_backup(hidden):
+            self._mirror.rename(hidden, self._locate_other_files(hidden))
 
     def publish(self, backup: store.Backup) -> None:
         final = self.path / backup.name
@@ -162,10 +169,9 @@ class HostStore(store.Store):
         backup.path = final
 
     def remove(self, backup: store.Entry | store.Backup) -> bool:
-        hidden = self.path / f"{store.UNFINISHED}{backup.name}"
+        hidden = self.path / f"{store.REMOVED}{backup.name}"
         self._mirror.rename(backup.path, hidden)
-        if self._mirror.remove_backup(hidden):  # what an operator has put into it stays
-            self._mirror.rename(hidden, self.path / f"{backup.name}.other-files")
+        self._finish_removal(hidden)
         self.forget(backup.name)
         return True
 

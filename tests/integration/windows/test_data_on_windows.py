@@ -419,3 +419,19 @@ def test_a_store_that_is_or_contains_the_data_is_refused(stand_in: Direct, clust
     with pytest.raises(EventStoreError, match="the node's data, or contains one"):
         backups.send_backup(stand_in.host(), of_linux.path, "d:\\es", "orders", given.values())
     assert not stand_in.machine.read("acl")
+
+
+def test_a_removal_that_has_failed_is_finished_without_foreign_files(stand_in, node, cluster, monkeypatch) -> None:
+    def fail(*_arguments: object) -> None:
+        raise EventStoreError("in use")
+
+    with running(node):
+        first = stand_in.machine.path(make(stand_in, cluster)["directory"])
+        (first / "notes.txt").write_text("mine")
+        with monkeypatch.context() as failing:
+            failing.setattr(backups.Mirror, "remove_backup", fail)
+            with pytest.raises(EventStoreError, match="in use"):
+                make(stand_in, cluster, keep=1)
+        make(stand_in, cluster, keep=1)
+    assert content(first.with_name(f"{first.name}.other-files")) == {"notes.txt": b"mine"}
+    assert sorted(os.listdir(first.parent)) == [f"{first.name}.other-files", "3-es2-database"]

@@ -174,3 +174,20 @@ def test_a_store_that_overlaps_the_data_is_refused(tmp_path: Path, monkeypatch, 
         operation.run(params, check=True)
     with pytest.raises(ServiceError, match="is in a directory of the node's data"):
         operation.run({**params, option: str(tmp_path / directory)}, check=True)
+
+
+def test_a_removal_that_has_failed_is_finished_without_foreign_files(tmp_path: Path, backups, monkeypatch) -> None:
+    def fail(_directory: Path) -> None:
+        raise OSError
+
+    database = make_database(tmp_path / "data", "one", 1500)
+    first = take(database, backups, "1")
+    (first.path / "notes.txt").write_text("mine")
+    (backups.path / "1-n.other-files").mkdir()
+    with monkeypatch.context() as failing:
+        failing.setattr(store.gate, "remove_backup", fail)
+        with pytest.raises(OSError, match=r"^$"):
+            backups.remove(first)
+    take(database, backups, "2")
+    assert sorted(os.listdir(backups.path)) == ["1-n.other-files", "1-n.other-files~", "2-n"]
+    assert os.listdir(backups.path / "1-n.other-files~") == ["notes.txt"]
