@@ -31,6 +31,9 @@ def bring_to(host: Host, plan: Plan, state: str) -> dict[str, t.Any]:
         servers = [server["options"] for server in list_machine_servers(machine)]
         planned = firewall.plan_rules(settings["name"], servers, _list_peers(host, plan), settings["clients"])
         wanted = {name: _keep_used_ports(host, rule, found.get(name.lower())) for name, rule in planned.items()}
+        for_peers = names[0]
+        if for_peers in wanted:
+            wanted[for_peers] = _keep_former_peers(host, wanted[for_peers], found.get(for_peers.lower()))
     for name in names:
         _change(host, name, found.get(name.lower()), wanted.get(name), result)
     if result.changed and not host.check_mode:
@@ -64,6 +67,13 @@ def _keep_used_ports(host: Host, rule: firewall.Rule, found: firewall.Rule | Non
         return rule
     used = {str(listener.endpoint.port) for listener in find_listeners(host)}
     return rule._replace(ports=rule.ports | (found.ports & used))
+
+
+def _keep_former_peers(host: Host, rule: firewall.Rule, found: firewall.Rule | None) -> firewall.Rule:
+    """Keep the addresses that the plan has lost while a server runs here: a peer uses its own until its restart."""
+    former = set(filter(is_ip, found.sources - rule.sources)) if found else set()
+    runs = former and any(str(listener.endpoint.port) in rule.ports for listener in find_listeners(host))
+    return rule._replace(sources=rule.sources | former) if runs else rule
 
 
 def _change(host: Host, name: str, found: firewall.Rule | None, wanted: firewall.Rule | None, result: Outcome) -> None:

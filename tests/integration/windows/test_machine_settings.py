@@ -128,3 +128,20 @@ def test_a_version_that_a_stopped_nssm_would_start_is_not_removed(node: Node) ->
     registry.write(node.machine, f"{registry.SERVICES}es\\Parameters", {"Application": PROGRAMS[OLD]})
     with pytest.raises(DistributionError, match="is used by"):
         distribute(node, "absent")
+
+
+def test_former_addresses_of_peers_stay_while_a_node_runs(node: Node) -> None:
+    keep_rules(node, make_plan([], machines=2))
+    moved = make_plan([], machines=2)
+    moved["hosts"]["n2"]["int_ip"], moved["hosts"]["n1"]["peers"]["n2"] = "10.2.0.2", ["10.2.0.2:1112"]
+    node.set(foreign=[{"pid": 9, "sockets": ["10.0.0.1:1112"]}])
+    assert [keep_rules(node, moved) for _run in range(2)] == [True, False]
+    assert read_rules(node)["es-cluster1-peers"].endswith("30778 10.0.0.2 10.1.0.2 10.2.0.2")
+    rule = node.machine.read("firewall")["es-cluster1-peers"]
+    node.machine.write("firewall", {"es-cluster1-peers": {**rule, "remoteaddress": ["Any"]}})
+    keep_rules(node, moved)
+    assert read_rules(node)["es-cluster1-peers"].endswith("30778 10.1.0.2 10.2.0.2")
+    node.machine.write("firewall", {"es-cluster1-peers": rule})
+    node.set()
+    keep_rules(node, moved)
+    assert read_rules(node)["es-cluster1-peers"].endswith("30778 10.1.0.2 10.2.0.2")
