@@ -13,16 +13,19 @@ import typing as t
 from dataclasses import dataclass, field
 
 from ansible.errors import AnsibleError
+from ansible.utils.display import Display
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import HostError
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import answers, script
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.fetching import suppress_logging
 
 if t.TYPE_CHECKING:
     from ansible.plugins.action import ActionBase
 
 FILE, DIRECTORY, ABSENT = "FILE", "DIRECTORY", "ABSENT"
 _SHOWN = 2000
+_VERBOSITY_OF_OUTPUT = 3
 # How long what another program holds open is tried again. A scanner looks at a fresh program for some seconds.
 HELD_S = 20.0
 
@@ -251,12 +254,23 @@ class Host:
         encoded = script.encoded(text)
         command = text if self.action._connection.transport.rpartition(".")[2] == "winrm" else encoded
         before = time.time()
-        answer: dict[str, t.Any] = self.action._low_level_execute_command(command, sudoable=False)
+        with self._hide_output():
+            answer: dict[str, t.Any] = self.action._low_level_execute_command(command, sudoable=False)
         self.asked = (before, time.time())
         printed = answers.split_outputs(answer["stdout"], len(parts))
         if printed is None:
             raise self._make_unanswered_error(parts[0].splitlines()[0], _describe_output(answer))
         return printed
+
+    def _hide_output(self) -> t.ContextManager[None]:
+        """Keep the connection from printing answers, which hold files, command lines and variables with secrets.
+
+        It prints them from -vvv on. Below that nothing is set, as no_log also hides why a connection has failed.
+        """
+        display = Display()
+        if max(display.verbosity, getattr(display, "log_verbosity", 0)) < _VERBOSITY_OF_OUTPUT:
+            return contextlib.nullcontext()
+        return suppress_logging(self.action._play_context, self.action._connection._play_context)
 
     def _make_unanswered_error(self, what: str, printed: str) -> HostError:
         return HostError(

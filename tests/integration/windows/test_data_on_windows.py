@@ -21,6 +21,7 @@ import zlib
 from pathlib import Path
 
 import pytest
+from ansible.utils.display import Display
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import move_aside, restoring, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
@@ -435,3 +436,18 @@ def test_a_removal_that_has_failed_is_finished_without_foreign_files(stand_in, n
         make(stand_in, cluster, keep=1)
     assert content(first.with_name(f"{first.name}.other-files")) == {"notes.txt": b"mine"}
     assert sorted(os.listdir(first.parent)) == [f"{first.name}.other-files", "3-es2-database"]
+
+
+@pytest.mark.parametrize("verbosity", [0, 3])
+def test_a_connection_prints_no_answer_and_without_vvv_its_own_errors(stand_in: Direct, monkeypatch, verbosity) -> None:
+    context, execute, hidden = stand_in._play_context, stand_in._low_level_execute_command, []
+
+    def watch(command: str, *, sudoable: bool) -> dict[str, t.Any]:
+        hidden.append(context.no_log)
+        return execute(command, sudoable=sudoable)
+
+    monkeypatch.setattr(Display(), "verbosity", verbosity)
+    monkeypatch.setattr(stand_in, "_low_level_execute_command", watch)
+    stand_in.host().read(CONFIG)
+    stand_in.host().prefetch(script.list_processes())
+    assert (hidden, context.no_log) == ([bool(verbosity)] * 2, False)
