@@ -166,7 +166,8 @@ class Distribution:
         temporary = self._name_temporary(self._home)
         left_out = [*sorted(data - {source}), ntpath.join(source, "logs"), temporary]
         new = [parent] if host.kind_of(parent) == ABSENT else []
-        self._make_directories([*new, *missing], script.remove(temporary))
+        # The source can hold keys, and a copied file gets the ACL of its new directory.
+        self._make_directories([*new, *missing, temporary], script.remove(temporary))
         # Without /R it would try a locked file a million times. Its exit codes below 8 are successes.
         words = ["robocopy.exe", source, temporary, "/E", "/R:2", "/W:5", "/NFL", "/NDL", "/NP"]
         (ran,) = host.change_all([[*words, "/XF", "*.chk", "chunk-*", "/XD", *left_out]])

@@ -470,7 +470,7 @@ def _copy_tree(machine: Machine, _program: str, arguments: list[str]) -> Done:
     def ignore(folder: str, names: list[str]) -> set[str]:
         return files(folder, names) | {path.name for path in directories if str(path.parent) == folder}
 
-    shutil.copytree(machine.path(source), machine.path(target), ignore=ignore)
+    shutil.copytree(machine.path(source), machine.path(target), ignore=ignore, dirs_exist_ok=True)
     return Done(1)
 
 

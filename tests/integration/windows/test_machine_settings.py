@@ -15,7 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.software.task i
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import firewall
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.distribution import Distribution
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
-from tests.doubles.windows import registry, services
+from tests.doubles.windows import programs, registry, rights, services
 from tests.doubles.windows.wrappers import NSSM
 from tests.integration.windows.test_registration import OLD, PROGRAMS, Node
 
@@ -145,3 +145,16 @@ def test_former_addresses_of_peers_stay_while_a_node_runs(node: Node) -> None:
     node.set()
     keep_rules(node, moved)
     assert read_rules(node)["es-cluster1-peers"].endswith("30778 10.1.0.2 10.2.0.2")
+
+
+def test_the_software_is_copied_into_a_directory_that_users_cannot_read(node: Node, monkeypatch) -> None:
+    copy, seen = programs.PROGRAMS["robocopy.exe"], []
+
+    def watch(machine: t.Any, program: str, arguments: list[str]) -> programs.Done:
+        seen.append(rights.of(machine, arguments[1]))
+        return copy(machine, program, arguments)
+
+    monkeypatch.setitem(programs.PROGRAMS, "robocopy.exe", watch)
+    node.machine.make_directory("c:\\new")
+    distribute(node, home=f"c:\\new\\{OLD}", copy_of=f"c:\\e s\\{OLD}")
+    assert seen == ["O:BAD:PAI(A;OICI;FA;;;BA)(A;OICI;FA;;;SY)(A;OICI;0x1200a9;;;LS)"]
