@@ -79,6 +79,13 @@ def is_for_local_service(sddl: str) -> bool:
     return _permit(own, _READING)
 
 
+def is_for_administrators_only(sddl: str) -> bool:
+    """Tell whether this descriptor permits nothing to others than Administrators and SYSTEM. No ACL permits all."""
+    entries = parse_entries(sddl) or []
+    allowed = {entry.sid for entry in entries if entry.kind != "D"}
+    return bool(entries) and allowed <= {ALIASES["BA"], ALIASES["SY"]}
+
+
 def may_local_service_change(sddl: str) -> bool:
     """Tell whether this descriptor lets LOCAL SERVICE replace its file or directory, or add to it."""
     return _permit(parse_entries(sddl) or (), _CHANGING)
@@ -121,6 +128,7 @@ __all__ = [
     "WRITE",
     "Entry",
     "grant",
+    "is_for_administrators_only",
     "is_for_local_service",
     "may_local_service_change",
     "may_local_service_write",

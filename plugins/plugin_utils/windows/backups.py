@@ -112,7 +112,8 @@ class HostStore(store.Store):
         """Create the store's directory, and lock it until the task ends."""
         mirror, remote = self._mirror, self._mirror.locate(self.path)
         mirror.make_directories(self.path)
-        if acl.is_for_local_service(mirror.host.ask(script.query_permissions(remote), expected="SDDL", where=remote)):
+        sddl = mirror.host.ask(script.query_permissions(remote), expected="SDDL", where=remote)
+        if not acl.is_for_administrators_only(sddl):
             command = ["icacls.exe", remote, "/inheritance:r", "/grant:r", *_ADMINISTRATORS]
             mirror.host.require(command, mirror.host.change_all([command])[0])
         mirror.held.enter_context(lock_directory(mirror, self.path, "another run is writing to these backups"))

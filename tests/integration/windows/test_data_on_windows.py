@@ -451,3 +451,12 @@ def test_a_connection_prints_no_answer_and_without_vvv_its_own_errors(stand_in: 
     stand_in.host().read(CONFIG)
     stand_in.host().prefetch(script.list_processes())
     assert (hidden, context.no_log) == ([bool(verbosity)] * 2, False)
+
+
+@pytest.mark.parametrize("entries", ["(A;OICIID;FA;;;BA)(A;OICIID;FR;;;S-1-5-21-1-2-3-513)", "NO_ACCESS_CONTROL"])
+def test_a_store_that_any_other_account_can_read_is_restricted(stand_in: Direct, of_linux, entries: str) -> None:
+    path = f"{BACKUPS}\\orders"
+    stand_in.machine.make_directory(path)
+    stand_in.machine.write("acl", {path: f"O:BAD:{entries}"})
+    backups.send_backup(stand_in.host(), of_linux.path, BACKUPS, "orders")
+    assert stand_in.machine.read("acl") == {path: "O:BAD:PAI(A;OICI;FA;;;BA)(A;OICI;FA;;;SY)"}
