@@ -41,6 +41,12 @@ options:
     description: On Windows, first reboot the machine, and wait this many seconds for it. Not for Linux.
     type: int
     version_added: 2.2.0
+  installed:
+    description: With O(reboot_timeout), the titles of the updates that were installed before the reboot. The module
+      fails if one of them is still pending after it.
+    type: list
+    elements: str
+    version_added: 2.2.0
 """
 
 EXAMPLES = r"""
@@ -112,6 +118,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "services": {"type": "list", "elements": "str", "default": []},
     "verify": {"type": "bool", "default": False},
     "reboot_timeout": {"type": "int"},
+    "installed": {"type": "list", "elements": "str"},
 }
 
 

@@ -47,6 +47,7 @@ def patch(host: Host, params: t.Mapping[str, t.Any], step: Step) -> Result:
         raise HostError.of(missing)
     if params["reboot_timeout"] and not host.check_mode:
         _run(step, "win_reboot", host, reboot_timeout=params["reboot_timeout"])
+        _require_installed(host, step, params["installed"] or ())
     found, is_postponed = _update(host, step) if params["update"] else ({}, False)
     reasons = _find_reboot_reasons(host) or (["Windows Update asks for it"] if found.get("reboot_required") else [])
     if params["verify"] and reasons:
@@ -72,6 +73,18 @@ def _update(host: Host, step: Step) -> tuple[Result, bool]:
     if found.get("updates") and not is_postponed and not host.check_mode:
         found = _run(step, "win_updates", host, state="installed", reboot=False)
     return found, is_postponed
+
+
+def _require_installed(host: Host, step: Step, titles: t.Collection[str]) -> None:
+    """Raise DistributionError if Windows offers one of these updates again: it undoes one that fails in the boot."""
+    found = _run(step, "win_updates", host, state="searched") if titles else {}
+    pending = sorted(update["title"] for update in (found.get("updates") or {}).values() if update["title"] in titles)
+    if pending:
+        raise DistributionError(
+            f"installed updates are still pending after the reboot: {', '.join(pending)}",
+            where=host.name,
+            hint="Windows may have undone them. Read the history of Windows Update, fix the cause, and run it again",
+        )
 
 
 def _run(step: Step, name: str, host: Host, **arguments: object) -> Result:

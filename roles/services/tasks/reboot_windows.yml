@@ -4,6 +4,7 @@
 - name: Reboot Windows
   eventstore.cluster.es_patch:
     update: false
+    installed: "{{ services_patched.updates }}"
     reboot_timeout: "{{ patch_reboot_timeout | default(1800) }}" # it installs a part of the updates while it boots
 
 - name: Check that the reboot has let the updates through

@@ -388,7 +388,7 @@ def test_a_scavenge_reads_only_the_new_lines_of_a_log(stand_in: Direct, node: Da
 
 def test_a_failed_update_and_a_pending_reboot_fail_the_task(stand_in: Direct, monkeypatch) -> None:
     monkeypatch.setattr(patches, "check_collection", lambda _machines: None)
-    params = {"update": True, "verify": False, "reboot_timeout": None}
+    params = {"update": True, "verify": False, "reboot_timeout": None, "installed": None}
     update = {"title": "KB1", "failure_hresult_code": 1, "failure_msg": "no space"}
     with pytest.raises(EventStoreError, match="win_updates has failed: KB1: no space"):
         patches.patch(stand_in.host(), params, lambda _name, _arguments: {"updates": {"1": update}})
@@ -460,3 +460,17 @@ def test_a_store_that_any_other_account_can_read_is_restricted(stand_in: Direct,
     stand_in.machine.write("acl", {path: f"O:BAD:{entries}"})
     backups.send_backup(stand_in.host(), of_linux.path, BACKUPS, "orders")
     assert stand_in.machine.read("acl") == {path: "O:BAD:PAI(A;OICI;FA;;;BA)(A;OICI;FA;;;SY)"}
+
+
+def test_an_update_that_windows_undoes_during_the_boot_fails_the_task(stand_in: Direct, monkeypatch) -> None:
+    def step(name: str, _arguments: object) -> dict[str, t.Any]:
+        steps.append(name.rpartition(".")[2])
+        return {"updates": {"1": {"title": "KB1"}}}
+
+    steps: list[str] = []
+    monkeypatch.setattr(patches, "check_collection", lambda _machines: None)
+    params = {"update": False, "verify": False, "reboot_timeout": 60}
+    with pytest.raises(EventStoreError, match="still pending after the reboot: KB1"):
+        patches.patch(stand_in.host(), {**params, "installed": ["KB1", "KB2"]}, step)
+    assert steps == ["win_reboot", "win_updates"]
+    assert patches.patch(stand_in.host(), {**params, "installed": ["KB2"]}, step)["changed"]
