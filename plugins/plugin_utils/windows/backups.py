@@ -51,6 +51,11 @@ def mount_data(mirror: Mirror, params: Params) -> tuple[Path, Path]:
     return db, index
 
 
+def _overlap(one: str, other: str) -> bool:
+    one, other = normalize_path(one, windows=True), normalize_path(other, windows=True)
+    return is_within(one, other) or is_within(other, one)
+
+
 def has_backup(host: Host, path: str, cluster: str, name: str) -> bool:
     return bool(name) and host.kind_of(ntpath.join(locate_backups(path), cluster, name, store.MANIFEST)) == FILE
 
@@ -107,7 +112,8 @@ class HostStore(store.Store):
         """Create the store's directory, and lock it until the task ends."""
         mirror, remote = self._mirror, self._mirror.locate(self.path)
         mirror.make_directories(self.path)
-        if acl.is_for_local_service(mirror.host.ask(script.query_permissions(remote), expected="SDDL", where=remote)):
+        sddl = mirror.host.ask(script.query_permissions(remote), expected="SDDL", where=remote)
+        if not acl.is_for_administrators_only(sddl):
             command = ["icacls.exe", remote, "/inheritance:r", "/grant:r", *_ADMINISTRATORS]
             mirror.host.require(command, mirror.host.change_all([command])[0])
         mirror.held.enter_context(lock_directory(mirror, self.path, "another run is writing to these backups"))
@@ -141,10 +147,17 @@ class HostStore(store.Store):
             raise
 
     def clear(self) -> None:
-        """Remove the unfinished backups; the lock says that no run is writing one."""
+        """Remove the unfinished and the half removed backups; the lock says that no run is writing one."""
         for path in self.path.glob(f"{store.UNFINISHED}*"):
             if not path.is_symlink():
                 self._mirror.remove_scratch(path)
+        for path in self.path.glob(f"{store.REMOVED}*"):
+            if not path.is_symlink():
+                self._finish_removal(path)
+
+    def _finish_removal(self, hidden: Path) -> None:
+        if self._mirror.remove_backup(hidden):
+            self._mirror.rename(hidden, self._locate_other_files(hidden))
 
     def publish(self, backup: store.Backup) -> None:
         final = self.path / backup.name
@@ -157,10 +170,9 @@ class HostStore(store.Store):
         backup.path = final
 
     def remove(self, backup: store.Entry | store.Backup) -> bool:
-        hidden = self.path / f"{store.UNFINISHED}{backup.name}"
+        hidden = self.path / f"{store.REMOVED}{backup.name}"
         self._mirror.rename(backup.path, hidden)
-        if self._mirror.remove_backup(hidden):  # what an operator has put into it stays
-            self._mirror.rename(hidden, self.path / f"{backup.name}.other-files")
+        self._finish_removal(hidden)
         self.forget(backup.name)
         return True
 
@@ -197,10 +209,10 @@ class HostSource(backup.Source):
         self.backups = HostStore(mirror, Path(params["path"]), params["cluster"]["name"])
         self.stops = HostExclusive(mirror, self._db, params["cluster"], backup.REFUSED)
 
-    def contains_backups(self) -> bool:
+    def overlaps_backups(self) -> bool:
         """Compare the paths, and look for a database above the store: a junction gives the data another path."""
-        path, *inner = map(self._mirror.locate, (self.backups.path.parent, self._db, self._index))
-        if any(is_within(normalize_path(path, windows=True), normalize_path(data, windows=True)) for data in inner):
+        path, *inner = map(self._mirror.locate, (self.backups.path, self._db, self._index))
+        if any(_overlap(path, data) for data in inner):
             return True
         while not self._mirror.has_database(path):
             if path == ntpath.dirname(path):
@@ -298,8 +310,11 @@ def fetch_backup(host: Host, directory: str, path: str, keep: int) -> Path:
         return HostFetcher(mirror).fetch(directory, path, keep)
 
 
-def send_backup(host: Host, source: Path, path: str, cluster: str) -> None:
-    """Copy a backup of the controller to the directory of the option ``path``."""
+def send_backup(host: Host, source: Path, path: str, cluster: str, data: t.Iterable[str | None] = ()) -> None:
+    """Copy a backup of the controller to the directory of the option ``path``. ``data``: the node's directories."""
+    there = ntpath.join(locate_backups(path), cluster)
+    if any(_overlap(there, directory) for directory in data if directory):
+        raise backup.explain_overlap(there)
     with open_mirror(host) as mirror:
         HostStore.open(mirror, path, cluster).receive(source)
 

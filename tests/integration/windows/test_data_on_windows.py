@@ -21,6 +21,7 @@ import zlib
 from pathlib import Path
 
 import pytest
+from ansible.utils.display import Display
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import move_aside, restoring, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
@@ -365,6 +366,7 @@ def test_only_the_logs_of_old_days_are_removed(windows: Direct) -> None:
         result = logs.remove_old(windows.host(check_mode=check_mode), ["d:\\logs", "d:\\absent"], 30)
         assert result["removed"] == ["d:\\logs\\2020-01-01", "d:\\logs\\2020-01-02"]
         assert result["left"] == [f"d:\\logs\\2020-01-02\\{log}.txt"]
+        assert result["warnings"][-1].startswith("d:\\absent cannot be read")
     assert sorted(content(top)) == staying
     assert not (top / "2020-01-01").exists()
 
@@ -386,7 +388,7 @@ def test_a_scavenge_reads_only_the_new_lines_of_a_log(stand_in: Direct, node: Da
 
 def test_a_failed_update_and_a_pending_reboot_fail_the_task(stand_in: Direct, monkeypatch) -> None:
     monkeypatch.setattr(patches, "check_collection", lambda _machines: None)
-    params = {"update": True, "verify": False, "reboot_timeout": None}
+    params = {"update": True, "verify": False, "reboot_timeout": None, "installed": None}
     update = {"title": "KB1", "failure_hresult_code": 1, "failure_msg": "no space"}
     with pytest.raises(EventStoreError, match="win_updates has failed: KB1: no space"):
         patches.patch(stand_in.host(), params, lambda _name, _arguments: {"updates": {"1": update}})
@@ -405,3 +407,70 @@ def test_each_part_fits_into_a_script_with_the_longest_paths() -> None:
         data_script.write_through(path, bytes(data_script.ROOM)),
     ):
         assert script.encoded(script.together([part]))
+
+
+@pytest.mark.parametrize(
+    "given", [{"data": "d:\\es\\orders"}, {"data": "d:\\ES\\Orders\\db"}, {"index": "d:\\es\\orders"}]
+)
+def test_a_store_that_is_or_contains_the_data_is_refused(stand_in: Direct, cluster, of_linux, given) -> None:
+    database = Database(stand_in.machine.path(given.get("data", "d:\\other")))
+    database.write(10)
+    with running(database), pytest.raises(EventStoreError, match="the node's data, or contains one"):
+        make(stand_in, cluster, path="d:\\es", **{"data": "d:\\other", **given})
+    with pytest.raises(EventStoreError, match="the node's data, or contains one"):
+        backups.send_backup(stand_in.host(), of_linux.path, "d:\\es", "orders", given.values())
+    assert not stand_in.machine.read("acl")
+
+
+def test_a_removal_that_has_failed_is_finished_without_foreign_files(stand_in, node, cluster, monkeypatch) -> None:
+    def fail(*_arguments: object) -> None:
+        raise EventStoreError("in use")
+
+    with running(node):
+        first = stand_in.machine.path(make(stand_in, cluster)["directory"])
+        (first / "notes.txt").write_text("mine")
+        with monkeypatch.context() as failing:
+            failing.setattr(backups.Mirror, "remove_backup", fail)
+            with pytest.raises(EventStoreError, match="in use"):
+                make(stand_in, cluster, keep=1)
+        make(stand_in, cluster, keep=1)
+    assert content(first.with_name(f"{first.name}.other-files")) == {"notes.txt": b"mine"}
+    assert sorted(os.listdir(first.parent)) == [f"{first.name}.other-files", "3-es2-database"]
+
+
+@pytest.mark.parametrize("verbosity", [0, 3])
+def test_a_connection_prints_no_answer_and_without_vvv_its_own_errors(stand_in: Direct, monkeypatch, verbosity) -> None:
+    context, execute, hidden = stand_in._play_context, stand_in._low_level_execute_command, []
+
+    def watch(command: str, *, sudoable: bool) -> dict[str, t.Any]:
+        hidden.append(context.no_log)
+        return execute(command, sudoable=sudoable)
+
+    monkeypatch.setattr(Display(), "verbosity", verbosity)
+    monkeypatch.setattr(stand_in, "_low_level_execute_command", watch)
+    stand_in.host().read(CONFIG)
+    stand_in.host().prefetch(script.list_processes())
+    assert (hidden, context.no_log) == ([bool(verbosity)] * 2, False)
+
+
+@pytest.mark.parametrize("entries", ["(A;OICIID;FA;;;BA)(A;OICIID;FR;;;S-1-5-21-1-2-3-513)", "NO_ACCESS_CONTROL"])
+def test_a_store_that_any_other_account_can_read_is_restricted(stand_in: Direct, of_linux, entries: str) -> None:
+    path = f"{BACKUPS}\\orders"
+    stand_in.machine.make_directory(path)
+    stand_in.machine.write("acl", {path: f"O:BAD:{entries}"})
+    backups.send_backup(stand_in.host(), of_linux.path, BACKUPS, "orders")
+    assert stand_in.machine.read("acl") == {path: "O:BAD:PAI(A;OICI;FA;;;BA)(A;OICI;FA;;;SY)"}
+
+
+def test_an_update_that_windows_undoes_during_the_boot_fails_the_task(stand_in: Direct, monkeypatch) -> None:
+    def step(name: str, _arguments: object) -> dict[str, t.Any]:
+        steps.append(name.rpartition(".")[2])
+        return {"updates": {"1": {"title": "KB1"}}}
+
+    steps: list[str] = []
+    monkeypatch.setattr(patches, "check_collection", lambda _machines: None)
+    params = {"update": False, "verify": False, "reboot_timeout": 60}
+    with pytest.raises(EventStoreError, match="still pending after the reboot: KB1"):
+        patches.patch(stand_in.host(), {**params, "installed": ["KB1", "KB2"]}, step)
+    assert steps == ["win_reboot", "win_updates"]
+    assert patches.patch(stand_in.host(), {**params, "installed": ["KB2"]}, step)["changed"]
