@@ -559,6 +559,8 @@ releases:
       bugfixes:
       - es_service - the provider ``process`` restarts a node that exits to truncate
         its log.
+      - playbook backup - keeps an operator's own files in a backup whose removal was
+        interrupted, and refuses to store backups directly in the data directory.
       - playbook full_stop_upgrade - no longer fails on Windows before its first stop.
       - playbook remove - a refused removal no longer deletes the timers. It removes
         the timers of a deleted schedule, and leaves the built-in manager to another
@@ -591,8 +593,8 @@ releases:
         together, and ``start`` deploys it after ``stop``.
       - preflight - refuses a program for another processor or C library, one that
         fapolicyd denies, and a schedule in the form of cron.
-      release_summary: Most playbooks now work on simulated Windows hosts, with every
-        version; none has run on real Windows. An inventory that has the machines
+      release_summary: Most playbooks now work on simulated Windows hosts;
+        none has run on real Windows. An inventory that has the machines
         of another cluster is refused. Rolling restarts, upgrades and patches print
         at most 100 lines.
     fragments:

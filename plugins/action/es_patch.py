@@ -21,7 +21,7 @@ class ActionModule(HostAction):
     def on_windows(self, host: Host) -> Result:
         from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import patches
 
-        result = patches.patch(host, self.read_arguments(ARGUMENTS), self.run_step)
+        result = patches.install_updates(host, self.read_arguments(ARGUMENTS), self.run_step)
         for line in self.describe(result):
             show(f"{self.subject}: {line}")
         return result

@@ -38,9 +38,8 @@ class Source:
         self.stops = exclusive.Exclusive(params["cluster"], REFUSED)
 
     def overlaps_backups(self) -> bool:
-        """Tell whether the store is a data directory, lies in one, or contains one."""
-        path, directories = self.backups.path, (self.place.db, self.place.index)
-        return any(locations.is_inside(path, other) or locations.is_inside(other, path) for other in directories)
+        """Tell whether the store is a data directory, or lies in one. On Windows it may not contain one either."""
+        return any(locations.is_inside(self.backups.path, other) for other in (self.place.db, self.place.index))
 
     def find_activity(self) -> tuple[bool, bool]:
         """Tell whether a process has the database open, and whether it scavenges."""

@@ -40,7 +40,7 @@ def check_collection(machines: t.Sequence[str]) -> Problem | None:
     return Problem("not-for-windows", text, hint, ", ".join(machines))
 
 
-def patch(host: Host, params: t.Mapping[str, t.Any], step: Step) -> Result:
+def install_updates(host: Host, params: t.Mapping[str, t.Any], step: Step) -> Result:
     """Do the work of es_patch. ``step`` runs an action on the same host."""
     missing = check_collection([host.name]) if params["update"] or params["reboot_timeout"] else None
     if missing:
@@ -105,4 +105,4 @@ def _find_reboot_reasons(host: Host) -> list[str]:
     return [why for key, why in _PENDING.items() if host.answer(data_script.query_key(key), where=key).kind == "KEY"]
 
 
-__all__ = ["check_collection", "patch"]
+__all__ = ["check_collection", "install_updates"]

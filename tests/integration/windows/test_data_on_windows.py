@@ -391,10 +391,10 @@ def test_a_failed_update_and_a_pending_reboot_fail_the_task(stand_in: Direct, mo
     params = {"update": True, "verify": False, "reboot_timeout": None, "installed": None}
     update = {"title": "KB1", "failure_hresult_code": 1, "failure_msg": "no space"}
     with pytest.raises(EventStoreError, match="win_updates has failed: KB1: no space"):
-        patches.patch(stand_in.host(), params, lambda _name, _arguments: {"updates": {"1": update}})
+        patches.install_updates(stand_in.host(), params, lambda _name, _arguments: {"updates": {"1": update}})
     stand_in.machine.write("registry", {updates.KEY: {}})
     with pytest.raises(EventStoreError, match="still has to reboot"):
-        patches.patch(stand_in.host(), {**params, "verify": True}, lambda _name, _arguments: {})
+        patches.install_updates(stand_in.host(), {**params, "verify": True}, lambda _name, _arguments: {})
 
 
 def test_each_part_fits_into_a_script_with_the_longest_paths() -> None:
@@ -471,6 +471,6 @@ def test_an_update_that_windows_undoes_during_the_boot_fails_the_task(stand_in: 
     monkeypatch.setattr(patches, "check_collection", lambda _machines: None)
     params = {"update": False, "verify": False, "reboot_timeout": 60}
     with pytest.raises(EventStoreError, match="still pending after the reboot: KB1"):
-        patches.patch(stand_in.host(), {**params, "installed": ["KB1", "KB2"]}, step)
+        patches.install_updates(stand_in.host(), {**params, "installed": ["KB1", "KB2"]}, step)
     assert steps == ["win_reboot", "win_updates"]
-    assert patches.patch(stand_in.host(), {**params, "installed": ["KB2"]}, step)["changed"]
+    assert patches.install_updates(stand_in.host(), {**params, "installed": ["KB2"]}, step)["changed"]
