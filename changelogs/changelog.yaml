@@ -561,6 +561,8 @@ releases:
         its log.
       - playbook backup - keeps an operator's own files in a backup whose removal was
         interrupted, and refuses to store backups directly in the data directory.
+      - jump hosts - with ansible-core 2.22, a task on the controller found no machine
+        to send its requests.
       - playbook full_stop_upgrade - no longer fails on Windows before its first stop.
       - playbook remove - a refused removal no longer deletes the timers. It removes
         the timers of a deleted schedule, and leaves the built-in manager to another

@@ -116,6 +116,16 @@ def test_a_task_for_the_controller_logs_in_as_the_play_and_each_host_say(operato
     assert {"Port=2202", 'User="deploy"', "-4"} <= set(login.split())
 
 
+@pytest.mark.slow  # the test before
+def test_the_connection_of_the_play_counts_for_the_other_machines(operator: Operator) -> None:
+    asked = {"endpoints": [f"{ip}:2113" for ip in STATES], "until": "quorum", "wait_timeout": 0}
+    play = {"hosts": "localhost", "gather_facts": False, "connection": "local"}
+    tasks = [{"eventstore.cluster.es_gossip_facts": asked}]
+    _status, said = operator.play({**play, "vars": {"eventstore_query_from": "machines"}, "tasks": tasks})
+    assert "no other Linux machine" in said
+    assert not (operator.folder / "logins").exists()
+
+
 def test_a_machine_that_has_only_a_name_and_cannot_be_asked_gets_no_guessed_address(operator: Operator) -> None:
     operator.hosts["es3.example.test"] = {}
     (operator.folder / "es3.example.test").write_text("echo 'No route to host' >&2; exit 255")

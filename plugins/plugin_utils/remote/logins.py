@@ -49,7 +49,18 @@ class Login:
         return decrypt(Templar(self._loader, {**own, **self._of_play, **self._extra}).template(value))
 
     def _read_keyword(self, name: str) -> t.Any:
-        return self._resolve(getattr(self._task, name, None) or getattr(self._context, name))
+        value = self._read_written_connection() if name == "connection" else getattr(self._task, name, None)
+        return self._resolve(value or getattr(self._context, name))
+
+    def _read_written_connection(self) -> t.Any:
+        """Return the keyword as the play has it: ansible-core 2.22 replaces it with the plugin of the task's host."""
+        task_or_block = self._task
+        while task_or_block is not None:
+            written = getattr(task_or_block, "_ds", None)
+            if isinstance(written, dict) and written.get("connection"):
+                return written["connection"]
+            task_or_block = task_or_block._parent
+        return getattr(self._task.get_play(), "connection", None) if self._task else None
 
     @property
     def plugin(self) -> str:
