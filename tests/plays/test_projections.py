@@ -21,6 +21,7 @@ def statuses(site: Site) -> dict[str, str]:
 
 
 @pytest.mark.parametrize("cluster", ["modern"], indirect=True)
+@pytest.mark.slow  # integration/admin/test_health.py
 def test_a_roll_enables_again_what_its_election_broke_and_status_names_a_full_disk(cluster: Site) -> None:
     cluster.need_stand_in("a file makes a projection fail, and the disk full")
     cluster.change(eventstore_database_options=PROJECTIONS)

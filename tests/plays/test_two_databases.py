@@ -8,6 +8,8 @@ import re
 import shutil
 import uuid
 
+import pytest
+
 from tests.doubles.database import Database
 from tests.lab_site import HOSTS, Site, append, has_full_cluster, lose_power, stored, wait_for
 from tests.plays.test_empty_nodes import SITE, out_of_reach, renew
@@ -46,6 +48,7 @@ def test_a_node_with_another_database_is_not_started_but_in_the_place_of_its_dat
     shutil.rmtree(aside)
 
 
+@pytest.mark.slow  # the refusal: the test before
 def test_the_old_database_can_be_kept(cluster: Site) -> None:
     old, _new = part(cluster)
     assert OLD in cluster.refused("playbooks/status.yml")
