@@ -199,8 +199,9 @@ def test_staging_writes_no_file_in_use_and_starts_nothing(run):
 def test_staged_files_are_removed_only_after_the_services_have_started(run):
     look = {"staged_files": ["/etc/eventstore/database.yaml.staged"]}
     assert names(run(["files"], look=look)[1]) == ["es_config"]
-    _result, calls = run(["services"], look=look)
-    assert calls[1:] == [("es_config", {"path": look["staged_files"][0], "state": "absent"})]
+    assert names(run(["services"], look=look)[1]) == ["es_service"]  # the files in use may be the old ones
+    _result, calls = run(["files", "services"], look=look)
+    assert calls[-1] == ("es_config", {"path": look["staged_files"][0], "state": "absent"})
 
 
 REFUSED = {"failed": True, "msg": "refused"}
