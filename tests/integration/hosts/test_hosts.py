@@ -217,6 +217,18 @@ def test_a_machine_reboots_and_switches_off_from_inside(box: Box) -> None:
     assert reaches(box, "two", "192.168.1.11")
 
 
+def test_ansible_gets_in_only_when_sshd_would(box: Box) -> None:
+    plugins = ROOT / "tests/doubles/hosts/connection_plugins"
+    ask = (
+        f"ANSIBLE_CONNECTION_PLUGINS={plugins} ansible all -i two, -c lab_machine -m raw -a true"
+        " -e ansible_lab_machine_directory=/run/lab-hosts/two || true"
+    )
+    box(f"{MACHINE} exec two systemctl stop systemd-user-sessions")
+    assert "UNREACHABLE" in box(ask)
+    box(f"{MACHINE} exec two systemctl start systemd-user-sessions")
+    assert "rc=0" in box(ask)
+
+
 def test_freeze(box: Box) -> None:
     box(f"{MACHINE} freeze two")
     assert "two frozen" in box(f"{MACHINE} list")

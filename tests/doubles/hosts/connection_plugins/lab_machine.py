@@ -29,6 +29,8 @@ options:
 
 # As ssh's ConnectTimeout: a machine that hangs takes the connection and says nothing.
 CONNECT_TIMEOUT = 10
+# As with sshd, nobody logs in early in a boot, when systemd is still about to empty /tmp.
+LOGIN = ["test", "-h", "/run/systemd/units/invocation:systemd-user-sessions.service"]
 
 
 class Connection(ConnectionBase):
@@ -38,7 +40,7 @@ class Connection(ConnectionBase):
     def _connect(self) -> Connection:
         if not self._connected:
             try:
-                done = subprocess.run([self._enter, "true"], capture_output=True, timeout=CONNECT_TIMEOUT, check=False)
+                done = subprocess.run([self._enter, *LOGIN], capture_output=True, timeout=CONNECT_TIMEOUT, check=False)
             except subprocess.TimeoutExpired:
                 raise AnsibleConnectionFailure(f"the machine did not answer in {CONNECT_TIMEOUT} s") from None
             except OSError as error:
