@@ -38,6 +38,7 @@ ARGUMENT_SPEC: Spec = {
     "outcome": {"type": "list", "elements": "str", "default": []},
     "path": {"type": "str"},
     "failure": {"type": "str", "default": ""},
+    "cause": {"type": "str", "default": ""},
     "wait": {
         "type": "dict",
         "options": {
@@ -81,12 +82,11 @@ class ActionModule(ControllerAction):
         for line in lines:
             show(line.text, color=_choose_colour(line.tone))
         if params["path"]:
-            page = render(
-                params["gossip"], self.plan, failure=params["failure"], **_collect_play_details(params, self.variables)
-            )
+            failure = f"{params['failure']}: {params['cause']}" if params["cause"] else params["failure"]
+            page = render(params["gossip"], self.plan, failure=failure, **_collect_play_details(params, self.variables))
             show(f"HTML report written to {_write(params['path'], page)}")
         if params["failure"]:
-            raise TaskFailure(params["failure"])
+            raise TaskFailure(f"{params['failure']}. Its error is above." if params["cause"] else params["failure"])
         return {**result, "lines": [line.text for line in lines]}
 
     def _compose_lines(self, params: Result) -> list[overview.Line]:

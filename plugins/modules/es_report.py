@@ -32,6 +32,12 @@ options:
       succeeds.
     type: str
     default: ""
+  cause:
+    description: The error of an earlier task that has led to O(failure). The HTML report shows it; the terminal has
+      shown it already.
+    type: str
+    default: ""
+    version_added: 2.2.0
   wait:
     description: Use this instead of O(gossip) at the end of a play. The task then asks the cluster of the plan, also
       for disks and projections, and returns the fact C(es_gossip) as M(eventstore.cluster.es_health) does. It adds

@@ -120,11 +120,12 @@ def test_a_failed_turn_ends_the_roll_and_the_page_says_where_and_what_was_not_do
     wait_for(lambda: has_full_cluster(cluster.net))
     assert done.returncode != 0, done.stdout
     assert watcher.worst == 1, done.stdout + done.stderr
+    assert "lab-refuses" not in done.stdout.rpartition("has failed at the task")[2]  # the error is shown once
     for text in (done.stdout, html.unescape(page.read_text())):
         said = " ".join(text.split())
-        failure = re.search(r"(node\d) has failed at the task 'Make sure that the services [^:]+': (.{400})", said)
+        failure = re.search(r"(node\d) has failed at the task 'Make sure that the services ", said)
         assert failure, said
-        assert "lab-refuses says that 3.4.0 cannot read this database" in failure[2]
+        assert "lab-refuses says that 3.4.0 cannot read this database" in said
         left = sorted(re.findall(rf"(node\d): a restart of {cluster.service} is pending", said))
         assert sorted([failure[1], *left]) == list(HOSTS)
 

@@ -11,6 +11,7 @@
       enable: "{{ quorum_health.running | default([]) }}"
       done: "{{ quorum_done }}"
       finished: "{{ quorum_reached | difference([inventory_hostname]) }}"
-    failure: "{{ inventory_hostname }} has failed at the task '{{ ansible_failed_task.name }}': {{ ansible_failed_result | eventstore.cluster.es_problems }}"
+    failure: "{{ inventory_hostname }} has failed at the task '{{ ansible_failed_task.name }}'"
+    cause: "{{ ansible_failed_result | eventstore.cluster.es_problems }}"
     path: "{{ eventstore_report | default(omit) }}"
   any_errors_fatal: true
