@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import NOTES
 from tests.lab_site import BIN, ROOT, Site, changed
 
 STATUS, AGAIN, IDLE = 23, 32, 40  # a roll: test_rolling.py
@@ -55,6 +56,8 @@ def test_a_play_with_nothing_to_do_changes_nothing_and_is_short(
 ) -> None:
     if "is pending:" in cluster.deploy().stdout:  # what another test has left to do
         cluster.done("playbooks/rolling_restart.yml")
+    for note in cluster.lab.glob(f"node*/data/{NOTES}*"):  # of other tests' backups, about which status has lines
+        note.unlink()
     before = cluster.state()
     lines = play(cluster, playbook)
     assert set(changed("\n".join(lines)).values()) == {0}
