@@ -56,7 +56,8 @@ class Job:
             raise Failure(f"{options.password_file}: expected a password, found an empty file. Run prepare.ps1 first")
         self._connection: str = options.connection
         self._folder = folder
-        self._acknowledged: list[str] = []
+        self.acknowledged: list[str] = []  # the events that each node must have
+        self.output = ""  # of the last playbook
         self.report: Path = options.report
         self.report.mkdir(parents=True, exist_ok=True)
         self.package = chocolatey.take_package(options.old, folder, self.report)
@@ -86,6 +87,7 @@ class Job:
                 "eventstore_config_dir": node.locate("config"),
                 "eventstore_data_dir": node.locate("data"),
                 "eventstore_log_dir": node.locate("log"),
+                "eventstore_backup_dir": node.locate("backups"),
             }
             for node in NODES
         }
@@ -100,15 +102,15 @@ class Job:
         environment = {**os.environ, "ANSIBLE_NOCOLOR": "1", SECRET_VARIABLE: self._password}
         pipes: dict[str, t.Any] = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
         changed: dict[str, int] = {}
-        shows_password = False
+        self.output = ""
         with subprocess.Popen(command, cwd=ROOT, env=environment, text=True, errors="replace", **pipes) as process:
             for line in process.stdout or ():
-                shows_password |= self._password in line
+                self.output += line
                 print(line.replace(self._password, "********"), end="", flush=True)
                 recap = re.match(r"(\S+) +: ok=\d+ +changed=(\d+)", line)
                 if recap:
                     changed[recap[1]] = int(recap[2])
-        if shows_password:
+        if self._password in self.output:
             raise Failure(f"{playbook} has printed the password of the connection, which is masked above")
         expect(f"exit code of {playbook}", 0, process.returncode)
         return changed
@@ -141,11 +143,11 @@ class Job:
             raise Failure(f"expected at most one node down at once, found {', '.join(watcher.worst_nodes)}")
         outages = {address for address, _since, _until in watcher.outages}
         expect("nodes that went down and returned", sorted(node.address for node in down), sorted(outages))
-        self._acknowledged += writer.acknowledged
-        writer.acknowledged = self._acknowledged
+        self.acknowledged += writer.acknowledged
+        writer.acknowledged = self.acknowledged
         for node in NODES:
             _check_events(writer, node)
-        print(f"{len(self._acknowledged)} acknowledged events, none lost; longest pause: {writer.longest_gap_s:.1f} s")
+        print(f"{len(self.acknowledged)} acknowledged events, none lost; longest pause: {writer.longest_gap_s:.1f} s")
 
 
 def _wait_for_events(writer: Writer) -> None:
@@ -212,6 +214,25 @@ def let_node_exit(job: Job) -> None:
             raise Failure(f"{node.service}: expected a new process within {TIMEOUT_S} s, found pid {pid.last}")
 
 
+def restore_backup(job: Job) -> None:
+    """Make a backup, write more, and restore it. Each node must have the earlier events, and none of the later ones."""
+    job.play("backup")
+    names = sorted(set(re.findall(r"\d{8}T\d{6}Z-node\d-database", job.output)))
+    expect(f"number of backups that the playbook names, {names}", 1, len(names))
+    earlier = list(job.acknowledged)
+    with job.write_events(down=()):
+        pass  # it writes at its start and at its end
+    later = Writer([])
+    later.acknowledged = job.acknowledged[len(earlier) :]
+    with tempfile.TemporaryDirectory() as fetched:
+        job.play("restore", backup_name=names[0], stop_cluster=CLUSTER, eventstore_backup_fetch=fetched)
+    job.acknowledged = earlier
+    with job.write_events(down=()):
+        for node in NODES:
+            kept = set(later.acknowledged) - later.lost(node.address)
+            expect(f"events from after the backup that {node.address} has", [], sorted(kept))
+
+
 def remove(job: Job) -> None:
     """Remove the cluster without its data."""
     job.play("remove", stop_cluster=CLUSTER)
@@ -228,6 +249,7 @@ STEPS: list[t.Callable[[Job], None]] = [
     upgrade,
     deploy_again,
     let_node_exit,
+    restore_backup,
     remove,
 ]
 

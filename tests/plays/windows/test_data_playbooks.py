@@ -169,3 +169,10 @@ def test_old_logs_are_removed(site: Site) -> None:
     os.utime(day, (0, 0))
     site.works("clean_logs")
     assert not day.exists()
+
+
+def test_the_default_password_is_replaced(site: Site) -> None:
+    site.works("users", "-e", "eventstore_admin_password=another-one")
+    url = f"https://{site.machines['node1'].ip}:2113/users/admin"
+    wait_for(lambda: curl(url, *ADMIN)[0] == 401)
+    assert curl(url, "--insecure", "--user", "admin:another-one")[0] == 200

@@ -143,7 +143,7 @@ def test_an_upgrade_that_fails_rolls_back_and_the_next_one_succeeds(site: Site) 
     assert site.versions() == [NEW] * 3
 
 
-@pytest.mark.parametrize("playbook", ["status", "definitions", "full_stop_upgrade"])
+@pytest.mark.parametrize("playbook", ["status", "drift", "definitions", "render", "full_stop_upgrade"])
 def test_a_playbook_with_nothing_to_do_changes_nothing(site: Site, playbook: str) -> None:
     before = site.state()
     site.works(playbook)
