@@ -14,8 +14,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import H
 MARK = "ES1:"
 # What Windows answers while another program, such as a virus scanner, holds a file open or looks into a directory: the
 # low half of the HRESULT is the error's number (winerror.h: access denied, sharing and lock violation; WinBase.h,
-# ReplaceFile: unable to remove the replaced file, to move the replacement, and to move it after the first step).
-BUSY = (5, 32, 33, 1175, 1176, 1177)
+# ReplaceFile: unable to remove the replaced file, to move the replacement, and to move it after the first step). A
+# directory is "not empty" (145) until that program has closed a file in it that was deleted (docs: DeleteFileW).
+BUSY = (5, 32, 33, 145, 1175, 1176, 1177)
 # What PowerShell 5.1 makes of an empty line on stderr.
 _EMPTY_ERROR = "System.Management.Automation.RemoteException"
 

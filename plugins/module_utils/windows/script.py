@@ -47,9 +47,12 @@ _FUNCTIONS = {
     "elseif ([IO.Directory]::Exists($path)) { 'ES1:DIRECTORY' } else { 'ES1:ABSENT' } }",
     "EsPut": "($new, $path, $old) { if ([System.IO.File]::Exists($new)) { if ([System.IO.File]::Exists($path)) { "
     "[System.IO.File]::Replace($new, $path, $old) } else { [System.IO.File]::Move($new, $path) } } }",
-    "EsRemove": "($path) { if ([System.IO.File]::Exists($path)) { Remove-Item -LiteralPath $path -Force "
-    "-ErrorAction Stop } elseif ([System.IO.Directory]::Exists($path)) { Remove-Item -LiteralPath $path -Recurse "
-    "-Force -ErrorAction Stop } }",
+    # Not by Remove-Item -Recurse, which before PowerShell 6 fails at a link to a directory or empties its target
+    # (PowerShell issue 621), nor by the recursion of Directory.Delete, which fails at what is read-only.
+    "EsRemove": "($path) { if ([IO.File]::Exists($path)) { Remove-Item -LiteralPath $path -Force -ErrorAction Stop } "
+    "elseif ([IO.Directory]::Exists($path)) { if ([IO.File]::GetAttributes($path) -notmatch 'Reparse') { "
+    "[IO.File]::SetAttributes($path, 'Normal'); [IO.Directory]::GetFileSystemEntries($path) | "
+    "ForEach-Object { EsRemove $_ } }; [IO.Directory]::Delete($path) } }",
 }
 
 
@@ -170,7 +173,7 @@ def move(path: str, destination: str) -> str:
 
 
 def remove(*paths: str) -> str:
-    """Remove files, and directories with all that is in them, where they are there."""
+    """Remove files, and directories with all that is in them, where they are there. Of a junction only itself goes."""
     return _do(*(f"EsRemove {_quote_path(path)}" for path in paths))
 
 

@@ -238,7 +238,9 @@ def _move(machine: Machine, given: dict[str, t.Any]) -> None:
 
 
 def _remove(machine: Machine, given: dict[str, t.Any]) -> None:
-    (path,) = _take(given, "literalpath", switches=["recurse", "force"])
+    (path,) = _take(given, "literalpath", switches=["force"])
+    if machine.path(path).is_dir():
+        raise NotUnderstood("Remove-Item of a directory, in which 5.1 mishandles junctions")
     machine.remove(path)
 
 

@@ -107,9 +107,20 @@ def _copy(machine: Machine, source: str, target: str, jobs: str) -> str:
 
 
 def _remove_directory(machine: Machine, path: str) -> None:
-    if any(_find(machine, path).iterdir()):
+    if not _find(machine, path).is_symlink() and any(machine.path(path).iterdir()):
         raise Refused("The directory is not empty.", 145)
     machine.remove(path)
+
+
+def _get_attributes(machine: Machine, path: str) -> str:
+    found = _find(machine, path)
+    return "Directory, ReparsePoint" if found.is_symlink() else "Directory" if found.is_dir() else "Archive"
+
+
+def _set_attributes(machine: Machine, path: str, attributes: str) -> None:
+    if attributes != "Normal":
+        raise NotUnderstood(f"File.SetAttributes with {attributes}")
+    _find(machine, path)
 
 
 def _link(machine: Machine, given: Object) -> None:
@@ -135,6 +146,11 @@ STATIC: dict[tuple[str, str], t.Callable[..., t.Any]] = {
     ("system.io.directoryinfo", "new"): _open_directory,
     ("system.io.filestream", "new"): _open_stream,
     ("system.io.file", "create"): _create,
+    ("system.io.file", "getattributes"): _get_attributes,
+    ("system.io.file", "setattributes"): _set_attributes,
+    ("system.io.directory", "getfilesystementries"): lambda machine, path: [
+        f"{path}\\{entry.name}" for entry in _find(machine, path).iterdir()
+    ],
     ("system.io.directory", "delete"): _remove_directory,
     ("system.io.path", "combine"): lambda _machine, directory, name: f"{directory}\\{name}",
     ("system.regex", "matches"): lambda _machine, text, pattern: [

@@ -202,7 +202,7 @@ class Machine:
     def remove(self, windows_path: str) -> None:
         path = self.path(windows_path)
         self.refuse_held(windows_path)
-        if path.is_dir():
+        if path.is_dir() and not path.is_symlink():
             shutil.rmtree(path)
         elif path.exists():
             path.unlink()

@@ -341,12 +341,12 @@ class _Run:
 
     def of_comparison_expression(self, node: Node) -> str | bool:
         left, operator, right = node.children
-        if _text_of(operator).lower() in ("-gt", "-match"):
+        if _text_of(operator).lower() in ("-gt", "-match", "-notmatch"):
             one, other = self.value(left), self.value(right)
             if _text_of(operator).lower() == "-gt" and isinstance(one, int) and isinstance(other, int):
                 return one > other
-            if _text_of(operator).lower() == "-match" and isinstance(one, str) and isinstance(other, str):
-                return bool(re.search(other, one, re.IGNORECASE))
+            if _text_of(operator).lower() != "-gt" and isinstance(one, str) and isinstance(other, str):
+                return bool(re.search(other, one, re.IGNORECASE)) == (_text_of(operator).lower() == "-match")
         if _text_of(operator).lower() != "-join":
             raise NotUnderstood(_about(node))
         parts = self.value(left)

@@ -289,6 +289,18 @@ def test_a_junction_in_the_place_of_the_copy_is_not_followed(windows: Direct, no
     assert content(other.path) == before
 
 
+def test_a_directory_is_removed_without_what_its_junctions_lead_to(windows: Direct, node: Database) -> None:
+    before, home = content(node.path), windows.machine.path("d:\\old [1]")
+    (home / "web/empty").mkdir(parents=True)
+    (home / "web/.read-only [1]").touch(0o400)
+    for link in (home / "web/data", home.with_name("link")):
+        link.symlink_to(node.path)
+    windows.host().remove("d:\\old [1]", "d:\\link")
+    assert list(home.parent.iterdir()) == [node.path]
+    assert content(node.path) == before
+    assert "-Recurse" not in windows.sent[0]  # which only 5.1 gets wrong
+
+
 @pytest.mark.slow
 def test_a_restore_that_is_killed_before_any_change_continues(stand_in, node, cluster, of_linux, monkeypatch) -> None:
     monkeypatch.setattr(data_script, "split_names", lambda names: ([name] for name in names))
