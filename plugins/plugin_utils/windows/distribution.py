@@ -19,8 +19,12 @@ import typing as t
 from ansible.module_utils.urls import open_url
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import INDEX_MAP
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import DistributionError, EventStoreError
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import INDEX_MAP, is_database
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    DistributionError,
+    EventStoreError,
+    HostError,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import explain_bad_path
 from ansible_collections.eventstore.cluster.plugins.module_utils.software import installed
 from ansible_collections.eventstore.cluster.plugins.module_utils.software.archive import (
@@ -160,8 +164,7 @@ class Distribution:
             raise DistributionError(f"{self._executable} is not there", where=source, hint="Nothing was copied")
         if host.check_mode:
             return
-        rows = answers.split_strings(host.ask(script.list_files_below(source), expected="FILES", where=source))
-        files = [row.partition(" ")[2] for row in rows]
+        files = self._list_files(source)
         data = {ntpath.dirname(path) for path in files if path.endswith((".chk", f"\\{INDEX_MAP}"))}
         temporary = self._name_temporary(self._home)
         left_out = [*sorted(data - {source}), ntpath.join(source, "logs"), temporary]
@@ -292,6 +295,9 @@ class Distribution:
                 where=self._home,
                 hint="Nothing was removed. Stop the processes that use it, and remove its service first",
             )
+        if found := self._find_database(self._home):
+            hint = "Nothing was removed. Move the database out of this directory"
+            raise DistributionError(f"expected no database in it, found one in {found}", where=self._home, hint=hint)
         if not self._host.check_mode:
             self._remove(self._home)
         diff = {"before": {"versions": [self._home]}, "after": {"versions": []}}
@@ -300,14 +306,27 @@ class Distribution:
     # -- versions --------------------------------------------------------------------------------------------------
 
     def _find_superfluous(self) -> list[str]:
-        """Return the oldest versions that no process and no service uses; as on Linux none without an archive."""
+        """Return the oldest versions that nothing uses, and that hold no database; none without an archive."""
         keep = self._params["keep_versions"] if self._is_given else 0
         there = self._list_directories() if keep else []
         others = [path for path in there if path.lower() != self._home.lower()]
         # So few need not be looked into.
         old = installed.choose_oldest(self._list_versions(there), self._home, keep) if len(others) >= keep > 0 else []
         programs = self._list_programs() if old else []
-        return [path for path in old if not _find_inside(path, programs)]
+        found = []
+        for path in old:
+            with contextlib.suppress(HostError):  # a version that cannot be looked through stays
+                found += [] if _find_inside(path, programs) or self._find_database(path) else [path]
+        return found
+
+    def _find_database(self, home: str) -> str:
+        """Return a directory with a database below a version, where a node without the option Db has it; else ""."""
+        places = map(ntpath.split, self._list_files(home))
+        return next((directory for directory, name in places if is_database([name.lower()])), "")
+
+    def _list_files(self, directory: str) -> list[str]:
+        listed = self._host.ask(script.list_files_below(directory), expected="FILES", where=directory)
+        return [row.partition(" ")[2] for row in answers.split_strings(listed)]
 
     def _list_directories(self) -> list[str]:
         """List the directories next to the version, without invalid paths, to which nothing was ever unpacked."""

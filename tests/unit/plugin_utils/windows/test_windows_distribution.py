@@ -231,6 +231,12 @@ def using(*programs: str, services: t.Sequence[str] = ()) -> list[Step]:
     return [ELEVATED, said(script.list_programs(), f"PROGRAMS:{texts(*programs)},{texts(*services)}")]
 
 
+def holding(version: str, *names: str, root: str = "C:\\EventStore") -> Step:
+    """The files of a version."""
+    rows = (f"2026-11-23T08:00:00 {root}\\{version}\\{name}" for name in (EXE, "web\\chunk-vendors.js", *names))
+    return said(script.list_files_below(f"{root}\\{version}"), f"FILES:{texts(*rows)}")
+
+
 def removing(version: str) -> list[Step]:
     path, temporary = f"C:\\EventStore\\{version}", f"C:\\EventStore\\.es_distribution-{version}"
     return done(script.remove(temporary), script.move(path, temporary), script.remove(temporary))
@@ -255,7 +261,7 @@ TEST_KEPT = [
 @pytest.mark.parametrize(("keep", "used", "gone"), TEST_KEPT)
 def test_the_oldest_go_that_nothing_uses(archive: pathlib.Path, keep: int, used: list[Step], gone: list[str]) -> None:
     there_ = THERE[:1] if keep > 4 else THERE if keep else []  # so few need not be looked into
-    looks = [*installed(archive), *there_, *used]
+    looks = [*installed(archive), *there_, *used, *map(holding, gone)]
     wanted = [f"C:\\EventStore\\{version}" for version in gone]
     with Scripted(*looks, *(step for version in gone for step in removing(version))) as there:
         result = bring(there, src=archive, keep_versions=keep)
@@ -264,9 +270,25 @@ def test_the_oldest_go_that_nothing_uses(archive: pathlib.Path, keep: int, used:
         assert bring(there, src=archive, keep_versions=keep) == result
 
 
+def test_an_old_version_stays_if_it_has_a_database_or_may_have_one(archive: pathlib.Path) -> None:
+    looks = [holding("4.0.0", "data\\writer.chk"), refused(holding("3.0.0").sent, 5), holding("3.1.0")]
+    with Scripted(*installed(archive), *THERE, *using(), *looks, *removing("3.1.0")) as there:
+        assert bring(there, src=archive, keep_versions=1)["removed"] == ["C:\\EventStore\\3.1.0"]
+
+
+@pytest.mark.parametrize("check_mode", [False, True])
+def test_absent_refuses_a_version_with_a_database(check_mode: bool) -> None:
+    look = [kind(HOME, "DIRECTORY"), content(MARKER, marked("0" * 64)), *([] if check_mode else using())]
+    with (
+        Scripted(*look, holding("3.4.0", "my data\\chunk-000000.000000", root=ROOT), check_mode=check_mode) as there,
+        pytest.raises(DistributionError, match=r"found one in c:.EventStore.3\.4\.0.my data"),
+    ):
+        bring(there, "absent")
+
+
 def test_what_windows_holds_fast_stays_and_fails(archive: pathlib.Path) -> None:
     move = script.move("C:\\EventStore\\4.0.0", "C:\\EventStore\\.es_distribution-4.0.0")
-    held = [*removing("4.0.0")[:1], refused(move, 5, "in use", again=True)]
+    held = [holding("4.0.0"), *removing("4.0.0")[:1], refused(move, 5, "in use", again=True)]
     with Scripted(*installed(archive), *THERE, *using(), *held) as there, pytest.raises(HostError, match="in use"):
         bring(there, src=archive, keep_versions=3)
 
@@ -291,9 +313,9 @@ def test_before_the_first_version_check_mode_finds_none(archive: pathlib.Path) -
 def test_absent_removes_what_was_unpacked_here_and_nothing_uses() -> None:
     look = [kind(HOME, "DIRECTORY"), content(MARKER, marked("0" * 64))]
     goes = done(script.remove(TEMPORARY), script.move(HOME, TEMPORARY), script.remove(TEMPORARY))
-    with Scripted(*look, *using("c:\\x.exe"), *goes) as there:
+    with Scripted(*look, *using("c:\\x.exe"), holding("3.4.0", root=ROOT), *goes) as there:
         assert bring(there, "absent")["removed"] == [HOME]
-    with Scripted(*look, check_mode=True) as there:
+    with Scripted(*look, holding("3.4.0", root=ROOT), check_mode=True) as there:
         assert bring(there, "absent")["changed"]
     for used in (using(PROGRAM.upper()), using(services=[f'"{PROGRAM}" x'])):
         with (
