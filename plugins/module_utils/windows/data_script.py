@@ -88,6 +88,12 @@ def parse_entries(value: str) -> list[Entry]:
     return entries
 
 
+def query_link(path: str) -> str:
+    """Ask whether a directory is a junction or a link. The answer is ``LINK``, ``DIRECTORY``, or an error."""
+    is_link = f"[IO.File]::GetAttributes({_quote(path)}) -match 'Reparse'"
+    return f"if ({is_link}) {{ 'ES1:LINK' }} else {{ 'ES1:DIRECTORY' }}"
+
+
 def read_ends(directory: str, patterns: t.Sequence[str]) -> str:
     """Read the ``ENDS`` of the files that match these wildcards. Their node can write and delete them meanwhile."""
     read = "[Convert]::ToBase64String((New-Object IO.BinaryReader($file)).ReadBytes({}))".format
@@ -223,6 +229,7 @@ __all__ = [
     "parse_entries",
     "probe_writers",
     "query_key",
+    "query_link",
     "read_ends",
     "remove_empty_directory",
     "remove_files",

@@ -117,7 +117,7 @@ class Mirror:
         """
         remote = self.locate(directory)
         parts = [data_script.list_entries(remote), *([data_script.read_ends(remote, patterns)] if patterns else [])]
-        self.host.prefetch(*parts)
+        self.host.prefetch(*(part for part in parts if not self.host.knows(part)))
         listed, *read = (self.host.say(part, where=remote) for part in parts)
         if listed.number in _MISSING:
             shutil.rmtree(directory, ignore_errors=True)
@@ -296,14 +296,25 @@ class Mirror:
     # -- removing, by the rules of files/gate.py -----------------------------------------------------------------------
 
     def remove_scratch(self, directory: Path) -> None:
-        """Remove a directory that this collection has made for one job. A link in it stays, and so does it then."""
+        """Remove a directory that this collection has made for one job. A link in it stays, and so does it then.
+
+        If the directory is itself a junction, only that goes. ``locate`` knows one only where its parent was looked at.
+        """
+        remote = self.locate(directory)
+        self.host.prefetch(data_script.query_link(remote), data_script.list_entries(remote))
+        if self.host.say(data_script.query_link(remote), where=remote).kind == "LINK":
+            self._change(data_script.remove_empty_directory(remote), remote)
+        else:
+            self._remove_tree(directory)
+
+    def _remove_tree(self, directory: Path) -> None:
         entries = self.look(directory)
         # Without writer.chk, what an interruption leaves is no database.
         names = sorted((entry.name for entry in entries if not entry.is_directory), key=database.WRITER.__ne__)
         self._remove_files(directory, names)
         for entry in entries:
             if entry.is_directory and not entry.is_link:
-                self.remove_scratch(directory / entry.name)
+                self._remove_tree(directory / entry.name)
         self._remove_if_empty(directory)
 
     def remove_backup(self, directory: Path) -> bool:

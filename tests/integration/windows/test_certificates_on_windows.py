@@ -93,3 +93,14 @@ def test_a_run_that_is_killed_between_the_renames_is_finished(windows: Direct, m
     assert install(windows, {**given, "key": None})
     assert list_files(windows) == ["certs/ca/ca.crt", "certs/node.crt", "certs/node.key"]
     assert windows.machine.get(f"{CERTS}\\node.key") == given["key"].encode()
+
+
+def test_a_junction_is_replaced_and_what_it_leads_to_stays(windows: Direct) -> None:
+    install(windows, make_set())
+    windows.machine.move(CERTS, "c:\\shared")
+    shared = windows.machine.path("c:\\shared")
+    windows.machine.path(CERTS).symlink_to(shared)
+    before = sorted(shared.rglob("*"))
+    assert install(windows, make_set())
+    assert sorted(shared.rglob("*")) == before
+    assert [path.name for path in windows.machine.path("c:\\config").iterdir()] == ["certs"]
