@@ -20,6 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     FormatError,
     ServiceError,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import backup, results
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import is_within, normalize_path
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import acl, answers, script
@@ -114,10 +115,19 @@ class HostStore(store.Store):
         mirror.make_directories(self.path)
         sddl = mirror.host.ask(script.query_permissions(remote), expected="SDDL", where=remote)
         if not acl.is_for_administrators_only(sddl):
+            self._refuse_foreign()
             command = ["icacls.exe", remote, "/inheritance:r", "/grant:r", *_ADMINISTRATORS]
             mirror.host.require(command, mirror.host.change_all([command])[0])
         mirror.held.enter_context(lock_directory(mirror, self.path, "another run is writing to these backups"))
         self._look()
+
+    def _refuse_foreign(self) -> None:
+        """Raise ServiceError if the directory serves something else, whose accounts would lose their permissions."""
+        names = [path.name for path in self.path.iterdir() if not path.name.startswith(".")]
+        if names and not any(self.path.glob(f"*/{store.MANIFEST}")):
+            problem = f"holds {gate.list_names(names)} and no backup, and would be restricted to administrators"
+            hint = "Nothing was changed. Set eventstore_backup_dir to a directory that is only for backups"
+            raise ServiceError(problem, where=str(self.path), hint=hint)
 
     def note(self, name: str, kind: str, text: str = "") -> None:
         if not self._mirror.host.check_mode:

@@ -474,6 +474,14 @@ def test_a_store_that_any_other_account_can_read_is_restricted(stand_in: Direct,
     assert stand_in.machine.read("acl") == {path: "O:BAD:PAI(A;OICI;FA;;;BA)(A;OICI;FA;;;SY)"}
 
 
+def test_a_directory_of_others_does_not_become_a_store(stand_in: Direct, of_linux) -> None:
+    stand_in.machine.make_directory("d:\\apps\\Orders\\bin")
+    with pytest.raises(EventStoreError, match="holds bin and no backup"):
+        backups.send_backup(stand_in.host(), of_linux.path, "d:\\apps", "orders")
+    assert not stand_in.machine.read("acl")
+    assert os.listdir(stand_in.machine.path("d:\\apps\\orders")) == ["bin"]
+
+
 def test_an_update_that_windows_undoes_during_the_boot_fails_the_task(stand_in: Direct, monkeypatch) -> None:
     def step(name: str, _arguments: object) -> dict[str, t.Any]:
         steps.append(name.rpartition(".")[2])
