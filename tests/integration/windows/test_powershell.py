@@ -25,7 +25,7 @@ import zipfile
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.windows import answers, claim, script
+from ansible_collections.eventstore.cluster.plugins.module_utils.windows import answers, claim, data_script, script
 from tests.doubles.windows import powershell as stand_in
 from tests.doubles.windows.machine import Machine
 
@@ -203,6 +203,11 @@ def test_what_windows_alone_has_is_read(host: Host) -> None:
     assert datetime.datetime.fromisoformat(values[4]).year >= 2026
     assert int(values[5]) > 0
     assert values[6:] == ["127.0.0.1", "O:BA c:\\it's"]
+
+
+def test_the_copier_compiles_as_the_c_sharp_5_of_windows(host: Host) -> None:
+    part = f"Add-Type -TypeDefinition {script.literal(data_script.COPIER)} -CompilerOptions '-langversion:5'"
+    assert host.ask(f"{part} -ErrorAction Stop; 'ES1:OK'") == ["ES1:OK"]
 
 
 def test_any_value_is_a_literal_and_never_code(host: Host) -> None:
