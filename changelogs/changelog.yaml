@@ -557,6 +557,7 @@ releases:
   2.2.0:
     changes:
       bugfixes:
+      - Windows - an old version is not removed if it holds a database, and a junction in it is removed without its target.
       - es_service - the provider ``process`` restarts a node that exits to truncate
         its log.
       - playbook backup - keeps an operator's own files in a backup whose removal was
@@ -576,6 +577,7 @@ releases:
       - playbooks - refuse an inventory with the machines of another cluster (``other-cluster``).
         ``clone`` replaced the data of that cluster, and ``stop`` said that it had
         stopped nodes that ran on.
+      - playbooks - the summary of a failed turn no longer repeats its error.
       - playbooks - the recap of a refused plan no longer says ``changed=1``.
       - timers - the job for certificates loads PKCS 12 files or fails with the reason,
         and no job needs ``TrustedRootCertificatesPath``.

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import json
 import shutil
 import subprocess
 import types
@@ -17,6 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import S
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import moving, results
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_use
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import (
     boot,
@@ -33,6 +35,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.last_ve
     parse_command_version,
     read_last_versions,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.windows import command, nssm
 from es_manager import jobs
 from es_manager.state import State
 from lab.node.log import FileLog
@@ -192,6 +195,27 @@ def open_take_over_drop_in(path: Path) -> None:
     assert path.read_text("utf-8").partition(exchange._HELD)[2].split() == ["eventstoredb-ee"]
 
 
+def open_interrupted_removal(path: Path) -> None:
+    backups = store.Store.around(path.parents[1])
+    assert backups.all() == []
+    backups.clear()
+    assert list(backups.path.iterdir()) == []
+
+
+def open_staged_file(path: Path) -> None:
+    """Only its name is read: playbook start writes the plan anew."""
+    assert path.name == f"database.yaml{in_use.STAGED_SUFFIX}"
+
+
+def open_nssm_values(path: Path) -> None:
+    """The values of a service in the registry of Windows, as JSON."""
+    values = json.loads(path.read_text("utf-8"))
+    assert nssm.is_from_collection(values["ImagePath"])
+    assert command.parse_program(nssm.read_command(values["Parameters"])).endswith(
+        r"20.10.6\EventStore.ClusterNode.exe"
+    )
+
+
 # The end of a path -> what opens it. The other files are read together with one of these.
 OPENED: dict[str, t.Callable[[Path], None]] = {
     ".service": open_unit,
@@ -212,6 +236,9 @@ OPENED: dict[str, t.Callable[[Path], None]] = {
     ".yaml.hold": open_hold,
     ".yaml.restore": open_unfinished_restore,
     ".full-stop": open_full_stop_mark,
+    "truncate.chk": open_interrupted_removal,
+    ".yaml.staged": open_staged_file,
+    "nssm.json": open_nssm_values,
     **dict.fromkeys((".due", ".verified", ".sent", ".failed"), open_backup_notes),
 }
 TOGETHER = ("ballot.chk", "chaser.chk", "epoch.chk", "events.log", "chunk-000000.000000")
