@@ -120,6 +120,15 @@
       delay: 1
       loop: [192.168.1.11, 192.168.1.12, 192.168.1.13]
 
+    - name: A removal leaves the built-in manager only where a service of another cluster runs it
+      ansible.builtin.shell: |
+        machine exec node1 sh -c 'printf "[Service]\nExecStart=/usr/bin/python3 /opt/eventstore/es-manager.pyz\n" >/etc/systemd/system/es-other.service'
+        {{ timers_play }}/remove.yml -e stop_cluster=cluster1 >&2 || exit 1
+        for machine in node1 node2 node3; do machine exec $machine test ! -e /opt/eventstore/es-manager.pyz || echo $machine; done
+      changed_when: true
+      register: timers_removed
+      failed_when: timers_removed.rc != 0 or timers_removed.stdout_lines != ['node1']
+
     - name: Show what was seen
       ansible.builtin.debug:
         msg: "{{ timers_sent.stdout_lines }}"

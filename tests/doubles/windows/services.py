@@ -263,9 +263,15 @@ def _launch_node(machine: Machine, name: str, service: Service) -> str:
     folder.mkdir(parents=True, exist_ok=True)
     target = folder / "node.yaml"
     target.write_text(yaml.safe_dump(_local(machine, _read(machine, config))), encoding="utf-8")
+    _spawn(service, [str(software.node(machine.folder / "run", version)), "--config", str(target)], folder)
+    return ""
+
+
+def _spawn(service: Service, command: list[str], folder: Path) -> None:
+    """Start the process of a service."""
     with (folder / "output").open("ab") as log:
         child = subprocess.Popen(
-            [str(software.node(machine.folder / "run", version)), "--config", str(target)],
+            command,
             stdin=subprocess.DEVNULL,
             stdout=log,
             stderr=log,
@@ -275,7 +281,6 @@ def _launch_node(machine: Machine, name: str, service: Service) -> str:
         )
     CHILDREN.append(child)
     service.update(pid=child.pid, created=psutil.Process(child.pid).create_time())
-    return ""
 
 
 def _launch_wrapper(machine: Machine, name: str, service: Service) -> str:
@@ -295,20 +300,10 @@ def _launch_wrapper(machine: Machine, name: str, service: Service) -> str:
     node = [str(software.node(machine.folder / "run", version)), "--config", str(folder / "node.yaml")]
     fails = is_denied or machine.setting("fails_in") in (version, name)
     supervisor = (sys.executable, "-S", str(Path(__file__).with_name("supervisor.py")))
-    with (folder / "output").open("ab") as log:
-        child = subprocess.Popen(
-            [*supervisor, str(values.get("AppRestartDelay", 1500) / 1000), *(["false"] if fails else node)],
-            stdin=subprocess.DEVNULL,
-            stdout=log,
-            stderr=log,
-            cwd=folder,
-            env={"PATH": "/usr/bin:/bin"},
-            start_new_session=True,
-        )
-    CHILDREN.append(child)
+    delay_s = values.get("AppRestartDelay", 1500) / 1000
+    _spawn(service, [*supervisor, str(delay_s), *(["false"] if fails else node)], folder)
     command = f'"{values["Application"]}" {values.get("AppParameters", "")}'
     service["node"] = {"folder": str(folder), "program": values["Application"], "command": command, "urls": urls}
-    service.update(pid=child.pid, created=psutil.Process(child.pid).create_time())
     return ""
 
 

@@ -143,11 +143,16 @@ def test_an_upgrade_that_fails_rolls_back_and_the_next_one_succeeds(site: Site) 
     assert site.versions() == [NEW] * 3
 
 
-@pytest.mark.parametrize("playbook", ["status", "drift", "definitions", "render", "full_stop_upgrade"])
+@pytest.mark.parametrize("playbook", ["status", "definitions", "render", "full_stop_upgrade"])
 def test_a_playbook_with_nothing_to_do_changes_nothing(site: Site, playbook: str) -> None:
     before = site.state()
     site.works(playbook)
     assert site.state() == before
+
+
+def test_drift_names_only_the_paths_that_the_simulated_host_translates(site: Site) -> None:
+    code, output = site.play("drift")
+    assert (code, set(re.findall(r"runs with (\w+)", output))) == (2, {"Db", "Log"})
 
 
 @pytest.mark.parametrize("playbook", REFUSED)
