@@ -12,7 +12,7 @@ import yaml
 ROOT = Path(__file__).resolve().parent.parent
 sys.path[:0] = [str(ROOT / "collections"), str(ROOT / "roles/manager/files")]
 
-from es_manager.metrics import METRICS  # noqa: E402
+from es_manager.metrics import METRICS  # noqa: E402 -- needs the path
 
 PAGE = ROOT / "docs/docsite/rst/metrics.rst"
 RULES = ROOT / "examples/prometheus/alerts.yml"

@@ -16,7 +16,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parent.parent
 sys.path[:0] = [str(ROOT), str(ROOT / "collections")]
 
-from tests.doubles.packages import Shape, shape  # noqa: E402
+from tests.doubles.packages import Shape, shape  # noqa: E402 -- needs the path
 
 SCRIPTS = ("control", "conffiles", "preinst", "postinst", "prerm", "postrm")
 

@@ -23,7 +23,7 @@ import time
 import typing as t
 from pathlib import Path
 
-POLL_S = 0.5
+POLL_S = 0.5  # the node is no child of this process, and a changed pid file sends no signal
 OUTPUT_BYTES = 65536
 # From 24.6 on a node exits twice for one truncation. One that goes on exiting is left for the operator.
 MOST_RESTARTS, QUICK_S = 4, 60.0
