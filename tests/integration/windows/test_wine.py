@@ -8,7 +8,6 @@ The texts that would go to a Windows host are read by the stand-in, and the prog
 from __future__ import annotations
 
 import datetime
-import os
 import pathlib
 import shutil
 import subprocess
@@ -25,11 +24,11 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host im
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.service import WindowsService
 from tests.doubles.windows import cmdlets, programs, shells
 from tests.doubles.windows.machine import Machine, Refused
+from tests.doubles.windows.wine.prefix import WINE, WINESERVER, Prefix
 from tests.lab_site import wait_for
 
 SOURCE = pathlib.Path(__file__).parents[3] / "tests/doubles/windows/wine/service.c"
 COMPILER = "x86_64-w64-mingw32-gcc"
-WINE, WINESERVER = shutil.which("wine"), shutil.which("wineserver") or shutil.which("/usr/lib/wine/wineserver")
 
 pytestmark = [
     pytest.mark.slow,
@@ -43,24 +42,15 @@ PROGRAM = "c:\\Event Store\\EventStore.WindowsManager.exe"
 CONFIG = "c:\\Event Store\\manager.yaml"
 
 
-class Wine:
+class Wine(Prefix):
     """A prefix with our program in it; stands where the action plugin does."""
 
     def __init__(self, folder: pathlib.Path) -> None:
-        self.environment = {
-            "PATH": os.environ["PATH"],
-            "HOME": str(folder),
-            "TMPDIR": str(folder),  # its server makes a directory there and leaves it
-            "WINEPREFIX": str(folder / "prefix"),
-            "WINEDEBUG": "-all",
-            "WINEDLLOVERRIDES": "mscoree,mshtml=",  # asks for no downloads
-        }
-        self._folder = folder
+        super().__init__(folder)
         self._connection = types.SimpleNamespace(transport="winrm")
         self.ran: list[list[str]] = []
         built = folder / "service.exe"
         subprocess.run([COMPILER, "-Wall", "-Wextra", "-Werror", "-O1", "-o", built, SOURCE], check=True)
-        # The first process makes the prefix. Without one that stays, wine ends its service control manager.
         self._alive = subprocess.Popen([str(WINE), built, "wait"], env=self.environment, **QUIET)
         try:
             wait_for(lambda: "RUNNING" in self.run("sc.exe", "query", "PlugPlay").stdout, 90)
@@ -75,24 +65,17 @@ class Wine:
         self.machine.put(CONFIG, b"IntIp: 127.0.0.1\r\nExtIp: 127.0.0.1\r\nEnableWatchdog: false\r\n")
 
     def run(self, program: str, *arguments: str) -> programs.Done:
-        """Run a program. Its output goes to a file: what wine leaves running would keep a pipe open."""
-        with (self._folder / "output").open("w+b") as output:
-            streams = {"stdin": subprocess.DEVNULL, "stdout": output, "stderr": output}
-            command = [str(WINE), program, *arguments]
-            done = subprocess.run(command, env=self.environment, check=False, timeout=120, **streams)
-            output.seek(0)
-            self.ran.append([program, *arguments])
-            return programs.Done(done.returncode, output.read().decode("utf-8", "replace"))
+        self.ran.append([program, *arguments])
+        return super().run(program, *arguments)
 
     def end(self) -> None:
-        subprocess.run([str(WINESERVER), "-k"], env=self.environment, check=False, timeout=60)
-        subprocess.run([str(WINESERVER), "-w"], env=self.environment, check=False, timeout=60)
+        super().end()
         self._alive.wait(60)
-        assert self._all() == []
+        assert self.list_processes() == []
 
     def processes(self) -> list[int]:
         """Those of the service, as Linux has them."""
-        return [each.pid for each in self._all() if "-InstanceName" in (each.info["cmdline"] or [])]
+        return [each.pid for each in self.list_processes() if "-InstanceName" in (each.info["cmdline"] or [])]
 
     def instances(self, _machine: Machine, given: dict[str, t.Any]) -> t.Any:
         """Wine has no CIM: its processes as Linux has them, below what Windows would call them."""
@@ -108,16 +91,6 @@ class Wine:
         started = datetime.datetime.fromtimestamp(psutil.Process(given["id"]).create_time(), datetime.timezone.utc)
         time = {"tostring": lambda _form: started.strftime("%Y-%m-%dT%H:%M:%S")}
         return {"id": given["id"], "starttime": {"touniversaltime": lambda: time}}
-
-    def _all(self) -> list[psutil.Process]:
-        prefix = self.environment["WINEPREFIX"]
-        all_ = psutil.process_iter(["cmdline", "environ", "status"])
-        ended = psutil.STATUS_ZOMBIE
-        return [
-            each
-            for each in all_
-            if (each.info["environ"] or {}).get("WINEPREFIX") == prefix and each.info["status"] != ended
-        ]
 
     def _low_level_execute_command(self, command: str, *, sudoable: bool) -> dict[str, t.Any]:
         assert not sudoable
