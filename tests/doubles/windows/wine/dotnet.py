@@ -57,7 +57,8 @@ class Windows(Prefix):
         """Make a self-contained program. pwsh.exe, under any name, starts .NET with the pwsh.dll next to it."""
         self.put(program, (RUNTIME / "pwsh.exe").read_bytes())
         home = self.locate(program).parent
-        command = [str(PWSH), "-NoProfile", "-File", HERE / "compile.ps1", HERE / source, RUNTIME, home / "pwsh.dll"]
+        paths = (HERE / "compile.ps1", HERE / source, RUNTIME, home / "pwsh.dll")
+        command = [str(PWSH), "-NoProfile", "-File", *map(str, paths)]
         subprocess.run(command, env=self.environment, check=True, timeout=TIMEOUT_S)
         for entry in RUNTIME.iterdir():
             if entry.name not in ("pwsh.exe", "pwsh.dll"):

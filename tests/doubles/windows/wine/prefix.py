@@ -6,6 +6,7 @@ from __future__ import annotations
 import os
 import shutil
 import subprocess
+import typing as t
 from pathlib import Path
 
 import psutil
@@ -33,7 +34,7 @@ class Prefix:
     def run(self, program: str, *arguments: str) -> programs.Done:
         """Run a program. Its output goes to a file: what wine leaves running would keep a pipe open."""
         with (self._folder / "output").open("w+b") as output:
-            streams = {"stdin": subprocess.DEVNULL, "stdout": output, "stderr": output}
+            streams: dict[str, t.Any] = {"stdin": subprocess.DEVNULL, "stdout": output, "stderr": output}
             command = [str(WINE), program, *arguments]
             done = subprocess.run(command, env=self.environment, check=False, timeout=120, **streams)
             output.seek(0)
