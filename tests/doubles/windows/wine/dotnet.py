@@ -106,7 +106,7 @@ class Engine:
 
 @contextlib.contextmanager
 def start_windows(folder: Path) -> t.Iterator[Engine]:
-    """Make a prefix with a running engine, and leave no process of it afterwards."""
+    """Make a prefix with a running engine, and leave neither it nor a process of it afterwards."""
     windows = Windows(folder)
     try:
         windows.boot()
@@ -116,3 +116,4 @@ def start_windows(folder: Path) -> t.Iterator[Engine]:
     finally:
         windows.end()
         wait_for(lambda: not windows.list_processes(), TIMEOUT_S)
+        shutil.rmtree(folder / "prefix", ignore_errors=True)  # 700 MB, and pytest keeps the folders of three runs
