@@ -79,10 +79,10 @@
       changed_when: true
 
     - name: Each node is scavenged
-      ansible.builtin.command: machine exec {{ item }} cat /var/lib/eventstore/last-run-scavenge
+      ansible.builtin.command: machine exec {{ item }} journalctl --unit es-cluster1-job-scavenge # the note has only the last run
       changed_when: false
       register: timers_scavenged
-      until: timers_scavenged.stdout is search('success')
+      until: timers_scavenged.stdout is search('database. success')
       retries: 300
       delay: 1
       loop: [node1, node2, node3]
