@@ -94,6 +94,7 @@ from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import secret
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule, finish, require_yaml
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.payload import compile_once
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "parts": {
@@ -147,6 +148,7 @@ def main() -> None:
     steps = {"type": "str", "no_log": True}
     module = DiscreetModule(argument_spec={**ARGUMENTS, "steps": steps}, supports_check_mode=True)
     require_yaml(module)
+    compile_once()
     finish(module, lambda: run(module))
 
 

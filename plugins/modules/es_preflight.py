@@ -249,6 +249,9 @@ def main() -> None:
         python = {"path": sys.executable, "version": platform.python_version(), "is_old": is_old}
         module.exit_json(changed=False, problems=[], notes=[], python=python)
 
+    from ansible_collections.eventstore.cluster.plugins.module_utils.host.payload import compile_once
+
+    compile_once()
     from ansible_collections.eventstore.cluster.plugins.module_utils.checks.preflight import inspect
     from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
 

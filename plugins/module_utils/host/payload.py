@@ -1,0 +1,28 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Ansible sends a module as a zip file of source code. Python compiles each file of it twice, once to learn its name.
+
+In a run that changes nothing, compiling takes longer than the work of a large module.
+"""
+
+from __future__ import annotations
+
+import os
+import sys
+import zipimport
+
+
+class _SourceImporter(zipimport.zipimporter):
+    """The importer for a zip file without compiled files."""
+
+    def get_filename(self, fullname: str) -> str:
+        path = os.path.join(self.archive, self.prefix, fullname.rpartition(".")[2])
+        return os.path.join(path, "__init__.py") if self.is_package(fullname) else f"{path}.py"
+
+
+def compile_once() -> None:
+    """Let the packages that this process has not imported yet be compiled only once."""
+    sys.path_hooks.insert(0, _SourceImporter)
+
+
+__all__ = ["compile_once"]
