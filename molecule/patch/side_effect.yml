@@ -93,7 +93,7 @@
         argv: "{{ (patch_play | split) + ['-e', {'eventstore_turn': {'patch': [patch_scenario ~ '/failing.yml']}} | to_json] }}"
       changed_when: true
       register: patch_failed
-      failed_when: patch_failed.rc == 0 or (patch_failed.stderr ~ patch_failed.stdout) is not search('Install a broken update. non-zero return code')
+      failed_when: patch_failed.rc == 0 or (patch_failed.stderr ~ patch_failed.stdout) is not search('failed at the task .+Install a broken update')
 
     - name: All nodes run, also that of the failed machine
       ansible.builtin.shell: |
@@ -120,7 +120,7 @@
       ansible.builtin.command: "{{ patch_play }} -e patch_reboot_timeout=10"
       changed_when: true
       register: patch_lost
-      failed_when: patch_lost.rc == 0 or (patch_lost.stderr ~ patch_lost.stdout) is not search('reboot if needed. Timed out')
+      failed_when: patch_lost.rc == 0 or (patch_lost.stderr ~ patch_lost.stdout) is not search('(?s)Timed out.*failed at the task .+reboot if needed')
 
     - name: The others were not touched
       ansible.builtin.command: machine list

@@ -207,13 +207,17 @@ def test_the_operator_s_tasks_and_the_canary_are_around_each_turn(cluster: Site)
 
 def test_a_turn_that_fails_ends_the_roll_with_a_bundle(cluster: Site) -> None:
     """Nothing was stopped: the first machine's own task fails before."""
-    (cluster.folder / "fails.yml").write_text('[{"ansible.builtin.fail": {"msg": "the balancer says no"}}]')
+    (cluster.folder / "fails.yml").write_text('[{"name": "Drain", "fail": {"msg": "the balancer says no"}}]')
     turn = json.dumps(
         {"eventstore_turn": {"before": [str(cluster.folder / "fails.yml")], "support": str(cluster.folder)}}
     )
     pids = cluster.pids()
-    text = run(cluster, "rolling_restart", "-e", ALL, "-e", turn, fails=True)
-    assert "the balancer says no What explains it is in " in text
+    page = cluster.folder / "failed.html"
+    text = run(cluster, "rolling_restart", "-e", ALL, "-e", turn, "-e", f"eventstore_report={page}", fails=True)
+    assert "the balancer says no" in text
+    assert "the balancer says no" not in text.partition("Pass the failure on")[2]
+    assert "has failed at the task 'Drain'" in text
+    assert "the balancer says no" in page.read_text()
     assert "status.txt" in unpacked(text.replace("What explains it is in", "Collected in"))
     assert cluster.pids() == pids
 

@@ -11,7 +11,9 @@
       enable: "{{ quorum_health.running | default([]) }}"
       done: "{{ quorum_done }}"
       finished: "{{ quorum_reached | difference([inventory_hostname]) }}"
-    failure: "{{ inventory_hostname }} has failed at the task '{{ ansible_failed_task.name }}'"
-    cause: "{{ ansible_failed_result | eventstore.cluster.es_problems }}"
+    failure: "{{ inventory_hostname }} has failed at the task '{{ services_failure.task if quorum_was_passed_on else ansible_failed_task.name }}'"
+    cause: "{{ services_failure.error if quorum_was_passed_on else ansible_failed_result | eventstore.cluster.es_problems }}"
     path: "{{ eventstore_report | default(omit) }}"
+  vars:
+    quorum_was_passed_on: "{{ ansible_failed_task.name == 'Pass the failure on' }}" # by services/tasks/pass_failure_on.yml
   any_errors_fatal: true

@@ -8,5 +8,4 @@
   ignore_unreachable: true
 
 - name: Report the failure
-  ansible.builtin.fail:
-    msg: "{{ ansible_failed_task.name }}: {{ ansible_failed_result | eventstore.cluster.es_problems }}"
+  ansible.builtin.import_tasks: pass_failure_on.yml

@@ -39,7 +39,6 @@
       failed_when: false
 
     - name: Report the failure
-      ansible.builtin.fail:
-        msg: "{{ ansible_failed_result | eventstore.cluster.es_problems }}{{ services_where }}"
+      ansible.builtin.import_tasks: pass_failure_on.yml
       vars:
         services_where: "{{ ' What explains it is in ' ~ services_support.archive if services_support.archive is defined else '' }}"

@@ -1,0 +1,13 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# The end of a rescue that only cleans up. Ansible has shown the error, so it is not repeated; quorum/tasks/failed.yml reads the note.
+- name: Note the failure
+  ansible.builtin.set_fact:
+    services_failure:
+      task: "{{ ansible_failed_task.name }}"
+      error: "{{ ansible_failed_result | eventstore.cluster.es_problems }}"
+  when: ansible_failed_task.name != 'Pass the failure on'
+
+- name: Pass the failure on
+  ansible.builtin.fail:
+    msg: "The task '{{ services_failure.task }}' has failed. Its error is above.{{ services_where | default('') }}"
