@@ -568,6 +568,7 @@ releases:
       - playbook remove - a refused removal no longer deletes the timers. It removes
         the timers of a deleted schedule, and leaves the built-in manager to another
         cluster that uses it.
+      - playbook scale - removes the timers and the exporter of a machine that leaves.
       - playbook start - no longer enables the collection's service beside that of
         the vendor's package.
       - playbook status - leaves out the disk that 24.6.0 to 24.10.1 report, which

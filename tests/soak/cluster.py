@@ -24,10 +24,11 @@ DATA_DISK = "/var/lib/eventstore"
 WORK = Path("/run/soak")
 SECRET = "soak-store-password"  # noqa: S105 -- of no store
 NEVER = "2099-01-01 02:30"  # the soak starts the jobs itself
+# Each upgrade takes the next one, and --each-task makes seven upgrades.
 VERSIONS = {
-    "managers": ("5.0.8", "5.0.9", "5.0.10", "5.0.11"),
+    "managers": ("5.0.4", "5.0.5", "5.0.6", "5.0.7", "5.0.8", "5.0.9", "5.0.10", "5.0.11"),
     "nodes": ("24.10.4", "24.10.14", "25.1.2", "26.1.0"),
-    "tls": ("24.10.14", "25.1.2", "26.1.0"),
+    "tls": ("24.10.14", "25.1.2", "26.0.2", "26.0.3", "26.0.4", "26.1.0", "26.1.1", "26.1.2"),
 }
 VARIABLES = {
     "ansible_connection": "lab_machine",

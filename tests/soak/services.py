@@ -155,4 +155,6 @@ def scale(cluster: Cluster, step: Step) -> None:
         work = Work("scale", arguments, lambda machine: not Host(machine).find_node(), added)
         carry_out(cluster, work, follow_up(cluster, step))
         for machine in added:
+            if units := Host(machine).shell("find /etc/systemd/system -name 'es-*' ! -type d"):
+                cluster.note([Finding("exit-code", f"scale ends with 0, and {machine} keeps {units}")])
             del cluster.members[machine]

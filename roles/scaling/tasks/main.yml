@@ -55,6 +55,14 @@
     - scaling_step.action != ''
     - not ansible_check_mode
 
+- name: Remove the timers and the exporter of machines that have left
+  ansible.builtin.include_role:
+    name: eventstore.cluster.services
+    tasks_from: remove_jobs
+  when:
+    - scaling_step.action == ''
+    - preflight_plan.hosts[inventory_hostname].leaving
+
 # Its exporter, its timers, and what keeps the updates of the distribution away.
 - name: Set up what belongs to the nodes that stay
   ansible.builtin.include_tasks: finish.yml

@@ -1,0 +1,18 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# What runs beside the services of a machine, after they have been removed.
+- name: Remove the timers of this machine
+  eventstore.cluster.es_timers:
+    schedules: {}
+  when: __services_has_timers or __services_may_have_timers
+
+- name: Remove the exceptions of needrestart
+  ansible.builtin.file:
+    path: /etc/needrestart/conf.d/{{ item }}.conf
+    state: absent
+  loop: "{{ __services_names }}"
+  when: __services_host.platform == 'linux'
+
+- name: Remove the exporter of metrics
+  ansible.builtin.include_tasks: exporter_absent.yml
+  when: __services_host.exporter is mapping
