@@ -36,7 +36,7 @@ class Node:
 
     def __init__(self, engine: dotnet.Engine, number: int, *, cluster_size: int = 1, state: str = "Leader") -> None:
         self.windows, self._engine, self.state = engine.windows, engine, state
-        self.name, self.ip = f"es{number}", f"127.0.183.{number}"
+        self.name, self.ip = f"es{number}", f"127.0.184.{number}"
         self.config, self.data = f"c:\\Event Store\\{self.name}.yaml", f"d:\\node data\\{self.name}"
         options = {"NodeIp": self.ip, "NodePort": 2113, "ReplicationIp": self.ip, "Insecure": "true"}
         options |= {"ClusterSize": cluster_size, "Db": self.data}
@@ -57,7 +57,7 @@ class Node:
     def list_pids(self) -> list[int]:
         """List the processes of the node, as Linux has them."""
         found = self.windows.list_processes()
-        return [each.pid for each in found if f"--config={self.config}" in (each.info["cmdline"] or [])]
+        return [process.pid for process in found if f"--config={self.config}" in (process.info["cmdline"] or [])]
 
     @property
     def version(self) -> str:

@@ -172,7 +172,8 @@ def test_old_logs_are_removed(site: Site) -> None:
 
 
 def test_the_default_password_is_replaced(site: Site) -> None:
-    site.works("users", "-e", "eventstore_admin_password=another-one")
+    users = [{"name": "ops", "password": "a-third-one"}]
+    site.works("users", "-e", json.dumps({"eventstore_admin_password": "another-one", "eventstore_users": users}))
     url = f"https://{site.machines['node1'].ip}:2113/users/admin"
     wait_for(lambda: curl(url, *ADMIN)[0] == 401)
     assert curl(url, "--insecure", "--user", "admin:another-one")[0] == 200

@@ -49,7 +49,8 @@ class Prefix:
         """List the processes of this prefix, as Linux has them."""
         prefix = self.environment["WINEPREFIX"]
         return [
-            each
-            for each in psutil.process_iter(["cmdline", "environ", "status"])
-            if (each.info["environ"] or {}).get("WINEPREFIX") == prefix and each.info["status"] != psutil.STATUS_ZOMBIE
+            process
+            for process in psutil.process_iter(["cmdline", "environ", "status"])
+            if (process.info["environ"] or {}).get("WINEPREFIX") == prefix
+            and process.info["status"] != psutil.STATUS_ZOMBIE
         ]
