@@ -52,6 +52,13 @@
       failed_when: scale_units.stdout != ''
       loop: [node4, node5]
 
+    - name: A machine that has left, and serves another cluster, keeps the settings of that cluster's timers
+      ansible.builtin.shell: |
+        machine exec node1 cat /etc/systemd/system/es-cluster1.service |
+          machine exec node4 sh -c 'cat >/etc/systemd/system/es-other.service && echo {} >/etc/eventstore/jobs.json'
+        {{ scale_play }} {{ scale_project }}/playbooks/scale.yml && machine exec node4 cat /etc/eventstore/jobs.json
+      changed_when: true
+
     - name: Stop appending
       ansible.builtin.command: kill {{ scale_writer.stdout }}
       changed_when: true

@@ -62,6 +62,7 @@
   when:
     - scaling_step.action == ''
     - preflight_plan.hosts[inventory_hostname].leaving
+    - "'other-cluster' not in preflight_look.problems | map(attribute='code')" # their files have the same names in each cluster
 
 # Its exporter, its timers, and what keeps the updates of the distribution away.
 - name: Set up what belongs to the nodes that stay
