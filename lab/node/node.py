@@ -18,6 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import E
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import discovery, members, membership
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import EMPTY_ID, Member
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.client import Answer, request
+from lab.node import index as index_files
 from lab.node.log import FileBallotBox, FileLog
 from lab.node.membership import Membership
 from lab.node.modern import truncation
@@ -78,6 +79,8 @@ class Node:
             commit=self.disk.index_at(self.disk.chaser.position),
             timing=Timing(election=float(os.environ.get(ELECTION, 0))),
         )
+        self.index_directory = index_files.find_directory(options.value("Db"), options.value("Index"))
+        index_files.clean(self.index_directory)
         self.streams = Streams(lambda index: self.disk.read(index, 0)[0].payload)
         self._applied = 0
         self._writes: list[tuple[bytes, asyncio.Future[int]]] = []

@@ -42,7 +42,7 @@ class Scavenges:
         self._running: asyncio.Task[None] | None = None
         self.last, self.result = EMPTY_ID, UNKNOWN
         self._directory = Path(node.options.value("Db"))
-        index = Path(node.options.value("Index") or self._directory / "index") if HAS_POINTS else self._directory
+        index = node.index_directory if HAS_POINTS else self._directory
         self._reached = index / "scavenging/scavenging.db"  # here just the number of the point
         for path in self._directory.glob("*.scavenge.tmp"):
             log(f"Deleting temporary file {path}...")
