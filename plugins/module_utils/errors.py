@@ -7,14 +7,38 @@ A ``Problem`` is reported, an ``EventStoreError`` is raised; an error that stand
 
 from __future__ import annotations
 
+import json
+import shlex
 import typing as t
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 _Error = t.TypeVar("_Error", bound="EventStoreError")
 
 
-class ProblemFacts(t.TypedDict):
-    """A problem as modules return it and filters read it."""
+class CommandFacts(t.TypedDict, total=False):
+    """A command as modules return it: ``playbook``, ``variables`` and ``limit``, or ``machine`` and ``shell``."""
+
+    playbook: str
+    variables: dict[str, str]
+    limit: list[str]
+    machine: str
+    shell: str
+
+
+class RemedyFacts(t.TypedDict):
+    """A remedy as modules return it."""
+
+    purpose: str
+    commands: list[CommandFacts]
+    discards: str
+
+
+class _WithRemedies(t.TypedDict, total=False):
+    remedies: list[RemedyFacts]
+
+
+class ProblemFacts(_WithRemedies):
+    """A problem as modules return it and filters read it. It has the key ``remedies`` only if there are any."""
 
     code: str
     text: str
@@ -23,19 +47,101 @@ class ProblemFacts(t.TypedDict):
 
 
 @dataclass(frozen=True)
+class Playbook:
+    """A run of a playbook of this collection, with the operator's inventory. ``name``: such as start."""
+
+    name: str
+    variables: t.Mapping[str, str] = field(default_factory=dict, hash=False)
+    limit: t.Sequence[str] = field(default=(), hash=False)
+
+    def facts(self) -> CommandFacts:
+        return {"playbook": self.name, "variables": dict(self.variables), "limit": list(self.limit)}
+
+    def __str__(self) -> str:
+        words = ["ansible-playbook", f"eventstore.cluster.{self.name}"]
+        for name, value in self.variables.items():
+            # Ansible splits name=value at blanks, and keeps JSON whole.
+            words += ["-e", json.dumps({name: value}) if " " in value else f"{name}={value}"]
+        if self.limit:
+            words += ["--limit", ",".join(self.limit)]
+        return f"`{shlex.join(words)}`"
+
+
+@dataclass(frozen=True)
+class Shell:
+    """A command line that root, or an administrator, runs on a machine. ``machine``: "" for the message's own."""
+
+    machine: str
+    line: str
+
+    def facts(self) -> CommandFacts:
+        return {"machine": self.machine, "shell": self.line}
+
+    def __str__(self) -> str:
+        return f"on {self.machine or 'this machine'} `{self.line}`"
+
+
+@dataclass(frozen=True, init=False)
+class Remedy:
+    """A way out of a problem: commands, in their order.
+
+    ``purpose`` begins the sentence, as "To abandon the restore". ``discards``: the events or files that are lost by it.
+    """
+
+    purpose: str
+    commands: tuple[Playbook | Shell, ...]
+    discards: str
+
+    def __init__(self, purpose: str, *commands: Playbook | Shell, discards: str = "") -> None:
+        object.__setattr__(self, "purpose", purpose)
+        object.__setattr__(self, "commands", commands)
+        object.__setattr__(self, "discards", discards)
+
+    def facts(self) -> RemedyFacts:
+        commands = [command.facts() for command in self.commands]
+        return {"purpose": self.purpose, "commands": commands, "discards": self.discards}
+
+    def __str__(self) -> str:
+        cost = f" (discards {self.discards})" if self.discards else ""
+        return f"{self.purpose}{cost}: {', then '.join(map(str, self.commands))}"
+
+
+def order_remedies(remedies: t.Iterable[Remedy]) -> tuple[Remedy, ...]:
+    """Put the remedies that discard nothing first, and name each once."""
+    return tuple(sorted(dict.fromkeys(remedies), key=lambda remedy: bool(remedy.discards)))
+
+
+def append_remedies(hint: str, remedies: t.Iterable[Remedy]) -> str:
+    """Add a sentence to a hint for each remedy that the hint does not name yet."""
+    for remedy in order_remedies(remedies):
+        if str(remedy) not in hint:
+            hint = f"{end_sentence(hint)} {remedy}".lstrip()
+    return hint
+
+
+@dataclass(frozen=True)
 class Problem:
     """A reported problem. ``code`` is for conditions, ``text`` says what is wrong, ``hint`` what to do.
 
     ``where``: the host or server that has it, "" where the sentence names it or the whole cluster has it.
+    ``remedies`` are appended to ``hint``, so that every message has them.
     """
 
     code: str
     text: str
     hint: str
     where: str = ""
+    remedies: t.Sequence[Remedy] = ()
+
+    def __post_init__(self) -> None:
+        object.__setattr__(self, "remedies", order_remedies(self.remedies))
+        object.__setattr__(self, "hint", append_remedies(self.hint, self.remedies))
 
     def facts(self) -> ProblemFacts:
-        return {"code": self.code, "text": self.text, "hint": self.hint, "where": self.where}
+        facts: ProblemFacts = {"code": self.code, "text": self.text, "hint": self.hint, "where": self.where}
+        if self.remedies:
+            facts["remedies"] = [remedy.facts() for remedy in self.remedies]
+        return facts
 
 
 def end_sentence(text: str) -> str:
@@ -66,22 +172,38 @@ class EventStoreError(Exception):
 
     ``problem``: what was expected and what came; ``where``: file, line, option or address; ``hint``: what to do.
 
-    ``codes``: of the problems that it stands for; a message ends with them.
+    ``codes``: of the problems that it stands for; a message ends with them. ``remedies`` are appended to ``hint``.
     """
 
-    def __init__(self, problem: str, *, where: str = "", hint: str = "", codes: t.Sequence[str] = ()) -> None:
+    def __init__(
+        self,
+        problem: str,
+        *,
+        where: str = "",
+        hint: str = "",
+        codes: t.Sequence[str] = (),
+        remedies: t.Iterable[Remedy] = (),
+    ) -> None:
         super().__init__(problem)
         self.problem = problem
         self.where = where
-        self.hint = hint
+        self.remedies = order_remedies(remedies)
+        self.hint = append_remedies(hint, self.remedies)
         self.codes = tuple(codes)
 
     @classmethod
     def of(cls: type[_Error], problem: Problem) -> _Error:
-        return cls(problem.text, where=problem.where, hint=problem.hint, codes=[problem.code])
+        return cls(
+            problem.text, where=problem.where, hint=problem.hint, codes=[problem.code], remedies=problem.remedies
+        )
 
     def as_problem(self, code: str) -> Problem:
-        return Problem(code, self.problem, self.hint, self.where)
+        return Problem(code, self.problem, self.hint, self.where, self.remedies)
+
+    def facts(self) -> dict[str, t.Any]:
+        """Return the result of a task that fails with this error. It has the key ``remedies`` only if there are any."""
+        remedies = {"remedies": [remedy.facts() for remedy in self.remedies]} if self.remedies else {}
+        return {"msg": str(self), "codes": list(self.codes), **remedies}
 
     def __str__(self) -> str:
         text = f"{self.where}: {self.problem}" if self.where else self.problem
@@ -126,19 +248,26 @@ class FormatError(EventStoreError, ValueError):
 
 
 __all__ = [
+    "CommandFacts",
     "ConfigError",
     "DistributionError",
     "EventStoreError",
     "FormatError",
     "GossipError",
     "HostError",
+    "Playbook",
     "Problem",
     "ProblemFacts",
+    "Remedy",
+    "RemedyFacts",
     "ServiceError",
+    "Shell",
     "TopologyError",
     "UpgradeError",
     "WatchdogError",
+    "append_remedies",
     "end_sentence",
     "format_problem_lines",
     "group_problem_places",
+    "order_remedies",
 ]

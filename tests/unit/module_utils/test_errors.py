@@ -2,8 +2,11 @@
 from __future__ import annotations
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    Playbook,
     Problem,
+    Remedy,
     ServiceError,
+    Shell,
     format_problem_lines,
 )
 
@@ -59,3 +62,29 @@ def test_an_error_that_stands_for_a_problem_says_the_same_and_has_its_code():
     assert str(error) == "es-orders of orders: not stopped. Wait [no-majority]"
     assert error.as_problem("no-majority") == problem
     assert str(ServiceError("not stopped")) == "not stopped"
+
+
+FINISH = Remedy("To finish it", Playbook("restore", {"backup_name": "night 1", "lost": "es3"}, ["es1", "es2"]))
+ABANDON = Remedy("To abandon it", Shell("es1", "rm /a"), Playbook("start"), discards="the events after 12:00")
+
+
+def test_remedies_are_in_the_hint_with_the_harmless_one_first() -> None:
+    assert Problem("held", "it is held", "Wait", remedies=[ABANDON, FINISH]).hint == (
+        'Wait. To finish it: `ansible-playbook eventstore.cluster.restore -e \'{"backup_name": "night 1"}\' '
+        "-e lost=es3 --limit es1,es2`. To abandon it (discards the events after 12:00): on es1 `rm /a`, then "
+        "`ansible-playbook eventstore.cluster.start`"
+    )
+
+
+def test_a_remedy_is_named_once_however_often_the_problem_is_passed_on() -> None:
+    first = Problem("held", "it is held", "", "es1", [ABANDON, FINISH, FINISH])
+    assert ServiceError.of(first).as_problem("held") == first
+    assert str(ServiceError.of(first)).count("To finish it") == 1
+
+
+def test_problems_and_errors_return_their_remedies_as_data() -> None:
+    held = Problem("held", "it is held", "", remedies=[ABANDON])
+    commands = [{"machine": "es1", "shell": "rm /a"}, {"playbook": "start", "variables": {}, "limit": []}]
+    expected = [{"purpose": "To abandon it", "commands": commands, "discards": "the events after 12:00"}]
+    assert held.facts()["remedies"] == ServiceError.of(held).facts()["remedies"] == expected
+    assert "remedies" not in Problem("held", "it is held", "Wait").facts()
