@@ -46,7 +46,8 @@ class TaskFailure(AnsibleActionFail):
 class Action(ActionBase):
     """Finds the operator's files, and says in one sentence what is wrong with the arguments of a task.
 
-    ``variables``: those of the task.
+    ``variables``: those of the task. An action warns by adding sentences to the list ``warnings`` of its result, and
+    only passes on those of a module: from ansible-core 2.19 on they are no strings.
     """
 
     variables: Result
@@ -100,7 +101,7 @@ class Action(ActionBase):
 
     def run_module(self, arguments: Result | None = None, **how: t.Any) -> Result:
         """Run the module on the host and return its result; by default with the arguments of the task."""
-        return t.cast("Result", self._execute_module(module_args=arguments, task_vars=self.variables, **how))
+        return _copy_warnings(self._execute_module(module_args=arguments, task_vars=self.variables, **how))
 
     def validate_argument_spec(self, *given: t.Any, **rules: t.Any) -> tuple[t.Any, dict[str, t.Any]]:
         try:
@@ -152,7 +153,7 @@ class Action(ActionBase):
         )
         if isinstance(action, Action) and "plan" in vars(self):
             action.plan = self.plan  # a template would be planned again
-        return t.cast("Result", action.run(task_vars=self.variables))
+        return _copy_warnings(action.run(task_vars=self.variables))
 
     def apply_defaults(self, name: str, arguments: Result) -> Result:
         """Add the module_defaults of the play to the arguments of a module, as for a task of its own."""
@@ -266,6 +267,11 @@ class ControllerAction(Action):
     def work(self, params: Result) -> Result:
         """Do the module's work and return its result."""
         raise NotImplementedError
+
+
+def _copy_warnings(result: Result) -> Result:
+    """Give a result its own list of warnings. From ansible-core 2.21 on it has Ansible's, which takes no strings."""
+    return {**result, "warnings": list(result["warnings"])} if "warnings" in result else result
 
 
 def _keep_paths(option: Result) -> Result:

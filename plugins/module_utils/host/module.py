@@ -49,13 +49,15 @@ class DiscreetModule(AnsibleModule):
 
 
 def finish(module: AnsibleModule, work: t.Callable[[], dict[str, t.Any]]) -> None:
-    """End the module with the result of ``work``, or with its error."""
+    """End the module with the result of ``work``, or with its error. The result may have a list ``warnings``."""
     try:
         result = work()
     except EventStoreError as error:
         module.fail_json(msg=str(error), codes=list(error.codes))
     except OSError as error:
         module.fail_json(msg=": ".join(filter(None, (str(error.filename or ""), error.strerror or str(error)))))
+    for warning in result.pop("warnings", ()):  # as a part of the result they are deprecated
+        module.warn(secret.redact_secrets(warning, module.no_log_values))
     module.exit_json(**result)
 
 

@@ -141,3 +141,13 @@ def test_a_refusal_on_windows_has_its_code_in_the_message_and_in_the_result(make
     assert str(refused.value) == "es-orders: not stopped. Wait [no-majority]"
     result = getattr(refused.value, "_result", None) or refused.value.result
     assert result["codes"] == ["no-majority"]
+
+
+def test_a_warning_that_an_action_adds_does_not_reach_the_list_of_ansible(make_action):
+    """From ansible-core 2.21 on, a string in that list makes the callback fail, and the task's warnings are lost."""
+    action, of_ansible = make_action(windows=False), [object()]
+    action._execute_module.return_value = {"warnings": of_ansible}
+    result = action.run_module()
+    result["warnings"].append("two leaders")
+    assert result["warnings"] == [*of_ansible, "two leaders"]
+    assert len(of_ansible) == 1
