@@ -4,7 +4,8 @@
 - name: Decide whether this restore begins or continues
   ansible.builtin.set_fact:
     restore_step: "{{ {'history': '', 'is_put': false, 'problems': []} if restore_is_partial else preflight_plan
-      | eventstore.cluster.es_restore_step(hostvars, backup_name | default(''), again=restore_again | default(''), clone=services_hold == 'clone') }}"
+      | eventstore.cluster.es_restore_step(hostvars, backup_name | default(''), again=restore_again | default(''), until=restore_until | default(''),
+      clone=services_hold == 'clone') }}"
   vars:
     restore_is_partial: "{{ preflight_plan.hosts | difference(ansible_play_hosts_all) | length > 0 }}"
   run_once: true

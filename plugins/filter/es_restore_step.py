@@ -34,6 +34,11 @@ options:
     description: The name of the cluster, typed by the operator to restore the same backup once more.
     type: str
     default: ""
+  until:
+    description: The point at which the restored log ends, as the operator has typed it.
+    type: str
+    default: ""
+    version_added: 2.3.0
   clone:
     description: Whether the nodes get a copy of the backup that differs in each run.
     type: bool
@@ -52,7 +57,12 @@ _value:
 
 
 def es_restore_step(
-    plan: Plan, hostvars: t.Mapping[str, t.Any], backup: object, again: object = "", clone: bool = False
+    plan: Plan,
+    hostvars: t.Mapping[str, t.Any],
+    backup: object,
+    again: object = "",
+    clone: bool = False,
+    until: object = "",
 ) -> dict[str, t.Any]:
     """Decide what a run of playbook restore does."""
     name = plan["cluster_name"]
@@ -63,7 +73,8 @@ def es_restore_step(
         )
     else:
         nodes = identity.index_seen_nodes(collect_preflight_results(plan["hosts"], hostvars))
-        found = progress.decide(nodes, str(backup), move_aside.now(), again=bool(again), is_clone=clone)
+        point = progress.name_point(str(backup), str(until))
+        found = progress.decide(nodes, point, move_aside.now(), again=bool(again), is_clone=clone)
     if isinstance(found, Problem):
         return {"history": "", "is_put": False, "problems": [found.facts()]}
     return {**found, "problems": []}

@@ -21,6 +21,11 @@ class Step(t.TypedDict):
     is_put: bool
 
 
+def name_point(backup: str, until: str) -> str:
+    """Name what the operator has asked for, so that two points of one backup are two restores."""
+    return f"{backup or 'log'}~{until}" if until else backup
+
+
 def name_restore(backup: str, time: str) -> str:
     """Name a restore of this backup that begins at this time."""
     return re.sub(r"[\s/]", "_", f"{backup}@{time}")
@@ -53,4 +58,4 @@ def decide(
     return Step(history=name_restore(backup, time), is_put=False)
 
 
-__all__ = ["Step", "decide", "name_restore"]
+__all__ = ["Step", "decide", "name_point", "name_restore"]

@@ -17,19 +17,28 @@ class Outcome(t.NamedTuple):
 
 
 def is_replaced(entry: Entry, later: t.Iterable[Entry]) -> bool:
-    """Return whether a later backup has the same database, and a log that is at least as long."""
-    return any(other.database == entry.database and other.position >= entry.position for other in later)
+    """Return whether a later backup has all events of this one: the same database and history, and as long a log."""
+    for other in later:
+        is_fork = bool(entry.history and other.history) and entry.history != other.history
+        if other.database == entry.database and not is_fork and other.position >= entry.position:
+            return True
+    return False
 
 
 def apply(backups: Store, keep: int, made: str) -> Outcome:
-    """Remove the backups before the newest ``keep`` ones that a later, undamaged one replaces; never ``made``."""
+    """Remove the backups before the newest ``keep`` ones that a later, undamaged one replaces; never ``made``.
+
+    A backup that was cut from another one displaces none, and goes when the copies of nodes around it do.
+    """
     entries = backups.all()
-    failed = {entry.name for entry in entries if backups.noted(entry.name, FAILED)}
+    copies = [entry for entry in entries if not entry.cut_of]
+    sound = {entry.name for entry in copies if not backups.noted(entry.name, FAILED)}
+    kept = copies[-max(keep, 1) :]
     outcome = Outcome([], [])
-    for number, entry in enumerate(entries[: -max(keep, 1)], start=1):
+    for number, entry in enumerate(entries[: entries.index(kept[0])] if kept else [], start=1):
         if entry.name == made:
             continue
-        if not is_replaced(entry, (later for later in entries[number:] if later.name not in failed)):
+        if not entry.cut_of and not is_replaced(entry, (later for later in entries[number:] if later.name in sound)):
             outcome.spared.append(entry.name)
         elif backups.remove(entry):
             outcome.removed.append(entry.name)

@@ -18,7 +18,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB, INDEX
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB, INDEX, now
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic, gate
 from ansible_collections.eventstore.cluster.plugins.module_utils.files.directories import Others, opened
@@ -56,7 +56,8 @@ class Backup:
 
     ``event``: the path and the id of an event that was written right before, empty if none was. ``path``: the directory
     where it is now, which it does not say itself. ``database``: its id, empty if the log is encrypted. ``sequence``:
-    its place in the order of its store, 0 for a backup of release 2.0.
+    its place in the order of its store, 0 for a backup of release 2.0. ``history``: that of the node's data, empty if
+    it is not known. ``cut_of``: the backup of which this one is the beginning, empty for the copy of a node.
     """
 
     cluster: str
@@ -71,6 +72,8 @@ class Backup:
     path: Path = Path()
     database: str = ""
     sequence: int = 0
+    history: str = ""
+    cut_of: str = ""
 
     @property
     def name(self) -> str:
@@ -95,6 +98,8 @@ class Entry(t.NamedTuple):
     sequence: int
     position: int
     size: int | None
+    history: str = ""
+    cut_of: str = ""
 
     @property
     def name(self) -> str:
@@ -125,6 +130,8 @@ def read(text: str | bytes) -> Backup:
             files=files,
             database=str(content.get("database", "")),
             sequence=int(content.get("sequence", 0)),
+            history=str(content.get("history", "")),
+            cut_of=str(content.get("cut_of", "")),
         )
     except (KeyError, TypeError, ValueError, AttributeError) as error:
         raise FormatError(f"{MANIFEST} is incomplete: {error!r}") from None
@@ -152,7 +159,27 @@ def read_entry(directory: Path) -> Entry:
         backup = load(directory)
         size = backup.size
     database = backup.database or identify(directory, backup.position)
-    return Entry(directory, backup.node, backup.time, database, backup.sequence, backup.position, size)
+    place = (backup.sequence, backup.position, size)
+    return Entry(directory, backup.node, backup.time, database, *place, backup.history, backup.cut_of)
+
+
+def sort_entries(entries: t.Collection[Entry]) -> list[Entry]:
+    """Sort backups by their numbers, the oldest first.
+
+    The timers of release 2.0 give no number, and can go on beside a newer playbook. Such a backup follows the numbered
+    ones that have an earlier date and no longer log, unless its date is in the future.
+    """
+    present = now()
+    numbered = [entry for entry in entries if entry.sequence]
+
+    def find_place(entry: Entry) -> tuple[int, bool, int, str]:
+        if entry.sequence:
+            return entry.sequence, False, entry.position, entry.time
+        earlier = [other for other in numbered if other.time < entry.time <= present]
+        before = [other.sequence for other in earlier if other.position <= entry.position]
+        return max(before, default=0), True, entry.position, entry.time
+
+    return sorted(entries, key=find_place)
 
 
 def identify(directory: Path, position: int) -> str:
@@ -212,21 +239,18 @@ class Store:
             pass
 
     def all(self) -> list[Entry]:
-        """The finished backups, the oldest first, without those that an operator keeps under another name.
-
-        The clock decides only between backups of release 2.0 whose logs have the same length.
-        """
+        """The finished backups, the oldest first, without those that an operator keeps under another name."""
         entries = []
         for path in self.path.glob(f"[!.]*/{MANIFEST}"):
             with contextlib.suppress(FileNotFoundError, FormatError):
                 entry = read_entry(path.parent)
                 if entry.name == path.parent.name:
                     entries.append(entry)
-        return sorted(entries, key=lambda entry: (entry.sequence, entry.position, entry.time))
+        return sort_entries(entries)
 
     def find(self, name: str | None) -> Backup | None:
-        """The backup of this name, or the newest one; None if there is none. FormatError if its list is damaged."""
-        found = [entry for entry in self.all() if name in (None, entry.name)]
+        """The backup of this name, or the newest copy of a node, or None. FormatError if its list is damaged."""
+        found = [entry for entry in self.all() if name == entry.name or (name is None and not entry.cut_of)]
         try:
             return load(found[-1].path) if found else None
         except FormatError as error:
@@ -376,4 +400,5 @@ __all__ = [
     "note",
     "read",
     "read_owner",
+    "sort_entries",
 ]

@@ -8,6 +8,7 @@ import os
 import time
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import (
     contents,
     copying,
@@ -19,7 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import locations
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, history
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import exclusive
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.matrix import find_edge
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import Version, is_release
@@ -88,6 +89,7 @@ def run(
         version=version,
         time=time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(began)),
         event=params["event"],
+        history=read_history(source.place.db),
     )
     last = backups.last_of(node.name)
     needed = source.estimate_bytes(last)
@@ -120,6 +122,14 @@ def run(
     }
 
 
+def read_history(db: str) -> str:
+    """Read the history of a node's data for its backup; empty if the node does not know it."""
+    mark = history.read_mark(db)
+    if mark is None:
+        return identity.ORIGINAL
+    return "" if mark.history == identity.ANY_HISTORY else mark.history
+
+
 def explain_overlap(path: str) -> ServiceError:
     """Refuse a store among the data: backups would be lost with them, and its permissions would lock the node out."""
     hint = "Nothing was changed. Set eventstore_backup_dir to another directory and disk"
@@ -130,7 +140,7 @@ def _warn(backups: store.Store, new: store.Backup, outcome: retention.Outcome) -
     if outcome.spared:
         yield (
             f"Retention keeps {', '.join(outcome.spared)} in {backups.path}: no later backup has the same database "
-            "with as long a log. Remove the directory when you no longer need these events"
+            "and history with as long a log. Remove the directory when you no longer need these events"
         )
     ahead = [entry.name for entry in backups.all() if entry.time > new.time]
     if ahead:

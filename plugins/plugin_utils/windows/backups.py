@@ -14,7 +14,7 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, listing, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.copying import DB, INDEX
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import LAST_BACKUP, WRITER
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import LAST_BACKUP, MARK, WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     EventStoreError,
     FormatError,
@@ -232,7 +232,7 @@ class HostSource(backup.Source):
 
     def find_activity(self) -> tuple[bool, bool]:
         mirror, listed = self._mirror, self._index / "scavenging"
-        mirror.look(self._db)
+        mirror.look(self._db, [MARK])
         is_scavenged = any(self._db.glob("*.scavenge.tmp"))
         # SQLite has these only while the list is open, or after a crash. A probe of the list could fail its opening.
         for entry in mirror.look(listed):

@@ -42,8 +42,8 @@ def make_database(path: Path, identity: str, length: int) -> Database:
     return database
 
 
-def take(database: Database, backups: store.Store, date: str) -> store.Backup:
-    new = store.Backup("orders", "n", "24.10.4", date)
+def take(database: Database, backups: store.Store, date: str, history: str = "", cut_of: str = "") -> store.Backup:
+    new = store.Backup("orders", "n", "24.10.4", date, history=history, cut_of=cut_of)
     copying.fill(backups, new, str(database.path), str(database.path / "index"), backups.last_of("n"), lambda: None)
     return new
 
@@ -66,6 +66,45 @@ def test_a_date_in_the_future_does_not_make_a_backup_the_newest(tmp_path: Path, 
     assert [entry.time for entry in backups.all()] == ["2099", "2026", "2025"]
     assert retention.apply(backups, 1, made.name) == (["2099-n", "2026-n"], [])
     assert list_names(backups) == ["2025-n"]
+
+
+def test_backups_of_a_timer_of_release_2_0_take_their_place_among_numbered_ones(
+    tmp_path: Path, backups: store.Store
+) -> None:
+    database = make_database(tmp_path / "data", "one", 1500)
+    for date, is_numbered in (("9", False), ("12", True), ("13", False), ("14", False), ("15", True), ("16", False)):
+        database.write(10)
+        made = take(database, backups, date)
+        if not is_numbered:
+            made.sequence = 0
+            (made.path / store.MANIFEST).write_text(made.to_text())
+    assert [entry.time for entry in backups.all()] == ["9", "12", "13", "14", "15", "16"]
+
+
+@pytest.mark.parametrize(("former", "spared"), [("original", ["2-n"]), ("", []), ("1-n@then", [])])
+def test_a_longer_log_of_another_history_does_not_replace_a_backup(
+    tmp_path: Path, backups: store.Store, former: str, spared: list[str]
+) -> None:
+    database = make_database(tmp_path / "data", "one", 1500)
+    for date, history in zip("123", (former, former, "1-n@then")):
+        database.write(10)
+        made = take(database, backups, date, history)
+    assert retention.apply(backups, 1, made.name).spared == spared
+
+
+def test_a_cut_displaces_no_backup_and_is_not_the_newest(tmp_path: Path, backups: store.Store) -> None:
+    database = make_database(tmp_path / "data", "one", 1500)
+    for date, cut_of in (("1", "0-n"), ("2", ""), ("3", ""), ("4", "3-n")):
+        take(database, backups, date, cut_of=cut_of)
+    assert retention.apply(backups, 2, "3-n") == (["1-n"], [])
+    assert getattr(backups.find(None), "name", None) == "3-n"
+
+
+@pytest.mark.parametrize(("mark", "history"), [(None, "original"), ("unknown", ""), ("1-n@then", "1-n@then")])
+def test_a_backup_gets_the_history_of_the_data(tmp_path: Path, mark: str | None, history: str) -> None:
+    if mark:
+        (tmp_path / "log-history").write_text(f"{'0' * 32} {mark} 24.10.4\n")
+    assert operation.read_history(str(tmp_path)) == history
 
 
 @pytest.mark.parametrize(("identity", "length"), [("two", 900), ("two", 5000), ("one", 900)])

@@ -1,0 +1,16 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Which restores count as the same one."""
+
+from __future__ import annotations
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import progress
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+
+
+@pytest.mark.parametrize(("until", "is_refused"), [("100", True), ("1000", False), ("10", False), ("", False)])
+def test_two_points_of_one_backup_are_two_restores(until: str, is_refused: bool) -> None:
+    nodes = {"a": {"history": progress.name_restore(progress.name_point("b", "100"), "1")}}
+    step = progress.decide(nodes, progress.name_point("b", until), "2", again=False, is_clone=False)
+    assert isinstance(step, Problem) == is_refused
