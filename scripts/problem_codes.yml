@@ -1721,6 +1721,14 @@ codes:
       If a server belongs at that address, start it, and check the network to it. Otherwise correct `GossipSeed`, or
       `ClusterGossipPort` and the records of the cluster's DNS name.
 
+  unsafe-index:
+    severity: [inventory, preflight, refusal]
+    meaning: >-
+      The directory of a node's index is that of its data, also through a link or a mount, or is or contains another
+      planned directory, or has other files. At each start a node deletes every file there that is not a part of its
+      index.
+    remedy: >-
+      Give `Index` a directory of its own, or remove the option. Move other files out of that directory.
   user-refused:
     severity: [unhealthy]
     meaning: >-

@@ -37,7 +37,8 @@ LOG_FILE = re.compile(
     r"|ballot\.(?:chk|tmp)|lock"  # of the lab's node
 )
 INDEX_FILE = re.compile(
-    rf"{INDEX_MAP}(?:\.backup)?|merging\.m|{_UUID}(?:\.bloomfilter|\.indexmap\.tmp)?"
+    rf"{INDEX_MAP}(?:\.backup)?|merging\.m|\.forceverify|{_UUID}(?:\.bloomfilter)?"
+    rf"|(?:{INDEX_MAP}\.)?{_UUID}\.indexmap\.tmp"
     r"|streamExistenceFilter\.(?:dat|chk)|scavenging\.db(?:-wal|-shm|-journal)?"
 )
 INDEX_DIRECTORY = re.compile("stream-existence|scavenging")

@@ -51,6 +51,7 @@ class Traits:
     reader: str = RAGS
     prefixes: tuple[str, ...] = ("EVENTSTORE_",)  # of environment variables, the strongest first
     references: bool = False  # ${env:NAME} in an environment variable stands for another one
+    file_overrides_json: bool = False  # else config/*.json is stronger than the node's own file
     # -- a start that fails
     refused_option: int = 0
     failed_start: int = 1
@@ -160,6 +161,7 @@ _CHANGES: tuple[tuple[str, dict[str, t.Any]], ...] = (
         },
     ),
     ("25.1.0", {"windows_service": True, "max_append_size": 256 * 1024**2, "max_event_size": 16 * 1024**2}),
+    ("26.0.0", {"file_overrides_json": True}),
     ("26.2.0", {"licensed_clusters": True}),
 )
 

@@ -85,11 +85,12 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
 
 def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     """Copy the data to the planned directories, and return the result of the module."""
-    movers = [mover for node in params["nodes"] if (mover := moving.plan_move(node)) and mover.rooms]
+    nodes = params["nodes"]
+    movers = [mover for node in nodes if (mover := moving.plan_move(node, nodes)) and mover.rooms]
     if movers:
         moving.require_same(params["files"], params["version"])
     size = sum(mover.look() for mover in movers)
-    in_use = _list_paths_in_use(params["nodes"])
+    in_use = _list_paths_in_use(nodes)
     former = [line for mover in movers for line in mover.advise(in_use)]
     if not check:
         for mover in movers:

@@ -232,6 +232,16 @@ def _load_strings(text: str) -> dict[t.Any, t.Any] | None:
     return data if isinstance(data, dict) else None
 
 
+def load_first_mapping(text: str) -> dict[t.Any, t.Any] | None:
+    """Load the document that a server reads, with sections, and values as strings; None if it is no YAML mapping."""
+    try:
+        roots = _compose(text, "")
+        data = yaml.BaseLoader("").construct_document(roots[0]) if roots else None
+    except (ConfigError, yaml.YAMLError, RecursionError):
+        return None
+    return data if isinstance(data, dict) else None
+
+
 def find_file_secrets(text: str) -> set[str]:
     """Return the secrets in a file, to be masked in all output; none if the file is not YAML."""
     return collect_secrets(options=_load_strings(text) or {})
@@ -291,6 +301,7 @@ __all__ = [
     "has_secret",
     "is_blank",
     "join_raw_list",
+    "load_first_mapping",
     "mask",
     "read",
     "read_written",

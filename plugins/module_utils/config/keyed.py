@@ -55,10 +55,17 @@ def check_json_options(options: OptionSet, home: str) -> t.Iterator[Problem]:
     if not _has_sections(options):
         return
     roots = [_ROOTS[prefix] for prefix in options.traits.prefixes]
-    folders = dict.fromkeys((home, "/etc/eventstore", os.path.dirname(options.traits.config)))
-    for folder in folders:
-        for path in sorted(glob.glob(f"{glob.escape(folder)}/config/*.json")):
+    for folder in list_json_folders(options.traits, home):
+        for path in sorted(glob.glob(f"{glob.escape(folder)}/*.json")):
             yield from _check_json_file(options, path, roots)
+
+
+def list_json_folders(traits: server_traits.Traits, home: str) -> list[str]:
+    """List the folders whose JSON files a node that is installed in ``home`` reads on Linux, the weakest first."""
+    if traits.reader != server_traits.SECTIONS:
+        return []
+    parents = dict.fromkeys((home, "/etc/eventstore", os.path.dirname(traits.config)))
+    return [f"{parent}/config" for parent in parents if parent]
 
 
 def _check_json_file(options: OptionSet, path: str, roots: t.Sequence[str]) -> t.Iterator[Problem]:
@@ -160,7 +167,7 @@ def _read_command_line(layers: Layers, arguments: t.Sequence[str]) -> None:
     has_sections = _has_sections(layers.options)
     roots = [_ROOTS[prefix] for prefix in layers.options.traits.prefixes]
     given = []
-    for name, value in _split_arguments(arguments):
+    for name, value in split_arguments(arguments):
         where = f"command line, {name}"
         root, colon, inner = name.partition(":") if has_sections else ("", "", "")
         bare = inner if colon else name
@@ -178,7 +185,7 @@ def _read_command_line(layers: Layers, arguments: t.Sequence[str]) -> None:
     layers.given += sorted(given, key=lambda setting: setting.source != OLD_COMMAND_LINE)
 
 
-def _split_arguments(arguments: t.Sequence[str]) -> t.Iterator[tuple[str, str | None]]:
+def split_arguments(arguments: t.Sequence[str]) -> t.Iterator[tuple[str, str | None]]:
     """Yield the name and the value of each option; the value is None for a word that the server ignores."""
     if "" in arguments:
         raise ConfigError("an empty argument; the server crashes", where="command line", hint="Remove it")
@@ -200,4 +207,4 @@ def _split_arguments(arguments: t.Sequence[str]) -> t.Iterator[tuple[str, str | 
             yield name, words.pop(0)
 
 
-__all__ = ["YAML", "check_json_options", "find_config_file", "read"]
+__all__ = ["YAML", "check_json_options", "find_config_file", "list_json_folders", "read", "split_arguments"]

@@ -39,11 +39,12 @@ def effective(
     file_name: str = "",
     environment: t.Mapping[str, str] | None = None,
     arguments: t.Sequence[str] = (),
+    checked: bool = True,
 ) -> Effective:
     """Compute the options of a node that is started with these layers. ``file``: its configuration file's content.
 
     ConfigError where the server refuses or crashes, with place and remedy; ``Refused`` where it does so for an
-    option.
+    option. Unless ``checked``, unknown options and values that keep the server from starting are let pass.
     """
     layers = Layers(options)
     if options.keyed:
@@ -54,7 +55,7 @@ def effective(
         _read_environment(layers, environment or {})
         _read_command_line(layers, arguments)
     result = layers.effective()
-    if not result.value("Help") and not result.value("Version"):
+    if checked and not result.value("Help") and not result.value("Version"):
         if layers.unknown and not ("AllowUnknownOptions" in result and result.value("AllowUnknownOptions")):
             raise _build_unknown_error(options, layers.unknown)
         result.ignored += tuple(

@@ -19,8 +19,15 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import d
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import FORMER, WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic, directories, gate, locations
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import (
+    atomic,
+    directories,
+    gate,
+    index_directory,
+    locations,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.index import list_directories_of_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, history, planned
 
 if t.TYPE_CHECKING:
@@ -28,7 +35,7 @@ if t.TYPE_CHECKING:
 
 
 class Room(t.NamedTuple):
-    """A directory that moves: that of the log, or that of the index. Both can be one, or lie in each other."""
+    """A directory that moves: that of the log, or that of the index. The index can lie in the other one."""
 
     old: Path
     new: Path
@@ -60,10 +67,13 @@ _WITH_THE_LOG = (database.LOG_FILE, database.OUR_FILE)
 
 
 class Mover:
-    """The move of one node from where it ``was`` to where it ``shall`` have its data."""
+    """The move of one node from where it ``was`` to where it ``shall`` have its data.
 
-    def __init__(self, was: data.Place, shall: data.Place) -> None:
-        self._was, self._shall = was, shall
+    ``others``: the planned directories that its index must be kept apart from, with their purposes.
+    """
+
+    def __init__(self, was: data.Place, shall: data.Place, others: t.Mapping[str, str] | None = None) -> None:
+        self._was, self._shall, self._others = was, shall, others
         rooms = [Room(Path(was.db), Path(shall.db)), Room(Path(was.index), Path(shall.index), is_index=True)]
         is_there = not was.in_memory and not shall.in_memory and data.find(was.db) is not None
         self.rooms = [room for room in rooms if is_there and room.old != room.new]
@@ -120,15 +130,14 @@ class Mover:
         return advice
 
     def _refuse_others(self) -> None:
-        """Raise ServiceError if a planned directory has data that are no copy of this node's."""
+        """Raise ServiceError if a planned directory has data that are no copy of this node's, or is no safe Index."""
+        index_directory.require_safe_index(self._shall.db, self._shall.index, self._others)
         hint = "Nothing was moved. Plan an empty directory"
         for room in self._copied:
             there = data.find(str(room.new))
             if (room.new.parent / store.MANIFEST).exists():
                 raise ServiceError("it is a part of a backup", where=str(room.new), hint=hint)
-            if room.is_index and any(locations.is_same(room.new, own.db) for own in (self._was, self._shall)):
-                there = None  # the index lies next to the node's own log
-            if there and (room.is_index or not self._is_copy(room, there)):
+            if there and not self._is_copy(room, there):
                 raise ServiceError(f"there is another database ({there.amount})", where=str(room.new), hint=hint)
             found = list(room.files(room.new))
             if found and room.is_index and not self._is_copy_of_index(room):
@@ -166,8 +175,7 @@ class Mover:
 
     def _describe_origin(self, room: Room) -> str:
         mark = history.read_mark(self._was.db)
-        old = self._was.db if locations.is_same(room.new, self._shall.db) else room.old  # one file for log and index
-        return f"{old}\n{mark.token}\n" if mark else f"{old}\n"
+        return f"{room.old}\n{mark.token}\n" if mark else f"{room.old}\n"
 
     def _remove_writer(self) -> None:
         """Keep nodes from starting with a copy that is not complete."""
@@ -210,14 +218,14 @@ class Mover:
             self._used = {chunk.name: chunk.used for chunk in log}
 
 
-def plan_move(node: NodePlan) -> Mover | None:
-    """The move of a planned node; None if it has no configuration yet. ServiceError if its data are not there."""
+def plan_move(node: NodePlan, nodes: t.Sequence[NodePlan]) -> Mover | None:
+    """Plan the move of one of a machine's nodes; None if it has no configuration yet. ServiceError without its data."""
     was = data.read_place(["--config", node["config"]], node["environment"])
     if was is None:
         return None
     for loss in data.losses(was):
         raise ServiceError.of(loss)
-    return Mover(was, planned.locate_data(node))
+    return Mover(was, planned.locate_data(node), list_directories_of_nodes(nodes, node))
 
 
 def require_same(files: t.Sequence[t.Mapping[str, t.Any]], version: str) -> None:

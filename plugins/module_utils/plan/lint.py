@@ -23,6 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.suspicio
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import is_any, is_ip
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, WatchdogError
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import is_within, join, normalize_path
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan import index
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import PlannedServer, list_planned_servers
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
     Options,
@@ -322,6 +323,11 @@ def _check_shared_data(plan: Plan, inventory: t.Sequence[HostVariables]) -> Prob
         used.append((computer, server.label, path))
 
 
+def _check_indexes(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
+    for host, machine in plan["hosts"].items():
+        yield from index.check_spelling(host, machine)
+
+
 def _check_roles(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
     archivers = [server.label for server in _list_servers(plan, "database") if server.role == "archiver"]
     if len(archivers) > 1:
@@ -346,6 +352,7 @@ RULES: tuple[Rule, ...] = (
     _check_roles,
     _check_shared_files,
     _check_shared_data,
+    _check_indexes,
 )
 
 __all__ = ["RULES", "check"]

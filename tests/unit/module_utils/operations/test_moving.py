@@ -140,5 +140,22 @@ def test_a_backup_and_files_with_a_nodes_names_are_refused(tmp_path: Path, old: 
     (tmp_path / "lock").touch()
     with pytest.raises(ServiceError, match="would replace: lock"):
         moving.Mover(place(old.path), place(tmp_path)).copy()
-    with pytest.raises(ServiceError, match="there is another database"):
+    with pytest.raises(ServiceError, match="has other files: chunk-000000"):
         moving.Mover(place(old.path), place(old.path, Database(tmp_path / "other").path)).copy()
+
+
+@pytest.mark.parametrize("planned", ["link to the data", "link to the new data", "former data", "other files", "logs"])
+def test_an_index_in_which_the_node_would_delete_files_is_refused(tmp_path: Path, old: Database, planned: str) -> None:
+    db, index = old.path if planned == "link to the data" else tmp_path / "new", tmp_path / "fast"
+    if planned == "other files":
+        index.mkdir()
+        (index / "notes.txt").touch()
+    else:
+        index.symlink_to({"former data": old.path, "logs": tmp_path / "logs"}.get(planned, db))
+    before = files(tmp_path)
+    mover = moving.Mover(place(old.path), place(db, index), {str(tmp_path / "logs"): "the logs"})
+    for step in (mover.look, mover.copy):
+        with pytest.raises(ServiceError) as raised:
+            step()
+        assert raised.value.codes == ("unsafe-index",)
+    assert files(tmp_path) == before

@@ -1146,10 +1146,36 @@ WRONG = [
     ),
     pytest.param(
         machines({**TODAY, **database(Index="/var/lib/eventstore")}),
-        ["no-start"] * 3,
-        ["same directory as Db"],
+        ["unsafe-index"] * 3,
+        ["is the directory of the data of database"],
         "in eventstore_database_options",
         id="the index in place of the data",
+    ),
+    *(
+        pytest.param(
+            machines(node2=database(Index=index)), ["unsafe-index"], ["node2/database", told], "Db/index", id=index
+        )
+        for index, told in {
+            "/var/lib//eventstore/": "is the directory of the data",
+            "/var/lib": "contains the directory of the data",
+            "/var/log/eventstore": "is the directory of the logs",
+            "/etc/eventstore": "is eventstore_config_dir",
+            "/opt/eventstore": "contains the directory of the software",
+        }.items()
+    ),
+    pytest.param(
+        machines(node1={"eventstore_nodes": TWO_NODES, **database(Index="/fast")}, count=2),
+        ["unsafe-index"] * 2,
+        ["node1/database", "is the Index of second"],
+        "",
+        id="one index for two nodes",
+    ),
+    pytest.param(
+        machines({**WINDOWS, "eventstore_data_dir": "d:\\es", **database(Index="D:/ES")}),
+        ["unsafe-index"] * 3,
+        ["is the directory of the data"],
+        "",
+        id="the index in place of the data on Windows",
     ),
 ]
 
