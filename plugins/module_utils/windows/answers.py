@@ -43,14 +43,20 @@ class File(t.NamedTuple):
     content: bytes
 
 
-def split_outputs(stdout: str, count: int) -> list[str] | None:
-    """Return the output of each part of a script; None if the script did not run to its end."""
+def has_succeeded(printed: str) -> bool:
+    """Tell whether a part that changes something has answered ``OK``, or its program has exited with 0."""
+    return printed.endswith(("ES1:OK", "ES1:RC:0"))
+
+
+def split_outputs(stdout: str, count: int, steps: int = 0) -> list[str] | None:
+    """Return the output of each part of a script, up to the first of its ``steps`` that failed; None if any lacks."""
     lines = re.findall(r"^ES1:([A-Za-z0-9+/]*={0,2})[ \r]*$", stdout, re.MULTILINE)
     try:
         found = [base64.b64decode(line, validate=True).decode("utf-8", "replace") for line in lines]
     except binascii.Error:
         return None
-    return found if len(found) == count else None
+    failed = [number for number, printed in enumerate(found[:steps], 1) if not has_succeeded(printed)]
+    return found if len(found) == min([count, *failed]) else None
 
 
 def parse_run(stdout: str) -> Ran | None:
@@ -122,6 +128,7 @@ __all__ = [
     "Ran",
     "Said",
     "decode_content",
+    "has_succeeded",
     "parse_answer",
     "parse_error",
     "parse_file",

@@ -21,8 +21,6 @@ FRESH_S = 10
 CLAIMED, RIVALS, LATE, BLOCKED = "CLAIMED", "RIVALS", "LATE", "ERROR"
 
 _ROOT_PORT = "([6-9][0-9][0-9]|10[01][0-9]|102[0-3])"  # claim.ROOT_PORTS
-_TABLE = "[Net.NetworkInformation.IPGlobalProperties]::GetIPGlobalProperties().GetActiveTcpConnections()"
-_ROW = "'' + $_.State + ' ' + $_.LocalEndPoint + ' ' + $_.RemoteEndPoint"
 
 
 class Attempt(t.NamedTuple):
@@ -45,12 +43,7 @@ def build_claim(
     places = "|".join(sorted({_build_pattern(endpoint) for endpoint in own})) or "none"
     # Only the side that has closed first is in TimeWait, and then both have.
     pattern = script.literal(f"^(?!TimeWait)[A-Za-z0-9]+ ({places}) [^ ]+:{_ROOT_PORT}$")
-    text = (
-        f"$rivals = (({_TABLE} | ForEach-Object {{ {_ROW} }} | Where-Object {{ $_ -match {pattern} }}) -join ','); "
-        f"if ($rivals.Length -gt 0) {{ 'ES1:{RIVALS}:' + $rivals }} "
-        f"elseif ([DateTime]::UtcNow.Ticks -gt {deadline}) {{ 'ES1:{LATE}' }} "
-        f"else {{ 'ES1:{CLAIMED}'; {'; '.join(stop)} }}"
-    )
+    text = f"EsClaim {pattern} {deadline:d} {{ {'; '.join(stop)} }}"
     for port, other in links.items():
         text = f"EsLink {port} {script.literal(other.host)} {other.port} {{ {text} }}"
     return text

@@ -6,17 +6,22 @@ Every value is a single-quoted literal, every program is called with ``&`` and o
 text is never a line of a shell. An answer counts only in lines that begin with ``ES1:``; no message is ever understood.
 Values that Windows PowerShell 5.1 would not hand over as they are, and values that no one means, are refused.
 
-Each function that makes a text makes one part; ``together`` makes one script of several, since each start of PowerShell
-takes about a second. What is sent is base64, and what comes back is base64 for each part: only ASCII crosses the wire,
-regardless of the console's code page (over ssh the machine's own, by which PowerShell decodes what programs print).
+Each function that makes a text makes one part, which calls the fixed functions of the ``.ps1`` files next to this one.
+A part ends at its first error. ``together`` makes one script of several, since each start of PowerShell takes about a
+second; it ends at the first change that fails.
+
+What is sent is base64, and what comes back is base64 for each part: only ASCII crosses the wire, regardless of the
+console's code page (over ssh the machine's own, by which PowerShell decodes what programs print).
 """
 
 from __future__ import annotations
 
 import base64
+import functools
 import re
 import typing as t
 import unicodedata
+from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import HostError
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import explain_bad_path
@@ -31,29 +36,8 @@ _SINGLE_QUOTES = "'\u2018\u2019\u201a\u201b"
 _REFUSED_QUOTES = '"\u201c\u201d\u201e' + _SINGLE_QUOTES[1:]
 _INVISIBLE = ("Cc", "Cf", "Cs", "Zl", "Zp", "Cn", "Co")
 _SERVICE_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]{0,79}")
-# The functions that parts use. GetBaseException: PowerShell wraps what a .NET method throws.
-_FUNCTIONS = {
-    "EsPart": "($part) { 'ES1:' + [Convert]::ToBase64String([Text.Encoding]::UTF8.GetBytes(((& { "
-    "try { & $part } catch { 'ES1:ERROR:' + $_.Exception.GetBaseException().HResult + '|' + "
-    "$_.Exception.GetBaseException().Message } }) -join [char]10))) }",
-    # Not by ReadAllBytes, which fails while a node has the file open for writing.
-    "EsRead": "($path) { if ([IO.File]::Exists($path)) { $file = [IO.File]::Open($path, 'Open', 'Read', 'ReadWrite'); "
-    "try { 'ES1:FILE:' + [IO.File]::GetLastWriteTimeUtc($path).ToString('s') + '|' + "
-    "[Convert]::ToBase64String((New-Object IO.BinaryReader($file)).ReadBytes($file.Length)) } "
-    "finally { $file.Close() } } else { EsKind $path } }",
-    "EsLink": "($from, $ip, $port, $then) { $link = New-Object Net.Sockets.TcpClient((New-Object Net.IPEndPoint("
-    "[Net.IPAddress]::Any, $from))); try { $link.Connect($ip, $port); & $then } finally { $link.Close() } }",
-    "EsKind": "($path) { if ([IO.File]::Exists($path)) { 'ES1:FILE' } "
-    "elseif ([IO.Directory]::Exists($path)) { 'ES1:DIRECTORY' } else { 'ES1:ABSENT' } }",
-    "EsPut": "($new, $path, $old) { if ([System.IO.File]::Exists($new)) { if ([System.IO.File]::Exists($path)) { "
-    "[System.IO.File]::Replace($new, $path, $old) } else { [System.IO.File]::Move($new, $path) } } }",
-    # Not by Remove-Item -Recurse, which before PowerShell 6 fails at a link to a directory or empties its target
-    # (PowerShell issue 621), nor by the recursion of Directory.Delete, which fails at what is read-only.
-    "EsRemove": "($path) { if ([IO.File]::Exists($path)) { Remove-Item -LiteralPath $path -Force -ErrorAction Stop } "
-    "elseif ([IO.Directory]::Exists($path)) { if ([IO.File]::GetAttributes($path) -notmatch 'Reparse') { "
-    "[IO.File]::SetAttributes($path, 'Normal'); [IO.Directory]::GetFileSystemEntries($path) | "
-    "ForEach-Object { EsRemove $_ } }; [IO.Directory]::Delete($path) } }",
-}
+_DEFINITION = re.compile(r"^function (Es\w+).*?^}$", re.MULTILINE | re.DOTALL)
+_CALL = re.compile(r"(?<![\w\\])Es[A-Z]\w+")
 
 
 # -- values ------------------------------------------------------------------------------------------------------------
@@ -136,40 +120,28 @@ def query_kind(path: str) -> str:
 
 def split(bundle: str, paths: t.Sequence[str]) -> str:
     """Write each line of a file, which is base64, to its own file, and remove it."""
-    lines = f"[System.IO.File]::ReadAllLines({_quote_path(bundle)})"
-    return _do(
-        *(
-            f"[System.IO.File]::WriteAllBytes({_quote_path(path)}, [System.Convert]::FromBase64String({lines}[{row}]))"
-            for row, path in enumerate(paths)
-        ),
-        f"[System.IO.File]::Delete({_quote_path(bundle)})",
-    )
+    lines = [f"EsWriteLine {_quote_path(bundle)} {row} {_quote_path(path)}" for row, path in enumerate(paths)]
+    return _do(*lines, f"EsDelete {_quote_path(bundle)}")
 
 
 def replace(files: t.Sequence[tuple[str, str, str]], *, keep: bool) -> str:
     """Put new files in the place of files that may be there: (new, place, where the old one goes) of each.
 
-    Not by Move-Item -Force: where the target exists, that deletes it first and can then fail (PowerShell/PowerShell,
-    FileSystemProvider.cs, MoveFileInfoItem), and its permissions are lost. Replace keeps permissions and attributes
-    (docs: ReplaceFileW). It is given a place for the old file, because without one it can lose it as well: "the
-    replaced file no longer exists" (the same page, ERROR_UNABLE_TO_MOVE_REPLACEMENT). May be sent again after an error.
+    Each place keeps its permissions. May be sent again after an error.
     """
     puts = [f"EsPut {_quote_path(new)} {_quote_path(path)} {_quote_path(old)}" for new, path, old in files]
-    return _do(
-        *puts, *(() if keep else (f"[System.IO.File]::Delete({_quote_path(old)})" for _new, _path, old in files))
-    )
+    return _do(*puts, *(() if keep else (f"EsDelete {_quote_path(old)}" for _new, _path, old in files)))
 
 
 def copy(source: str, path: str) -> str:
     """Give a file the content of another one, in one step. May be sent again after an error."""
     new, old = f"{path}.es-new", f"{path}.es-old"
-    content = f"[System.IO.File]::ReadAllBytes({_quote_path(source)})"
-    return f"[System.IO.File]::WriteAllBytes({_quote_path(new)}, {content}); {replace([(new, path, old)], keep=False)}"
+    return f"EsCopyFile {_quote_path(source)} {_quote_path(new)}; {replace([(new, path, old)], keep=False)}"
 
 
 def move(path: str, destination: str) -> str:
-    """Move a directory to where nothing is; Move-Item would put it into a directory that is there."""
-    return _do(_move(path, destination))
+    """Move a directory to where nothing is."""
+    return _do(f"EsMove {_quote_path(path)} {_quote_path(destination)}")
 
 
 def remove(*paths: str) -> str:
@@ -178,116 +150,78 @@ def remove(*paths: str) -> str:
 
 
 def make_directories(*paths: str) -> str:
-    return _do(*(f"$null = [System.IO.Directory]::CreateDirectory({_quote_path(path)})" for path in paths))
-
-
-def make_directory_in(home: str, path: str) -> str:
-    """Create a directory below ``home``, but not ``home`` itself."""
-    create = f"$null = [System.IO.Directory]::CreateDirectory({_quote_path(path)})"
-    return _do(f"if ([System.IO.Directory]::Exists({_quote_path(home)})) {{ {create} }}")
+    return _do(*(f"EsMake {_quote_path(path)}" for path in paths))
 
 
 def unpack(archive: str, checksum: str, directory: str) -> str:
-    """Unpack a zip, without the mark that Windows gives to files from elsewhere, to a directory that is made.
-
-    ``HASH`` with what its SHA-256 is, and nothing done, where it is another one.
-    """
-    found = f"(Get-FileHash -LiteralPath {_quote_path(archive)} -Algorithm 'SHA256' -ErrorAction Stop).Hash"
-    steps = _do(
-        f"Unblock-File -LiteralPath {_quote_path(archive)} -ErrorAction Stop",
-        "Add-Type -AssemblyName 'System.IO.Compression.FileSystem' -ErrorAction Stop",
-        f"[System.IO.Compression.ZipFile]::ExtractToDirectory({_quote_path(archive)}, {_quote_path(directory)})",
-    )
-    is_right = f"[System.String]::Equals({found}, {literal(checksum.upper())})"
-    return f"if ({is_right}) {{ {steps} }} else {{ 'ES1:HASH:' + {found} }}"
+    """Unpack a zip to a directory that is made. ``HASH`` with its SHA-256, and nothing done, if that is another one."""
+    return f"EsUnpack {_quote_path(archive)} {literal(checksum.upper())} {_quote_path(directory)}"
 
 
 def install(unpacked: str, home: str, marker: tuple[str, str], *, left: t.Sequence[str]) -> str:
-    """Mark an unpacked directory, move it to its final path, and remove what is left of the way there.
+    """Mark a directory as complete, move it to its final path, and remove what is left of the way there.
 
-    ``marker``: the path of a file and its text, which is no secret, for the text of a script is logged; in UTF-8
-    without a BOM. May be sent again after an error, and does nothing where nothing was unpacked.
+    ``marker``: the path of a file and its text, which is no secret, for the text of a script is logged. May be sent
+    again after an error.
     """
     path, text = marker
-    steps = f"[System.IO.File]::WriteAllText({literal(path)}, {literal(text)}); {_move(unpacked, home)}"
-    removals = "; ".join(f"EsRemove {literal(leftover)}" for leftover in left)
-    return _do(
-        f"if ([System.IO.Directory]::Exists({literal(unpacked)})) {{ {steps} }}",
-        f"if ([System.IO.Directory]::Exists({literal(home)})) {{ {removals} }}",
-    )
+    step = f"EsInstall {_quote_path(unpacked)} {_quote_path(home)} {literal(path)} {literal(text)}"
+    return f"{step}; {remove(*left)}"
 
 
 def list_directories(path: str) -> str:
     """List the paths of the subdirectories, as ``DIRECTORIES``; none if the directory does not exist."""
-    where = _quote_path(path, or_drive=True)
-    found = _ask("DIRECTORIES", _join_strings(f"[System.IO.Directory]::GetDirectories({where})"))
-    return f"if ([System.IO.Directory]::Exists({where})) {{ {found} }} else {{ 'ES1:DIRECTORIES:' }}"
+    return f"EsDirectories {_quote_path(path, or_drive=True)}"
 
 
 def list_files_below(path: str) -> str:
     """List the modification time (UTC) and the path of each file below a directory, as ``FILES``."""
-    found = f"(New-Object IO.DirectoryInfo({_quote_path(path)})).GetFiles('*', 'AllDirectories')"
-    row = "$_.LastWriteTimeUtc.ToString('s') + ' ' + $_.FullName"
-    listed = _ask("FILES", _join_strings(f"({found} | ForEach-Object {{ {row} }})"))
-    return f"if ([IO.Directory]::Exists({_quote_path(path)})) {{ {listed} }} else {{ 'ES1:FILES:' }}"
+    return f"EsFilesBelow {_quote_path(path)}"
 
 
 def read_part(path: str, start: int, count: int) -> str:
     """Read at most ``count`` bytes of a file that a node may have open, as ``PART`` in base64."""
-    part = _ask("PART", f"[Convert]::ToBase64String((New-Object IO.BinaryReader($file)).ReadBytes({count}))")
-    return (
-        f"$file = [IO.File]::Open({_quote_path(path)}, 'Open', 'Read', 'ReadWrite'); "
-        f"try {{ $null = $file.Seek({start}, 'Begin'); {part} }} finally {{ $file.Close() }}"
-    )
+    return f"EsReadPart {_quote_path(path)} {start:d} {count:d}"
 
 
 def query_local_time() -> str:
     """Ask for the host's local ``TIME``, with its zone, as ``2026-11-23T09:51:30.0000000+01:00``."""
-    return _ask("TIME", "[DateTime]::Now.ToString('o')")
+    return "EsLocalTime"
 
 
 def list_programs() -> str:
     """List the ``PROGRAMS`` of all processes that the session may see, and of all services, running or not."""
-    return _ask(
-        "PROGRAMS", f"{_query_all('Win32_Process', 'ExecutablePath')} + ',' + {_query_all('Win32_Service', 'PathName')}"
-    )
+    return "EsPrograms"
 
 
 def query_permissions(path: str) -> str:
     """Ask for the owner and the permissions of a file or a directory, as ``SDDL``."""
-    return _ask("SDDL", f"(Get-Acl -LiteralPath {_quote_path(path)} -ErrorAction Stop).Sddl")
+    return f"EsAcl {_quote_path(path)}"
 
 
 def query_sid(account: str) -> str:
     """Ask for the ``SID`` of an account that the host or its domain knows."""
-    name = literal(check_text(account, where="user"))
-    kind = "[System.Security.Principal.SecurityIdentifier]"
-    return _ask("SID", f"(New-Object System.Security.Principal.NTAccount({name})).Translate({kind}).Value")
+    return f"EsSid {literal(check_text(account, where='user'))}"
 
 
 def resolve_addresses(name: str) -> str:
     """Resolve a DNS name on the host. The answer is ``ADDRESSES``, separated by spaces."""
-    return _ask("ADDRESSES", f"([System.Net.Dns]::GetHostAddresses({literal(name)}) -join ' ')")
+    return f"EsAddresses {literal(name)}"
 
 
 def query_free_bytes(drive: str) -> str:
     """Ask for the ``FREE`` bytes of a drive, such as ``d``."""
-    return _ask("FREE", f"(New-Object System.IO.DriveInfo({literal(drive)})).AvailableFreeSpace")
+    return f"EsFree {literal(drive)}"
 
 
 def query_time() -> str:
     """Ask for the host's ``TIME`` in UTC, as ``2026-11-23T08:51:30``."""
-    return _ask("TIME", "[System.DateTime]::UtcNow.ToString('s')")
+    return "EsTime"
 
 
 def query_process(service: str) -> str:
     """Ask for the pid and the start time (UTC) of a service's ``PROCESS``; the answer is an error if none runs."""
-    found = (
-        f"Get-CimInstance -ClassName 'Win32_Service' -Filter {literal(_build_name_filter(service))} -ErrorAction Stop"
-    )
-    time = "$_.StartTime.ToUniversalTime().ToString('s')"
-    answer = f"'ES1:PROCESS:' + $_.Id + ' ' + {time}"
-    return f"Get-Process -Id ({found}).ProcessId -ErrorAction Stop | ForEach-Object {{ {answer} }}"
+    return f"EsProcess {literal(_build_name_filter(service))}"
 
 
 def set_command_line(service: str, line: str) -> str:
@@ -295,16 +229,13 @@ def set_command_line(service: str, line: str) -> str:
 
     The answer is ``CHANGED`` with the return value of Win32_Service.Change.
     """
-    query = literal(f"SELECT * FROM Win32_Service WHERE {_build_name_filter(service)}")  # noqa: S608 -- the name is checked
-    arguments = f"@{{PathName = {literal(line)}}}"
-    call = f"Invoke-CimMethod -Query {query} -MethodName 'Change' -Arguments {arguments} -ErrorAction Stop"
-    return _ask("CHANGED", f"({call}).ReturnValue")
+    query = f"SELECT * FROM Win32_Service WHERE {_build_name_filter(service)}"  # noqa: S608 -- the name is checked
+    return f"EsCommandLine {literal(query)} {literal(line)}"
 
 
 def register_task(name: str, xml: str) -> str:
     """Create a scheduled task, or replace the one of that name."""
-    task = f"-TaskName {literal(name)} -Xml {literal(xml)}"
-    return _do(f"$null = Register-ScheduledTask {task} -Force -ErrorAction Stop")
+    return _do(f"EsTask {literal(name)} {literal(xml)}")
 
 
 def _build_name_filter(service: str) -> str:
@@ -313,51 +244,37 @@ def _build_name_filter(service: str) -> str:
 
 
 def list_processes() -> str:
-    """List the pid, the parent's pid and the command line of all ``PROCESSES``.
-
-    Without 0 and 4, which are Windows itself. No command line has a NUL; what a session may not see is empty.
-    """
-    found = "Get-CimInstance -ClassName 'Win32_Process' -Filter 'ProcessId > 4' -ErrorAction Stop"
-    row = "'' + $_.ProcessId + ' ' + $_.ParentProcessId + ' ' + $_.CommandLine"
-    rows = f"({found} | ForEach-Object {{ {row} }}) -join [char]0"
-    return _ask("PROCESSES", _encode_base64(rows))
+    """List the pid, the parent's pid and the command line of all ``PROCESSES``; what a session may not see is empty."""
+    return "EsProcesses"
 
 
 def list_services() -> str:
     """List the pid, the start mode, the name and the command line of all services, as ``ROWS``."""
-    found = "Get-CimInstance -ClassName 'Win32_Service' -ErrorAction Stop"
-    return _ask_rows(found, "$_.ProcessId", "$_.StartMode", "$_.Name", "$_.PathName")
+    return "EsServices"
 
 
 def list_dependants(service: str) -> str:
     """List the names of the services that cannot run without this one, as ``ROWS``."""
-    name = literal(check_text(service, where="service"))
-    rows = _ask_rows(f"(New-Object ServiceProcess.ServiceController({name})).DependentServices", "$_.ServiceName")
-    return f"Add-Type -AssemblyName 'System.ServiceProcess' -ErrorAction Stop; {rows}"
+    return f"EsDependants {literal(check_text(service, where='service'))}"
 
 
 def query_start(pid: int) -> str:
     """Ask for the start time (UTC) and the program of a process, as one of ``ROWS``."""
-    time = "$_.StartTime.ToUniversalTime().ToString('s')"
-    return _ask_rows(f"Get-Process -Id {pid:d} -ErrorAction Stop", time, "$_.Path")
+    return f"EsStartTime {pid:d}"
 
 
 def probe_writer(path: str) -> str:
     """Read a file as only its sole user can. The answer is ``OK``, or the error 32 while a process writes to it."""
-    return _do(f"$null = [IO.File]::ReadAllBytes({_quote_path(path)})")
+    return _do(f"EsProbeWriter {_quote_path(path)}")
 
 
 def query_registry(key: str) -> str:
     """List the names and the values of a key below HKLM, as ``ROWS``; none if there is no such key.
 
-    Not by reg.exe, which loses letters outside the console's code page. The strings of a list are joined with LF.
+    The strings of a list are joined with LF.
     """
-    path = literal(check_text(f"HKLM:\\{key}", where="key"))
-    rows = _ask_rows("$key.GetValueNames()", "$_", "($key.GetValue($_) -join [char]10)")
-    return (
-        f"if (Test-Path -LiteralPath {path} -ErrorAction Stop) {{ "
-        f"$key = Get-Item -LiteralPath {path} -ErrorAction Stop; {rows} }} else {{ 'ES1:ROWS:' }}"
-    )
+    path = check_text(f"HKLM:\\{key}", where="key")
+    return f"EsRegistry {literal(path)}"
 
 
 def set_registry(keys: t.Mapping[str, t.Mapping[str, str | int]]) -> str:
@@ -366,103 +283,79 @@ def set_registry(keys: t.Mapping[str, t.Mapping[str, str | int]]) -> str:
     for key, values in keys.items():
         path = literal(check_text(f"HKEY_LOCAL_MACHINE\\{key}", where="key"))
         for name, value in values.items():
-            typed = f"{value}, 'DWord'" if isinstance(value, int) else f"{literal(value)}, 'String'"
-            calls.append(f"[Microsoft.Win32.Registry]::SetValue({path}, {literal(name)}, {typed})")
+            typed = f"{value:d} 'DWord'" if isinstance(value, int) else f"{literal(value)} 'String'"
+            calls.append(f"EsSetValue {path} {literal(name)} {typed}")
     return _do(*calls)
 
 
 def query_checksum(path: str) -> str:
     """Ask for the SHA-256 of a file. The answer is ``HASH``, ``DIRECTORY`` or ``ABSENT``."""
-    found = f"(Get-FileHash -LiteralPath {_quote_path(path)} -Algorithm 'SHA256' -ErrorAction Stop).Hash"
-    return f"if ([IO.File]::Exists({_quote_path(path)})) {{ {_ask('HASH', found)} }} else {{ {query_kind(path)} }}"
+    return f"EsHash {_quote_path(path)}"
 
 
 def list_firewall_profiles() -> str:
     """List the firewall's profiles with group policy applied, as ``ROWS``. The values are names of constants."""
-    found = "Get-NetFirewallProfile -PolicyStore 'ActiveStore' -ErrorAction Stop"
-    return _ask_rows(found, "$_.Name", "$_.Enabled", "$_.DefaultInboundAction", "$_.AllowLocalFirewallRules")
+    return "EsProfiles"
 
 
 def list_firewall_rules(names: t.Sequence[str]) -> str:
-    """List the local rules of these names, as ``ROWS``: name, settings, ports and remote addresses.
-
-    All rules are searched, because Get-NetFirewallRule -Name fails in the same way for no rule and for no permission.
-    """
-    ports, addresses = (
-        f"(Get-NetFirewall{kind}Filter -AssociatedNetFirewallRule $_ -ErrorAction Stop)" for kind in ("Port", "Address")
-    )
-    pattern = literal(f"^({'|'.join(map(re.escape, names))})$")
-    found = f"Get-NetFirewallRule -ErrorAction Stop | Where-Object {{ $_.Name -match {pattern} }}"
-    settings = " + ' ' + ".join(["$_.Enabled", "$_.Direction", "$_.Action", "$_.Profile", f"{ports}.Protocol"])
-    lists = (f"({ports}.LocalPort -join ',')", f"({addresses}.RemoteAddress -join ',')")
-    return _ask_rows(found, "$_.Name", settings, *lists)
+    """List the local rules of these names, as ``ROWS``: name, settings, ports and remote addresses."""
+    pattern = f"^({'|'.join(map(re.escape, names))})$"
+    return f"EsRules {literal(pattern)}"
 
 
 def set_firewall_rule(name: str, ports: t.Iterable[str], addresses: t.Iterable[str], *, is_new: bool) -> str:
     """Create or change a rule that lets these addresses connect to these TCP ports, on each network."""
-    named = f"-Name {literal(name)}"
-    verb = f"New-NetFirewallRule {named} -DisplayName {literal(name)}" if is_new else f"Set-NetFirewallRule {named}"
-    return _do(
-        f"$null = {verb} -Enabled 'True' -Direction 'Inbound' -Action 'Allow' -Profile 'Any' -Protocol 'TCP' "
-        f"-LocalPort ({', '.join(map(literal, ports))}) -RemoteAddress ({', '.join(map(literal, addresses))}) "
-        "-ErrorAction Stop"
-    )
+    lists = " ".join(f"({', '.join(map(literal, values))})" for values in (ports, addresses))
+    return _do(f"{'EsNewRule' if is_new else 'EsSetRule'} {literal(name)} {lists}")
 
 
 def remove_firewall_rule(name: str) -> str:
-    return _do(f"Remove-NetFirewallRule -Name {literal(name)} -ErrorAction Stop")
-
-
-def _ask_rows(objects: str, *fields: str) -> str:
-    """Ask for ``ROWS``: one for each object, with tabs between its fields."""
-    row = "'' + " + " + [char]9 + ".join(fields)
-    return _ask("ROWS", _encode_base64(f"({objects} | ForEach-Object {{ {row} }}) -join [char]0"))
-
-
-def _move(path: str, destination: str) -> str:
-    return f"[System.IO.Directory]::Move({_quote_path(path)}, {_quote_path(destination)})"
+    return _do(f"EsRemoveRule {literal(name)}")
 
 
 def _do(*statements: str) -> str:
     return "; ".join([*statements, "'ES1:OK'"])
 
 
-def _ask(kind: str, expression: str) -> str:
-    return f"'ES1:{kind}:' + {expression}"
-
-
-def _query_all(kind: str, member: str) -> str:
-    return _join_strings(f"(Get-CimInstance -ClassName '{kind}' -ErrorAction Stop).{member}")
-
-
-def _join_strings(expression: str) -> str:
-    """Join strings with ``|``, which no path contains, and encode them in base64."""
-    return _encode_base64(f"{expression} -join '|'")
-
-
-def _encode_base64(expression: str) -> str:
-    return f"[System.Convert]::ToBase64String([System.Text.Encoding]::UTF8.GetBytes(({expression})))"
-
-
 # -- scripts -----------------------------------------------------------------------------------------------------------
 
 
-def together(parts: t.Sequence[str]) -> str:
-    """One script of several parts, which run one after the other even if one fails."""
-    text = "\n".join(f"EsPart {{ {part} }}" for part in parts)
-    needed: list[str] = []
-    for name in _FUNCTIONS:  # in an order in which each stands before those that it uses
-        if any(name in code for code in (text, *(_FUNCTIONS[other] for other in needed))):
-            needed.append(name)
-    return "\n".join([*(f"function {name}{_FUNCTIONS[name]}" for name in needed), text])
+@functools.cache
+def read_functions() -> dict[str, str]:
+    """Return the functions of the ``.ps1`` files next to this one by their names, without comments and indentation."""
+    found = {}
+    for path in sorted(Path(__file__).parent.glob("*.ps1")):
+        for definition in _DEFINITION.finditer(path.read_text("ascii")):
+            lines = map(str.strip, definition[0].splitlines())
+            found[definition[1]] = "\n".join(line for line in lines if line and not line.startswith("#"))
+    return found
 
 
-def scripts(parts: t.Sequence[str]) -> t.Iterator[list[str]]:
+def together(parts: t.Sequence[str], steps: int = 0) -> str:
+    """Make one script of several parts and the functions that they use.
+
+    The first ``steps`` parts are changes, and the script ends at one that fails. The others run in any case.
+    """
+    text = "\n".join(f"EsPart {{ {part} }}" for part in parts[steps:])
+    for part in reversed(parts[:steps]):
+        text = f"EsStep {{ {part} }} {{ {text} }}" if text else f"EsPart {{ {part} }}"
+    functions, needed, unread = read_functions(), {}, [text]
+    while unread:
+        for name in _CALL.findall(unread.pop()):
+            if name in functions and name not in needed:
+                needed[name] = functions[name]
+                unread.append(functions[name])
+    return "\n".join([*needed.values(), text])
+
+
+def scripts(parts: t.Sequence[str], steps: int = 0) -> t.Iterator[list[str]]:
     """Split the parts into as few batches as fit into a script each; a part that is too long gets its own batch."""
     batch: list[str] = []
     for part in parts:
-        if batch and _measure_encoded(together([*batch, part])) > LONGEST_ENCODED:
+        if batch and _measure_encoded(together([*batch, part], steps)) > LONGEST_ENCODED:
             yield batch
+            steps = max(0, steps - len(batch))
             batch = []
         batch.append(part)
     if batch:
@@ -509,7 +402,6 @@ __all__ = [
     "list_services",
     "literal",
     "make_directories",
-    "make_directory_in",
     "move",
     "probe_writer",
     "query_checksum",
@@ -523,6 +415,7 @@ __all__ = [
     "query_start",
     "query_time",
     "read_file",
+    "read_functions",
     "read_part",
     "register_task",
     "remove",

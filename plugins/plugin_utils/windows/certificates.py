@@ -116,7 +116,7 @@ def _exchange(host: Host, directory: str, fresh: str, old: str) -> None:
     """Do both renames in one start of PowerShell, so that a node that starts finds no directory only for a moment."""
     steps = [script.move(directory, old)] if host.kind_of(directory) == DIRECTORY else []
     steps.append(script.move(fresh, directory))
-    host.prefetch(*steps)
+    host.run_ahead(steps)
     for step in steps:
         host.do(step, where=directory)
 

@@ -36,6 +36,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.software.instal
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import (
     acl,
     answers,
+    data_script,
     network,
     nssm,
     script,
@@ -177,21 +178,21 @@ class Distribution:
         if not 0 <= ran.code < 8:
             host.forget(temporary)
             host.require(words, ran)
+        if self._is_before_20_6:
+            self._make_log_directory(temporary)
         marker = (ntpath.join(temporary, MARKER), json.dumps({"checksum": installed.COPIED}))
         host.do(script.install(temporary, self._home, marker, left=(temporary,)), where=self._home)
-        if self._is_before_20_6:
-            self._make_log_directory()
 
     @property
     def _is_before_20_6(self) -> bool:
         version = ntpath.basename(self._home)
         return server_traits.is_supported(version) and server_traits.traits(version).managers
 
-    def _make_log_directory(self) -> None:
-        """Let the service write to the directory next to its program, where nodes up to 5.x log by default."""
-        logs = ntpath.join(self._home, "logs")
+    def _make_log_directory(self, unpacked: str) -> None:
+        """Let the service write next to its program, where nodes up to 5.x log by default (Locations.cs)."""
+        logs = ntpath.join(unpacked, "logs")
         grant = acl.grant(logs, writable=True)
-        self._host.do(script.make_directory_in(self._home, logs), where=logs)
+        self._host.make_directories(logs)
         self._host.require(grant, self._host.run(*grant))
 
     @contextlib.contextmanager
@@ -249,12 +250,10 @@ class Distribution:
             unpack = script.unpack(copied, self._checksum.partition(":")[2], temporary)
             text = json.dumps({"checksum": self._checksum})
             install = script.install(unpacked, self._home, (marker, text), left=(temporary, copied))
-            # Nodes up to 5.x log next to their program by default (Locations.cs).
-            logs = ntpath.join(self._home, "logs")
-            grant = acl.grant(logs, writable=True)
-            for_logs = [script.make_directory_in(self._home, logs), script.run(*grant)] if has_logs else []
+            logs = ntpath.join(unpacked, "logs")
+            for_logs = [script.make_directories(logs), script.run(*acl.grant(logs, writable=True))] if has_logs else []
             listing = [script.list_directories(parent)] if self._params["keep_versions"] else []
-            host.prefetch(unpack, install, *for_logs, *listing)
+            host.run_ahead([unpack, *for_logs, install], listing)
             said = host.answer(unpack, where=copied)
             if said.kind == "HASH":
                 raise DistributionError(
@@ -262,23 +261,29 @@ class Distribution:
                     where=f"{host.name}, {copied}",
                     hint="Nothing was unpacked. Run the task again",
                 )
+            if has_logs:
+                self._make_log_directory(unpacked)
             host.do(install, where=self._home)
         except EventStoreError:
             host.forget(temporary, copied)
             raise
-        if has_logs:
-            self._make_log_directory()
 
     def _make_directories(self, paths: t.Sequence[str], *before: str) -> None:
         """Create directories that only administrators and the service may use: below a drive all users could."""
         commands = [acl.protect(path, writable=path in self._params["directories"]) for path in paths]
         steps = [*before, *([script.make_directories(*paths)] if paths else [])]
-        self._host.prefetch(*steps, *(script.run(*words) for words in commands))
-        for part in steps:
-            self._host.do(part, where=", ".join(paths) or self._home)
-        for words in commands:
-            self._host.commands.append(format_command_line(*words))
-            self._host.require(words, self._host.run(*words))
+        self._host.run_ahead([*steps, *(script.run(*words) for words in commands)])
+        try:
+            for part in steps:
+                self._host.do(part, where=", ".join(paths) or self._home)
+            for words in commands:
+                self._host.commands.append(format_command_line(*words))
+                self._host.require(words, self._host.run(*words))
+        except HostError:
+            # The next run would take them for complete, with the permissions that they have inherited.
+            for path in sorted(paths, key=len, reverse=True):
+                self._host.say(data_script.remove_empty_directory(path), where=path)
+            raise
 
     def _name_temporary(self, path: str) -> str:
         return ntpath.join(ntpath.dirname(path), f"{TEMPORARY}{ntpath.basename(path)}")

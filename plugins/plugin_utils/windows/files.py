@@ -131,7 +131,7 @@ def write(host: Host, contents: t.Mapping[str, bytes], *, backup: bool = False) 
     try:
         steps = [*_transfer(host, places), moves]
         looks = [script.query_kind(place.old) for place in places] if backup else []
-        host.prefetch(*steps, *looks, *(script.query_permissions(place.path) for place in places))
+        host.run_ahead(steps, [*looks, *map(script.query_permissions, contents)])
         for step in steps:
             host.do(step, where=", ".join(contents))
     except (AnsibleError, HostError) as error:

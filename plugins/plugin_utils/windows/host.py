@@ -68,12 +68,27 @@ class Host:
             )
 
     def prefetch(self, *parts: str) -> None:
-        """Run at once what will be asked, or done, one by one: each start of PowerShell takes about a second.
+        """Run at once what will be asked one by one: each start of PowerShell takes about a second.
 
-        Each answer is given once, and a later change drops the answers that are left.
+        Each answer is given once, and a later change drops the answers that are left. No part may change anything,
+        because each one runs even if the one before it has failed; changes go to ``run_ahead``.
         """
         for batch in script.scripts(list(dict.fromkeys(parts))):
             self._known.update(zip(batch, self._send(batch)))
+
+    def run_ahead(self, steps: t.Sequence[str], then: t.Sequence[str] = ()) -> None:
+        """Run at once the changes that will be made one by one, up to the first that fails, and then some queries.
+
+        The caller reads the result of each with ``do`` or ``run``, which send again what has not run.
+        """
+        self._known.clear()
+        left = len(steps)
+        for batch in script.scripts([*steps, *then], left):
+            printed = self._send(batch, left)
+            self._known.update(zip(batch, printed))
+            if not all(map(answers.has_succeeded, printed[:left])):
+                return
+            left = max(0, left - len(batch))
 
     def knows(self, part: str) -> bool:
         """Tell whether a part was prefetched, and nothing has changed since."""
@@ -101,6 +116,15 @@ class Host:
         printed = [text for batch in script.scripts(given) for text in self._send(batch)]
         self._known.update(zip(then, printed[len(parts) :]))
         return [self._read_program_result(text, *command) for text, command in zip(printed, commands)]
+
+    def change_in_order(self, commands: t.Sequence[t.Sequence[str]], then: t.Sequence[str] = ()) -> None:
+        """Run programs like ``change_all``, but stop at the first that does not exit with 0, and raise HostError."""
+        self.commands += [format_command_line(*command) for command in commands]
+        if self.check_mode:
+            return
+        self.run_ahead([script.run(*command) for command in commands], then)
+        for command in commands:
+            self.require(command, self.run(*command))
 
     def require(self, command: t.Sequence[str], ran: answers.Ran) -> None:
         """Raise HostError unless a program whose exit code can be trusted has exited with 0."""
@@ -246,18 +270,18 @@ class Host:
             )
         return HostError(said.value, where=f"{self.name}, {where}", hint=hint)
 
-    def _send(self, parts: t.Sequence[str]) -> list[str]:
-        """Run the parts in one start of PowerShell, and return the output of each."""
+    def _send(self, parts: t.Sequence[str], steps: int = 0) -> list[str]:
+        """Run the parts in one start of PowerShell, and return the output of each that has run."""
         # winrm encodes a plain text on every version of Ansible, and some encode an encoded one again; the others
         # need it encoded, as psrp else adds an exit and ssh passes it to the shell of the server.
-        text = script.together(parts)
+        text = script.together(parts, steps)
         encoded = script.encoded(text)
         command = text if self.action._connection.transport.rpartition(".")[2] == "winrm" else encoded
         before = time.time()
         with self._hide_output():
             answer: dict[str, t.Any] = self.action._low_level_execute_command(command, sudoable=False)
         self.asked = (before, time.time())
-        printed = answers.split_outputs(answer["stdout"], len(parts))
+        printed = answers.split_outputs(answer["stdout"], len(parts), steps)
         if printed is None:
             raise self._make_unanswered_error(parts[0].splitlines()[0], _describe_output(answer))
         return printed

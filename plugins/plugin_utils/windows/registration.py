@@ -206,11 +206,10 @@ class Registration:
         return {path: is_written for path, is_written in found.items() if not explain_bad_path(path, windows=True)}
 
     def _run(self, commands: t.Sequence[t.Sequence[str]]) -> None:
-        rans = self._host.change_all(commands, then=self._server.parts) if commands else []
-        for words, ran in zip(commands, rans):
-            self._host.require(words, ran)
-        if rans:
-            self._server.again()
+        if commands:
+            self._host.change_in_order(commands, then=self._server.parts)
+            if not self._host.check_mode:
+                self._server.again()
 
     def _make_error(self, problem: str) -> ServiceError:
         return ServiceError(problem, where=self._name, hint="Connect as an administrator")

@@ -119,7 +119,7 @@ def _read_all(machine: Machine, path: str) -> bytes:
 
 
 def _open(machine: Machine, path: str, *how: str) -> dict[str, t.Any]:
-    if how != ("Open", "Read", "ReadWrite"):
+    if how != ("Open", "Read", "ReadWrite, Delete"):  # with less, the node could not write or replace the file
         raise NotUnderstood(f"File.Open with {how}")
     stream = io.BytesIO(machine.get(path))
 

@@ -195,9 +195,9 @@ class Machine:
 
     def _move_acl(self, source: str, target: str | None) -> None:
         acl = self.read("acl")
-        if source in acl:
-            sddl = acl.pop(source)
-            self.write("acl", {**acl, **({target: sddl} if target else {})})
+        moved = {path: acl.pop(path) for path in list(acl) if f"{path}\\".startswith(f"{source}\\")}
+        if moved:
+            self.write("acl", acl | {target + path[len(source) :]: sddl for path, sddl in moved.items() if target})
 
     def remove(self, windows_path: str) -> None:
         path = self.path(windows_path)

@@ -208,13 +208,13 @@ class _Run:
 
     def do_function_statement(self, node: Node, _caught: bool) -> None:
         name, *rest = node.named_children
-        if [each.type for each in rest] != ["function_parameter_declaration", "script_block"]:
+        if [each.type for each in rest] not in (["function_parameter_declaration", "script_block"], ["script_block"]):
             raise NotUnderstood(_about(node))
-        (listed,) = rest[0].named_children
-        parameters = [_text_of(each).lower() for each in listed.named_children]
+        listed = _listed(rest[0]) if len(rest) == 2 else []
+        parameters = [_text_of(each).lower() for each in listed]
         if not all(re.fullmatch(r"\$[a-z]+", each) for each in parameters):
             raise NotUnderstood(_about(node))
-        self.functions[_text_of(name).lower()] = (parameters, rest[1])
+        self.functions[_text_of(name).lower()] = (parameters, rest[-1])
 
     def invoke(self, call: _Call) -> None:
         """Run a block in its own scope; what it gives goes to the pipeline at once, also before an error."""
@@ -313,9 +313,10 @@ class _Run:
     def of_element_access(self, node: Node) -> t.Any:
         target, index = node.named_children
         value = self.value(target)
-        if not isinstance(value, list) or not re.fullmatch("[0-9]+", _text_of(index)):
+        number = self.value(index)
+        if not isinstance(value, list) or not isinstance(number, int):
             raise NotUnderstood(_about(node))
-        return value[int(_text_of(index))]
+        return value[number]
 
     def of_type_literal(self, node: Node) -> cmdlets.Type:
         return cmdlets.Type(_full(re.sub(r"\s", "", _text_of(node)).strip("[]")))
@@ -430,10 +431,20 @@ class _Run:
                 found.append(_Parameter(_text_of(child)))
             elif child.type == "generic_token" and re.fullmatch(r"[A-Za-z0-9_./:\\=+-]+", _text_of(child)):
                 found.append(_text_of(child))
+            elif re.fullmatch("@[a-z]+", _text_of(child)):
+                for name, value in self.table(child).items():
+                    found += [_Parameter(f"-{name}"), value]
             elif child.type == "argument_list":
                 found.append([self.value(each) for each in _listed(child)])
             else:
                 found.append(self.value(child))
+        return found
+
+    def table(self, node: Node) -> dict[str, t.Any]:
+        """The table of parameters that ``@name`` stands for."""
+        found = self.variables.get(f"${_text_of(node)[1:]}")
+        if not isinstance(found, dict):
+            raise NotUnderstood(_about(node))
         return found
 
     def cmdlet(self, name: str, words: list[t.Any]) -> t.Any:

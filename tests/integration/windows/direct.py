@@ -60,7 +60,7 @@ class Direct:
 
     def _ask(self, session: subprocess.Popen[str], command: str) -> list[str]:
         text = re.sub(r"'([cd]:\\[^']*)'", lambda path: f"'{self.machine.path(path[1])}'", command)
-        text = re.sub(r"DriveInfo\('.'\)", "DriveInfo('/')", text).replace("'Read', 'Read')", "'Read', 'None')")
+        text = re.sub("EsFree '.'", "EsFree '/'", text).replace("'Read', 'Read')", "'Read', 'None')")
         assert session.stdin
         assert session.stdout
         print(base64.b64encode(text.encode()).decode(), file=session.stdin, flush=True)

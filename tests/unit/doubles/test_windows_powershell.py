@@ -160,7 +160,7 @@ def test_no_text_is_made_elsewhere() -> None:
         "[System.IO.File]::Exists('C:\\a', 'b')",
         "New-Object System.Net.WebClient",
         "foreach ($x in 1) { 'a' }",
-        "function f { 'a' }",
+        "function f { param($a) 'a' }; f",
         "function f($x = 1) { 'a' }; f 'b'",
         "function f($x) { 'a' }; f",
         "function f($x) { 'a' }; f 'b' 'c'",

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import base64
+import pathlib
 import re
 
 import pytest
@@ -269,13 +270,29 @@ def test_a_script_has_the_functions_that_its_parts_use_and_no_other():
     def functions(text):
         return set(re.findall(r"^function (\w+)", text, re.MULTILINE))
 
-    assert functions(script.together([script.query_time()])) == {"EsPart"}
-    assert functions(script.together([script.query_kind("c:\\x")])) == {"EsPart", "EsKind"}
-    assert functions(script.together([script.query_time(), script.read_file("c:\\x")])) == {
-        "EsPart",
-        "EsKind",
-        "EsRead",
-    }
+    always = {"EsPart", "EsTry", "EsSay"}
+    assert functions(script.together([script.query_kind("c:\\EsRead")])) == always | {"EsKind"}
+    assert functions(script.together([script.read_file("c:\\x")])) == always | {"EsKind", "EsRead", "EsOpen"}
+
+
+FOLDER = pathlib.Path(script.__file__).parent
+
+
+def test_each_fixed_function_is_read_once_and_called():
+    files = "\n".join(path.read_text("ascii") for path in FOLDER.glob("*.ps1"))
+    names = re.findall(r"^function (\w+)", files, re.MULTILINE)
+    assert sorted(names) == sorted(script.read_functions())
+    code = files + "".join(path.read_text("utf-8") for path in FOLDER.glob("*.py"))
+    assert [name for name in names if len(re.findall(rf"\b{name}\b", code)) < 2] == []
+    assert max(map(len, files.splitlines())) <= 160  # of ansible-test's pslint
+
+
+def test_a_script_may_end_only_at_a_step_that_has_failed():
+    failed, code = "ES1:ERROR:5|denied", "\nES1:RC:2"
+    assert answers.split_outputs(lines("ES1:OK", failed), 4, steps=3) == ["ES1:OK", failed]
+    assert answers.split_outputs(lines(code), 4, steps=3) == [code]
+    assert answers.split_outputs(lines("ES1:OK", "\nES1:RC:0"), 4, steps=3) is None
+    assert answers.split_outputs(lines("ES1:OK", failed), 4, steps=1) is None
 
 
 def test_no_text_has_a_cmdlet_that_could_take_a_path_for_a_pattern():

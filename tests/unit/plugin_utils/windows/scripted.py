@@ -124,6 +124,7 @@ class Scripted:
         self.host = Host(t.cast("t.Any", self), "win1", check_mode)
         if not ahead:
             self.host.prefetch = lambda *_parts: None  # type: ignore[method-assign]
+            self.host.run_ahead = lambda *_parts: None  # type: ignore[method-assign,assignment]
             self.host.change_all = self._one_by_one  # type: ignore[method-assign]
 
     def _one_by_one(self, commands: t.Sequence[t.Sequence[str]], then: t.Sequence[str] = ()) -> list[answers.Ran]:
