@@ -86,7 +86,7 @@ class Appends:
         if request.headers.get("content-type", "").partition(";")[0].strip().lower() != EVENTS_TYPE:
             return Response.of_text(f"Send {EVENTS_TYPE}", 415)
         try:
-            payload = to_payload(stream, request.body)
+            payload = to_payload(stream, request.body, self._node.disk.chunk_size)
         except BadEvents as error:
             return Response.of_text(str(error), 400)
         try:

@@ -6,6 +6,7 @@ A restore shows the same dangers: a node ends where a chunk is missing, or where
 
 from __future__ import annotations
 
+import hashlib
 import os
 import struct
 import typing as t
@@ -20,6 +21,9 @@ if t.TYPE_CHECKING:
 HEADER = struct.Struct("<BBiiii16s")
 HEADER_BYTES = 128
 CHUNK_FILE, VERSION = 2, 3
+# ChunkFooter.cs: flags, bytes of the records, of the log, and of the map; zeros up to the MD5 of the file before it.
+FOOTER = struct.Struct("<Biqi95x")
+FOOTER_BYTES, IS_COMPLETE, ALIGNMENT = 128, 3, 4096
 # The bytes of the log in each chunk of a new database, for tests that want many of them.
 SIZE = "LAB_CHUNK_BYTES"
 DEFAULT_SIZE = 256 * 1024 * 1024
@@ -37,35 +41,71 @@ class Chunks:
         """``written``: up to where the log goes."""
         self._directory = directory
         names = sorted(path.name for path in directory.glob("chunk-" + "[0-9]" * 6 + ".??????"))
-        self._size = int(os.environ.get(SIZE, DEFAULT_SIZE))
+        self.size = int(os.environ.get(SIZE, DEFAULT_SIZE))
         if names:
-            self._size = HEADER.unpack((directory / names[0]).read_bytes()[: HEADER.size])[2]
-        for number in range(-(-written // self._size)):
+            with (directory / names[0]).open("rb") as first:
+                self.size = HEADER.unpack(first.read(HEADER.size))[2]
+        for number in range(-(-written // self.size)):
             if self._name(number) not in names:
                 raise MissingChunk(f"Could not find any chunk #{number}.", where=str(directory))
-        excess = names[written // self._size + 1 :]
+        excess = names[written // self.size + 1 :]
         if excess:
             raise MissingChunk(
                 f"Corrupt database detected. Unexpected files: {', '.join(excess)}.", where=str(directory)
             )
         self._files = [os.open(directory / name, os.O_RDWR | os.O_CLOEXEC) for name in names]
+        self._used: dict[int, int] = {}  # of each complete chunk, the bytes that have records
+        self._unsynced: set[int] = set()
 
     @property
     def end(self) -> int:
         """The bytes that are there."""
         if not self._files:
             return 0
-        return (len(self._files) - 1) * self._size + os.fstat(self._files[-1]).st_size - HEADER_BYTES
+        return (len(self._files) - 1) * self.size + os.fstat(self._files[-1]).st_size - HEADER_BYTES
+
+    def has_room(self, length: int, position: int) -> bool:
+        """Tell whether a record fits into the chunk. None fills it, as only a complete chunk may look full."""
+        return position % self.size + length < self.size
+
+    def complete(self, end: int) -> int:
+        """Give the last chunk its footer; return where the next one begins."""
+        number, used = divmod(end, self.size)
+        file = self._files[number]
+        size = -(-(HEADER_BYTES + used + FOOTER_BYTES) // ALIGNMENT) * ALIGNMENT
+        content = os.pread(file, HEADER_BYTES + used, 0)
+        rest = bytes(size - len(content) - FOOTER_BYTES) + FOOTER.pack(IS_COMPLETE, used, used, 0)
+        os.pwrite(file, rest + hashlib.md5(content + rest, usedforsecurity=False).digest(), len(content))
+        self._used[number] = used
+        self._unsynced.add(number)
+        return (number + 1) * self.size
+
+    def read_footers(self, written: int) -> None:
+        """Learn where the records of the chunks before ``written`` end."""
+        for number, file in enumerate(self._files[: written // self.size]):
+            footer = os.pread(file, FOOTER.size, max(os.fstat(file).st_size - FOOTER_BYTES, 0))
+            if len(footer) != FOOTER.size or footer[0] != IS_COMPLETE:
+                raise MissingChunk(f"Chunk #{number} should be completed, but is not.", where=str(self._directory))
+            self._used[number] = FOOTER.unpack(footer)[1]
+
+    def skip_unused(self, position: int) -> int:
+        """Return the position, or the start of the next chunk if a complete one has no record there."""
+        number, offset = divmod(position, self.size)
+        return (number + 1) * self.size if offset >= self._used.get(number, self.size) else position
+
+    def sync(self) -> None:
+        """Bring what was written to the disk."""
+        while self._unsynced:
+            os.fdatasync(self._files[self._unsynced.pop()])
 
     def write(self, data: bytes, position: int) -> None:
-        """Write and bring to the disk."""
         view = memoryview(data)
         while view:
-            number, offset = divmod(position, self._size)
+            number, offset = divmod(position, self.size)
             if number == len(self._files):
                 self._files.append(self._create(number))
-            written = os.pwrite(self._files[number], view[: self._size - offset], HEADER_BYTES + offset)
-            os.fdatasync(self._files[number])
+            written = os.pwrite(self._files[number], view[: self.size - offset], HEADER_BYTES + offset)
+            self._unsynced.add(number)
             view = view[written:]
             position += written
 
@@ -73,8 +113,8 @@ class Chunks:
         """What is there of these bytes."""
         found = b""
         while len(found) < length:
-            number, offset = divmod(position + len(found), self._size)
-            wanted = min(length - len(found), self._size - offset)
+            number, offset = divmod(position + len(found), self.size)
+            wanted = min(length - len(found), self.size - offset)
             data = os.pread(self._files[number], wanted, HEADER_BYTES + offset) if number < len(self._files) else b""
             if not data:
                 break
@@ -82,12 +122,13 @@ class Chunks:
         return found
 
     def truncate(self, end: int) -> None:
-        last = max(end - 1, 0) // self._size
+        last = max(end - 1, 0) // self.size
         while len(self._files) > last + 1:
             os.close(self._files.pop())
             (self._directory / self._name(len(self._files))).unlink()
-        if self._files:
-            os.ftruncate(self._files[last], HEADER_BYTES + end - last * self._size)
+        self._used = {number: used for number, used in self._used.items() if number < end // self.size}
+        if self._files and last not in self._used:
+            os.ftruncate(self._files[last], HEADER_BYTES + end - last * self.size)
             os.fsync(self._files[last])
 
     def close(self) -> None:
@@ -97,7 +138,7 @@ class Chunks:
     def _create(self, number: int) -> int:
         path = self._directory / self._name(number)
         file = os.open(path, os.O_RDWR | os.O_CREAT | os.O_EXCL | os.O_CLOEXEC, 0o644)
-        header = HEADER.pack(CHUNK_FILE, VERSION, self._size, number, number, 0, uuid.uuid4().bytes)
+        header = HEADER.pack(CHUNK_FILE, VERSION, self.size, number, number, 0, uuid.uuid4().bytes)
         os.pwrite(file, header.ljust(HEADER_BYTES, b"\0"), 0)
         return file
 
@@ -121,6 +162,7 @@ def take_former(directory: Path, written: int) -> None:
     with former.open("rb") as stream:
         while block := stream.read(DEFAULT_SIZE // 64):
             chunks.write(block, chunks.end)
+    chunks.sync()
     chunks.close()
     former.unlink()
 

@@ -1,14 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The log and the ballot on disk.
 
-``chunk-*``     the server's record of the first epoch, and then records of the stand-in, one after the other: header
-                (magic, length, term, kind, CRC of payload, CRC of header), payload
+``chunk-*``     the entries, in the layout that the first of them has chosen
 ``writer.chk``  8 bytes: up to here the log was on disk when someone was told so
 ``chaser.chk``  8 bytes: up to here it is committed
 ``epoch.chk``   8 bytes: where the newest epoch begins, -1 where there is none; for others to read, as in the server
 ``ballot.chk``  term and vote, as JSON with a CRC
 
-A record cut short *behind* writer.chk is a write that a crash interrupted; no one was told of it, so it is cut off.
+What lies *behind* writer.chk is a write that a crash interrupted; no one was told of it, so it is cut off.
 A bad record *before* writer.chk is damage: the node must not start, for it would forget what it acknowledged.
 """
 
@@ -24,44 +23,20 @@ import zlib
 from array import array
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
-from lab.node import epochs
 from lab.node.chunks import FORMER, Chunks, take_former
-from lab.node.raft import Ballot, Entry, Kind
+from lab.node.former_layout import FormerLayout, read_first_epoch
+from lab.node.frames import MAX_PAYLOAD_BYTES
+from lab.node.layout import Layout, ServerLayout, Stored
+from lab.node.raft import SERVER_LAYOUT, Ballot, Entry, Kind
 
 if t.TYPE_CHECKING:
     from pathlib import Path
 
-MAGIC = b"ESL1"
-HEADER = struct.Struct(">4sIQBII")
 CHECKPOINT = struct.Struct("<q")  # as the server writes them
-MAX_PAYLOAD_BYTES = 8 * 1024 * 1024
 
 
 class DamagedLog(EventStoreError):
     """What is on disk is not what was written."""
-
-
-def encode(entry: Entry) -> bytes:
-    """An entry as it stands in the file and on the wire."""
-    fields = (MAGIC, len(entry.payload), entry.term, int(entry.kind), zlib.crc32(entry.payload))
-    head = HEADER.pack(*fields, 0)[:-4]
-    return head + struct.pack(">I", zlib.crc32(head)) + entry.payload
-
-
-def decode(data: bytes, offset: int = 0) -> tuple[Entry, int]:
-    """The entry at ``offset`` and where the next one begins; ValueError says what is wrong."""
-    if len(data) - offset < HEADER.size:
-        raise ValueError(f"{len(data) - offset} bytes where a header of {HEADER.size} is expected")
-    magic, length, term, kind, payload_crc, header_crc = HEADER.unpack_from(data, offset)
-    start = offset + HEADER.size
-    if magic != MAGIC or zlib.crc32(data[offset : start - 4]) != header_crc or kind not in list(Kind):
-        raise ValueError("the header's checksum is wrong")
-    if len(data) - start < length:
-        raise ValueError(f"{len(data) - start} bytes where a payload of {length} is expected")
-    payload = data[start : start + length]
-    if zlib.crc32(payload) != payload_crc:
-        raise ValueError("the payload's checksum is wrong")
-    return Entry(term, Kind(kind), payload), start + length
 
 
 class DiskFull(EventStoreError):
@@ -114,10 +89,6 @@ class FileLog:
         self.chaser = Checkpoint(directory / "chaser.chk")
         take_former(directory, self.writer.position)
         self._chunks = Chunks(directory, self.writer.position)
-        self._terms = array("Q", [0])
-        self._kinds = bytearray(1)
-        self._ends = array("Q", [0])  # entry i ends at _ends[i] and begins at _ends[i - 1]
-        self._first_bytes = 0  # of the server's record
         self._epoch = Checkpoint(directory / "epoch.chk")
         self.cut_bytes = self._load()
         self._note_epoch()
@@ -130,8 +101,15 @@ class FileLog:
 
     @property
     def end(self) -> int:
-        """Bytes of the whole log."""
+        """The position at which the log ends."""
         return self._ends[-1]
+
+    @property
+    def chunk_size(self) -> int:
+        return self._chunks.size
+
+    def start_of(self, index: int) -> int:
+        return self._starts[index]
 
     def end_of(self, index: int) -> int:
         return self._ends[index]
@@ -139,7 +117,7 @@ class FileLog:
     def index_at(self, position: int) -> int:
         """The entry that ends at ``position``; DamagedLog if none does."""
         for index in range(self.last_index, -1, -1):
-            if self._ends[index] == position:
+            if position in (self._ends[index], self._chunks.skip_unused(self._ends[index])):
                 return index
         raise DamagedLog(
             f"entries are committed up to byte {position}, but none ends there (the log has {self.end} bytes)",
@@ -158,40 +136,32 @@ class FileLog:
         return max(self._kinds.rfind(int(Kind.EPOCH)), 0)
 
     def append(self, entries: t.Sequence[Entry]) -> None:
-        first = b""
         if entries and not self.last_index:
-            first = epochs.record(entries[0].payload)
-            self._first_bytes = len(first)
-        self._chunks.write(first + b"".join(map(encode, entries)), self.end)
+            is_servers = json.dumps(SERVER_LAYOUT).strip("{}").encode() in entries[0].payload
+            self._layout = ServerLayout(self._chunks) if is_servers else FormerLayout(self._chunks)
         for entry in entries:
-            self._remember(entry)
-        self.writer.write(self.end)
+            self._remember(self._layout.write(entry, self.end))
+        self._chunks.sync()
+        self.writer.write(self.end, sync=isinstance(self._layout, ServerLayout))
         self._note_epoch()
 
     def truncate(self, last_index: int) -> None:
-        end = self._ends[last_index]
-        self.writer.write(end, sync=True)
-        self._chunks.truncate(end)
-        del self._terms[last_index + 1 :], self._kinds[last_index + 1 :], self._ends[last_index + 1 :]
+        self.writer.write(self._ends[last_index], sync=True)
+        self._chunks.truncate(self.writer.position)
+        self._load()
         self._note_epoch()
 
     def read(self, first_index: int, max_bytes: int) -> list[Entry]:
         """Entries from ``first_index``, at least one if there is one, up to ``max_bytes``."""
-        start = self._ends[first_index - 1] + (self._first_bytes if first_index == 1 else 0)
-        last = first_index
-        while last < self.last_index and self._ends[last + 1] - start <= max_bytes:
-            last += 1
-        if first_index > self.last_index:
-            return []
-        data = self._chunks.read(self._ends[last] - start, start)
         entries: list[Entry] = []
-        offset = 0
-        while offset < len(data):
+        for index in range(first_index, self.last_index + 1):
+            max_bytes -= self._ends[index] - self._starts[index]
+            if entries and max_bytes < 0:
+                break
             try:
-                entry, offset = decode(data, offset)
+                entries.append(self._layout.read(self._starts[index]).entry)
             except ValueError as error:
-                raise DamagedLog(f"{error}, at byte {start + offset}", where=str(self.path)) from None
-            entries.append(entry)
+                raise DamagedLog(f"{error}, at byte {self._starts[index]}", where=str(self.path)) from None
         return entries
 
     def lists_of_voters(self) -> t.Iterable[tuple[int, Entry]]:
@@ -209,32 +179,26 @@ class FileLog:
     def _load(self) -> int:
         """Read and check every record; the number of bytes cut off behind the last whole one."""
         size, durable = self._chunks.end, self.writer.position
-        self._first_bytes = epochs.size(self._chunks.read(epochs.LENGTH.size, 0))
-        while self.end < size:
-            try:
-                entry = self._next()
-            except ValueError as error:
-                if self.end < durable:
-                    raise self._damage(f"{error}, at byte {self.end} of {size}") from None
-                self._chunks.truncate(self.end)
-                break
-            self._remember(entry)
+        self._terms, self._kinds = array("Q", [0]), bytearray(1)
+        self._starts, self._ends = array("Q", [0]), array("Q", [0])
+        # As the server, it flushes writer.chk and reads up to there. The former layout keeps whole records behind it.
+        is_servers = b'"timeStamp"' in read_first_epoch(self._chunks)
+        self._layout: Layout = ServerLayout(self._chunks) if is_servers else FormerLayout(self._chunks)
+        if is_servers:
+            self._chunks.read_footers(durable)
+        try:
+            while self._chunks.skip_unused(self.end) < (durable if is_servers else size):
+                self._remember(self._layout.read(self.end))
+        except ValueError as error:
+            if self.end < durable:
+                raise self._damage(f"{error}, at byte {self.end} of {size}") from None
+        self._ends[-1] = self._chunks.skip_unused(self.end)
         if self.end < durable:
             raise self._damage(f"it ends at byte {self.end}, but {durable} bytes were written")
+        is_reserved = is_servers and not any(self._chunks.read(8, self.end))
+        self._chunks.truncate(self.end)
         self.writer.write(self.end, sync=True)
-        return size - self.end
-
-    def _next(self) -> Entry:
-        """The entry behind the last one that was read; ValueError says what is wrong."""
-        first = b"" if self.last_index else self._chunks.read(self._first_bytes, 0)
-        start = self.end + len(first)
-        data = self._chunks.read(HEADER.size, start)
-        length = HEADER.unpack(data)[1] if len(data) == HEADER.size else 0
-        data += self._chunks.read(length, start + len(data)) if length <= MAX_PAYLOAD_BYTES else b""
-        entry, _end = decode(data)
-        if not self.last_index and first != epochs.record(entry.payload):
-            raise ValueError("the record of the first epoch has another checksum")
-        return entry
+        return 0 if is_reserved else size - self.end
 
     def _damage(self, problem: str) -> DamagedLog:
         hint = "Restore the whole directory from a backup, or empty it: the node then replicates from scratch"
@@ -242,24 +206,28 @@ class FileLog:
 
     def _note_epoch(self) -> None:
         index = self.last_epoch()
-        position = self._ends[index - 1] if index else -1
+        position = self._starts[index] if index else -1
         if position != self._epoch.position:
             self._epoch.write(position)
 
-    def _remember(self, entry: Entry) -> None:
-        self._terms.append(entry.term)
-        self._kinds.append(entry.kind)
-        first = self._first_bytes if self.last_index == 1 else 0
-        self._ends.append(self.end + first + HEADER.size + len(entry.payload))
+    def _remember(self, stored: Stored) -> None:
+        self._layout.note(stored)
+        self._terms.append(stored.entry.term)
+        self._kinds.append(stored.entry.kind)
+        self._starts.append(stored.start)
+        self._ends.append(stored.end)
 
 
 class FileBallotBox:
     """The ballot, replaced as a whole so that a crash leaves the old or the new one."""
 
-    def __init__(self, directory: Path) -> None:
+    def __init__(self, directory: Path, last_term: int = 0) -> None:
+        """``last_term``: that of the log, which counts where the ballot is older, as in a log that was cut."""
         self._directory = directory
         self._path = directory / "ballot.chk"
         self.ballot = self._read() if self._path.exists() else Ballot()
+        if self.ballot.term < last_term:
+            self.ballot = Ballot(last_term)
 
     def save(self, ballot: Ballot) -> None:
         text = json.dumps(ballot._asdict())
@@ -302,14 +270,4 @@ def _sync_directory(directory: Path) -> None:
     os.close(fd)
 
 
-__all__ = [
-    "CHECKPOINT",
-    "HEADER",
-    "Checkpoint",
-    "DamagedLog",
-    "DiskFull",
-    "FileBallotBox",
-    "FileLog",
-    "decode",
-    "encode",
-]
+__all__ = ["CHECKPOINT", "Checkpoint", "DamagedLog", "DiskFull", "FileBallotBox", "FileLog"]

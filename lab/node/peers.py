@@ -10,7 +10,7 @@ import math
 import typing as t
 from collections import deque
 
-from lab.node.log import decode, encode
+from lab.node.frames import decode, encode
 from lab.node.raft import Answer, Append, Vote
 
 if t.TYPE_CHECKING:

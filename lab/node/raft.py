@@ -26,9 +26,9 @@ import random
 import typing as t
 from dataclasses import dataclass, field
 
-from lab.node import epochs
-
 MAX_BATCH_BYTES = 512 * 1024
+# In the payload of a first entry: the database has the layout of the server, on each node that copies it.
+SERVER_LAYOUT = {"layout": "server"}
 
 
 class Kind(enum.IntEnum):
@@ -376,7 +376,7 @@ class Raft:
             peer: Progress(self.log.last_index + 1, answered_at=self.now)
             for peer in sorted((self.peers | set(self._candidacy)) - {self.me})
         }
-        first = {} if self.log.last_index else {"prevEpochPosition": epochs.NONE}
+        first = {} if self.log.last_index else SERVER_LAYOUT
         payload = json.dumps({"epochId": self.new_id(), "voters": self._candidacy, **first}).encode()
         self._append([Entry(self.term, Kind.EPOCH, payload)])
         self._send_appends()

@@ -8,13 +8,15 @@ import typing as t
 import uuid
 
 MAX_PAGE = 1000
+# More than the fields of a record take, without its stream, type and data.
+RECORD_BYTES = 128
 
 
 class BadEvents(ValueError):
     """A body that is not a list of events."""
 
 
-def to_payload(stream: str, body: bytes) -> bytes:
+def to_payload(stream: str, body: bytes, chunk_size: int = 2**28) -> bytes:
     """Check ``application/vnd.eventstore.events+json`` and make an entry of it; BadEvents says what is wrong."""
     try:
         events = json.loads(body)
@@ -23,6 +25,8 @@ def to_payload(stream: str, body: bytes) -> bytes:
     if not isinstance(events, list) or not events:
         raise BadEvents("The body is not a list of at least one event")
     checked = [_check(number, event) for number, event in enumerate(events)]
+    if any(len(json.dumps([stream, event])) + RECORD_BYTES > chunk_size for event in checked):
+        raise BadEvents(f"An event does not fit into a chunk of {chunk_size} bytes")
     return json.dumps({"stream": stream, "events": checked}, separators=(",", ":")).encode()
 
 

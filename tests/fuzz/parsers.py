@@ -36,7 +36,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import Version
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import acl, answers, network, services, urlacl
 from es_manager import leases
-from lab.node import epochs
+from lab.node import former_layout
 from tests.doubles import certificates
 from tests.doubles.gossip.received import Received
 
@@ -56,7 +56,9 @@ QC = "\nHKEY_LOCAL_MACHINE\\x\n    ImagePath    REG_EXPAND_SZ    C:\\x.exe\n    
 QC += "    FailureActions    REG_BINARY    80510100000000000000000003000000140000000100000060EA0000\n"
 YAML = "---\nDb: /srv/es\nClusterSize: 3\nGossipSeed: ['10.0.0.1:2112', '10.0.0.2:2112']\n# x\nMemDb: true\n"
 HTTP = b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n0\r\n\r\n"
-FIRST_EPOCH = epochs.record(b'{"epochId": "1d1ebd7c-12dc-412a-a5b2-aa387e00598c", "prevEpochPosition": -1}')
+FIRST_EPOCH = former_layout.pack_first_epoch(
+    b'{"epochId": "1d1ebd7c-12dc-412a-a5b2-aa387e00598c", "prevEpochPosition": -1}'
+)
 SIZED = b"HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\nabc"
 
 

@@ -300,10 +300,7 @@ def test_a_torn_write_is_cut_and_damage_refuses_the_start(healthy: t.Any) -> Non
     healthy.start(number)
     assert healthy.processes.pop(number).wait(30) == 1
     text = healthy.output(number).read_text()
-    assert (
-        f"{log.parent}: the record of the first epoch has another checksum, at byte 0 of {len(whole) - HEADER_BYTES}"
-        in text
-    )
+    assert f"{log.parent}: the record's checksum is wrong, at byte 0 of {len(whole) - HEADER_BYTES}" in text
 
 
 def test_a_surplus_node_is_a_clone(healthy: t.Any) -> None:

@@ -1,4 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
+"""The log and the ballot on disk. Entries of any content get the former layout; see test_node_layout.py."""
+
 from __future__ import annotations
 
 import json
@@ -17,7 +19,8 @@ from hypothesis import strategies as st
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
 from lab.node.chunks import HEADER_BYTES, SIZE, MissingChunk
-from lab.node.log import HEADER, DamagedLog, DiskFull, FileBallotBox, FileLog, decode, encode
+from lab.node.frames import HEADER, decode, encode
+from lab.node.log import DamagedLog, DiskFull, FileBallotBox, FileLog
 from lab.node.peers import pack, unpack
 from lab.node.raft import Append, Ballot, Entry, Kind, Vote
 from tests.doubles import database
