@@ -20,6 +20,8 @@ if t.TYPE_CHECKING:
 
 # The server has no list of voters, so a change of it is an event in this stream.
 VOTERS = "$lab-voters"
+# A scavenge point is the last record of its chunk.
+POINTS = "$scavengePoints"
 
 
 class Stored(t.NamedTuple):
@@ -74,6 +76,8 @@ class ServerLayout:
             framed = records.pack(placed[-1])
             self._chunks.write(framed, end)
             end += len(framed)
+        if fields.get("stream") == POINTS:
+            end = self._chunks.complete(end)
         return Stored(_to_entry(placed), placed[0].position, end)
 
     def read(self, end: int) -> Stored:
@@ -135,4 +139,4 @@ def _to_entry(batch: t.Sequence[Record]) -> Entry:
     return Entry(first.term, Kind.EVENTS, json.dumps(fields).encode())
 
 
-__all__ = ["VOTERS", "Layout", "ServerLayout", "Stored"]
+__all__ = ["POINTS", "VOTERS", "Layout", "ServerLayout", "Stored"]

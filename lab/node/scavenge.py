@@ -17,6 +17,7 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import EMPTY_ID
+from lab.node.layout import POINTS
 from lab.node.node import NotReady, WriteTimeout
 from lab.node.streams import to_payload
 from lab.node.version import VERSION
@@ -25,7 +26,6 @@ if t.TYPE_CHECKING:
     from lab.node.node import Node
 
 STREAM = "$scavenges"
-POINTS = "$scavengePoints"
 # The seconds that one takes.
 DURATION = "LAB_SCAVENGE_S"
 HAS_STREAM = bool(server_traits.has(VERSION, "4.0.0"))

@@ -18,6 +18,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from lab.node.chunks import SIZE
+from lab.node.layout import POINTS
 from lab.node.log import DamagedLog, FileBallotBox, FileLog
 from lab.node.raft import SERVER_LAYOUT, Ballot, Entry, Kind
 from lab.node.streams import BadEvents, to_payload
@@ -48,8 +49,8 @@ def append(directory: Path, *entries: Entry) -> list[Entry]:
 
 def read_records(directory: Path) -> list[bytes]:
     """Return the files without their headers, whose ids differ, and without the checksums, which include the ids."""
-    *complete, last = (path.read_bytes() for path in sorted(directory.glob("chunk-*")))
-    return [*(content[128:-16] for content in complete), last[128:]]
+    files = [path.read_bytes() for path in sorted(directory.glob("chunk-*"))]
+    return [content[128:-16] if len(content) > 128 + CHUNK_BYTES else content[128:] for content in files]
 
 
 def test_an_event_has_the_fields_of_a_prepare(tmp_path: Path) -> None:
@@ -76,9 +77,14 @@ def test_a_full_chunk_has_a_footer_with_its_checksum(tmp_path: Path) -> None:
     assert content[-16:] == hashlib.md5(content[:-16], usedforsecurity=False).digest()
 
 
+def test_a_scavenge_point_ends_its_chunk(tmp_path: Path) -> None:
+    entries = append(tmp_path, FIRST, make_batch(POINTS, 1), make_batch("orders", 2))
+    assert json.loads(entries[-1].payload)["position"] == CHUNK_BYTES
+
+
 BATCHES = st.builds(
     lambda stream, numbers: make_batch(stream, *numbers),
-    st.sampled_from(["a", "b" * 130]),
+    st.sampled_from(["a", "b" * 130, POINTS]),
     st.lists(st.integers(0, 20), min_size=1, max_size=6),
 )
 ENTRIES = st.lists(BATCHES | st.just(Entry(1, Kind.VOTERS, b'{"voters": ["a", "b"]}')) | st.just(FIRST), max_size=8)
