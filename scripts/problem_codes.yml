@@ -703,9 +703,15 @@ codes:
       A playbook has stopped this node, and keeps it stopped until its work is finished. That run is still going on, or
       was interrupted. The message names the playbook and who ran it.
     remedy: >-
-      Wait for that run. If it was killed, run the same playbook again. To abandon its work, run playbook `start` with
-      `-e release_hold=<host>`.
-
+      Wait for that run. If it was killed, the message has the command that finishes it, with its arguments, and the one
+      that abandons it: playbook `start` with `-e release_hold=<host>`.
+  hold-lost:
+    severity: [start]
+    meaning: >-
+      A playbook had stopped and held a node, and before its next step someone has released the hold or taken it over.
+      The node may have run since, so the step changes nothing.
+    remedy: >-
+      Find out who else works on the cluster. Run playbook `status`, and then the playbook again.
   http-prefix:
     severity: [inventory]
     meaning: >-
@@ -765,6 +771,15 @@ codes:
       Wait for the other run, and try again. If that run was killed and the message names an owner, add `-e
       break_lease=<owner>`.
 
+  log-deleted:
+    severity: [unhealthy, stop, start]
+    meaning: >-
+      Files of a running node's log were deleted. The node still serves and acknowledges events from its open files, and
+      loses them when it exits. No playbook stops it, also not with `stop_cluster`.
+    remedy: >-
+      Do not stop the node, and do not reboot. Stop the clients that write, and run the command of the message, which
+      copies the files from `/proc/PID/fd`. Then stop the service by hand, remove the cause, copy the files back, and
+      run playbook `start`.
   loopback-address:
     severity: [inventory]
     meaning: >-
@@ -1496,6 +1511,13 @@ codes:
     remedy: >-
       If the backup is right and the cluster is not, restore all machines: run the playbook without `--limit`.
 
+  restore-unfinished:
+    severity: [unhealthy]
+    meaning: >-
+      A restore has replaced data and released the nodes, but has not seen the cluster healthy. It still runs, or has
+      failed.
+    remedy: >-
+      Run the command of the message. It keeps the events that were written since the nodes started.
   restored-before:
     severity: [refusal]
     meaning: >-

@@ -156,6 +156,14 @@ groups:
           summary: >-
             The node {{ $labels.name }} on {{ $labels.instance }} is not started: its disk is full, read-only or empty
           description: Read the log of the manager. It starts the node by itself once the cause is gone.
+      - alert: EventStoreLogDeleted
+        expr: eventstore_machine_node_log_on_disk == 0
+        for: 0m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            The log of the node {{ $labels.name }} on {{ $labels.instance }} was deleted: its events end with its process
+          description: Do not stop the node or reboot. The playbook eventstore.cluster.status says how to save the log.
       - alert: EventStoreOpenFiles
         expr: eventstore_machine_node_open_fds / eventstore_machine_node_max_fds > 0.8
         for: 5m

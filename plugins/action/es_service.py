@@ -12,12 +12,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns i
     format_restart_line,
     list_write_loss_alarms,
 )
+from ansible_collections.eventstore.cluster.plugins.plugin_utils import runs
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.turns import (
     Operator,
     hand_over,
-    identify_play,
     lock_stops,
     make_pulse,
     show_progress,
@@ -32,10 +32,10 @@ class ActionModule(HostAction):
     """Runs the module es_service, or on Windows does its work from here."""
 
     def run_on_posix(self) -> Result:
-        return self._run_exclusively(super().run_on_posix)
+        return self._run_as_step(super().run_on_posix)
 
     def on_windows(self, host: Host) -> Result:
-        return self._run_exclusively(lambda: self._run_from_here(host))
+        return self._run_as_step(lambda: self._run_from_here(host))
 
     def _run_from_here(self, host: Host) -> Result:
         from ansible_collections.eventstore.cluster.plugins.module_utils.service.task import (
@@ -62,6 +62,24 @@ class ActionModule(HostAction):
             host, params, service.WindowsService(host, params, nodes).bring_to(params["state"], policy)
         )
 
+    def _run_as_step(self, run: t.Callable[[], Result]) -> Result:
+        """Run the module. In an operation, tell it which holds this run has made, and note those that it makes."""
+        arguments = self._task.args
+        given, service, state = arguments.get("cluster"), str(arguments.get("name")), arguments.get("state", "started")
+        if not isinstance(given, dict) or not given.get("hold") or self._task.check_mode:
+            return self._run_exclusively(run)
+        known = {
+            "hold_owner": runs.find_hold_owner(self.host, service),
+            "hold_limit": str(self.variables.get("ansible_limit") or ""),
+        }
+        arguments["cluster"] = {**known, **given}
+        result = self._run_exclusively(run)
+        if state == "stopped" and not result.get("failed"):
+            runs.note_hold(self.host, service, arguments["cluster"]["owner"])
+        elif state in ("started", "restarted", "absent"):  # also a start that fails has released the hold
+            runs.note_hold(self.host, service, "")
+        return result
+
     def _run_exclusively(self, run: t.Callable[[], Result]) -> Result:
         """Run the module, and let no other play of this user stop a node of the cluster meanwhile."""
         given = self._inline_authorities()
@@ -79,7 +97,7 @@ class ActionModule(HostAction):
                 "es_service was not started: with async, the next host could stop its node at the same time. Run the "
                 "task without async; it prints the progress of a restarted node."
             )
-        owner = f"{identify_play()}:{self.host}"
+        owner = f"{runs.identify_play()}:{self.host}"
         with lock_stops(given, owner, shared=bool(given.get("override"))), contextlib.ExitStack() as during:
             operator = Operator(self.variables, self._templar)
             canary = during.enter_context(make_pulse(given, operator)) if restarts and operator.has_canary else None

@@ -50,8 +50,8 @@ EXAMPLES = r"""
 
 RETURN = r"""
 problems:
-  description: The services that would start one of O(nodes) a second time at the next boot, as in the fact
-    C(es_gossip).
+  description: Those of O(nodes) that run without their log on the disk, and the services that would start one a
+    second time at the next boot, as in the fact C(es_gossip).
   returned: with O(nodes)
   type: list
   elements: dict
@@ -106,6 +106,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.checks.preflight import inspect_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish, require_yaml
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import lost_log
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.planned import find_second_services
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import report_stopped_services
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.search import find
@@ -116,9 +117,10 @@ def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     nodes = params["nodes"]
     if nodes is None:
         return {"changed": False, **find(params["ip"], search=params["search"]), "stopped": report_stopped_services()}
+    lost = [problem for node in nodes for problem in lost_log.check_node(node["config"])]
     return {
         "changed": False,
-        "problems": [problem.facts() for problem in find_second_services(nodes)],
+        "problems": [problem.facts() for problem in (*lost, *find_second_services(nodes))],
         "nodes": [*inspect_nodes(t.cast("t.Any", {"nodes": nodes, **nodes[0]}))] if nodes else [],
     }
 

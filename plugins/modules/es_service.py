@@ -223,6 +223,26 @@ options:
           - On Windows, it is not checked first that the service could start again.
         type: str
         version_added: 2.1.0
+      hold_arguments:
+        description: The variables with which the playbook O(cluster.hold) has to be run again if it is killed. They are
+          recorded with the hold, and C(status) shows them, so none may be a secret.
+        type: dict
+        version_added: 2.3.0
+      hold_limit:
+        description: The C(--limit) of that playbook. The action plugin sets it.
+        type: str
+        version_added: 2.3.0
+      hold_owner:
+        description: The task fails unless this owner still holds the nodes. The action plugin sets it after a task of
+          the same run has held them.
+        type: str
+        version_added: 2.3.0
+      starting:
+        description: The hosts whose services are started at the same time. With O(start_empty), the module waits for
+          their nodes. The action plugin sets it.
+        type: list
+        elements: str
+        version_added: 2.3.0
       release_hold:
         description: Whether to start nodes that another operation holds, because its run was killed.
         type: bool

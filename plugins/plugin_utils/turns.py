@@ -11,9 +11,7 @@ from __future__ import annotations
 
 import contextlib
 import fcntl
-import os
 import re
-import socket
 import threading
 import time
 import typing as t
@@ -28,9 +26,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client im
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import Progress
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import handover
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result, TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.runs import identify_play
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.vaulted import decrypt
 
@@ -38,11 +36,6 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.vaulted import 
 PROGRESS_INTERVAL_S = 10.0
 WAIT_S = 15.0  # the default of the option wait in cluster
 _COST = "{} is the leader and is stopped without a switchover, so clients may be unable to write for up to 10 s: {}"
-
-
-def identify_play() -> str:
-    """Return user@controller:pid of this play. The parent of this worker is ansible-playbook."""
-    return f"{accounts.get_user_name(os.geteuid())}@{socket.gethostname()}:{os.getppid()}"
 
 
 @contextlib.contextmanager

@@ -143,7 +143,7 @@ MUTATIONS = [
     (DATA, '"EVENTSTORE_DB" if db.source == layers.ENVIRONMENT else "Db"', '"Db"'),
     (BOOT, '[ -e "$file" ] && found=yes', "found=yes"),
     (BOOT, ' "$dir"/chunk-*; do', "; do"),
-    (BOOT, '[ -e "$1{data.NOTE_SUFFIX}" ] || exit 0; ', ""),
+    (BOOT, '[ -e "$1{_DIRECTORY}" ] || exit 0; ', ""),
     (DATA, " and not losses(node):", ":"),
     (DATA, "if noted(node.config) and not", "if not"),
     # A set of files that a killed run left mixed is known.

@@ -11,6 +11,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, history, holds
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import unfinished
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import conditions, joining
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import is_newer
 
@@ -37,6 +38,8 @@ class Admission:
     def refuse_held(self) -> None:
         """Raise ServiceError if another operation holds a node, and the operator has not named the machine."""
         cluster = self._cluster
+        for place in self._running.places() if cluster else ():
+            unfinished.require_own(place.config, cluster.hold_owner)
         for place, hold in self._find_holds():
             if not (cluster and (cluster.release_hold or cluster.hold == hold.operation)):
                 raise ServiceError.of(holds.explain(hold, place.name))
@@ -48,7 +51,14 @@ class Admission:
         configs = [place.config for place in self._running.places() if place.config]
         free = [config for config in configs if not holds.read(config)]
         for config in configs:
-            holds.acquire(config, self._cluster.hold, self._cluster.owner)
+            holds.acquire(
+                config,
+                self._cluster.hold,
+                self._cluster.owner,
+                arguments=self._cluster.hold_arguments,
+                limit=self._cluster.hold_limit,
+                version=self._running.options.version,
+            )
         return free
 
     def release(self, result: Outcome) -> bool:

@@ -7,24 +7,25 @@ A unit asks with a shell command, as it must not depend on Python; the built-in 
 
 from __future__ import annotations
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import MARK, WRITER
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, history, holds
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import MARK, WRITER, find
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data, unfinished
 
 _EXCHANGED = (
     "are not those with which this node ran last. It could delete its own events, or those of the other nodes. Start "
     "it with playbook eventstore.cluster.start, which compares the data of all nodes"
 )
+_HOLD, _DIRECTORY, _MARKS = unfinished.HOLD_SUFFIX, last_data.DIRECTORY_SUFFIX, last_data.MARKS_SUFFIX
 # $1: the node's configuration.
 _CHECK = (
-    f'[ ! -e "$1{holds.SUFFIX}" ] || {{ echo "This node is held until a playbook ends: $(cat "$1{holds.SUFFIX}")" >&2; '
+    f'[ ! -e "$1{_HOLD}" ] || {{ echo "This node is held until a playbook ends: $(cat "$1{_HOLD}")" >&2; '
     "exit 1; }; "
-    f'[ -e "$1{data.NOTE_SUFFIX}" ] || exit 0; IFS= read -r dir <"$1{data.NOTE_SUFFIX}"; found=; '
+    f'[ -e "$1{_DIRECTORY}" ] || exit 0; IFS= read -r dir <"$1{_DIRECTORY}"; found=; '
     f'for file in "$dir/{WRITER}" "$dir"/chunk-*; do [ -e "$file" ] && found=yes && break; done; '
     '[ -n "$found" ] || { echo "There is no database in $dir, where this node had its data '
-    f"(as $1{data.NOTE_SUFFIX} says). Mount its disk; where the data were moved, start it with playbook "
+    f"(as $1{_DIRECTORY} says). Mount its disk; where the data were moved, start it with playbook "
     'eventstore.cluster.start" >&2; exit 1; }; '
-    f'[ ! -e "$1{history.NOTE_SUFFIX}" ] || grep -qxF -e "$(head -n 1 "$dir/{MARK}" 2>/dev/null)" '
-    f'"$1{history.NOTE_SUFFIX}" || {{ echo "The data in $dir {_EXCHANGED}" >&2; exit 1; }}'
+    f'[ ! -e "$1{_MARKS}" ] || grep -qxF -e "$(head -n 1 "$dir/{MARK}" 2>/dev/null)" '
+    f'"$1{_MARKS}" || {{ echo "The data in $dir {_EXCHANGED}" >&2; exit 1; }}'
 )
 
 
@@ -35,12 +36,12 @@ def make_check(config: str) -> list[str]:
 
 def find_obstacle(config: str) -> str:
     """Say why a node that has its data must not start; empty if it may."""
-    hold = holds.read(config)
+    hold = unfinished.read_hold(config)
     if hold:
-        problem = holds.explain(hold, "")
+        problem = unfinished.explain(hold)
         return f"{problem.text}. {problem.hint}"
-    directory = data.noted(config)
-    if directory and history.is_exchanged(config, directory) and data.find(directory):
+    directory = last_data.read_directory(config)
+    if directory and last_data.read(config, directory).is_exchanged and find(directory):
         return f"the data in {directory} {_EXCHANGED}"
     return ""
 

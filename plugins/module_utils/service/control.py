@@ -21,6 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service import 
     data,
     exit_reasons,
     holds,
+    lost_log,
     packaged,
     process_tree,
     readiness,
@@ -29,6 +30,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service import 
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.admission import Admission
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import joining, permission
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import is_release
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
@@ -92,6 +94,8 @@ class Control:
             pids = self.running.pids()
             steps = states.choose_steps(state, is_up=main is not None, runs=active or bool(pids))
             self._refuse_contradictions(main, pids)
+            if state != "installed":
+                lost_log.refuse(pids, self._definition.name)
             comes_back = state == "stopped" and bool(self._cluster and self._cluster.hold)
             if comes_back or state in ("started", "restarted"):
                 self._admission.refuse_held()
@@ -173,6 +177,16 @@ class Control:
         for place in self.running.places():
             if place.config and not place.in_memory and not data.noted(place.config) and data.find(place.db):
                 data.note(place.config, os.path.realpath(place.db))
+
+    def refuse_held(self) -> None:
+        """Raise ServiceError if an operation holds a node."""
+        self._admission.refuse_held()
+
+    def refuse_unfit_data(self) -> None:
+        """Raise ServiceError if the data of a stopped node are gone, or are not the database of the other nodes."""
+        losses = [loss for place in self.running.places() for loss in data.losses(place)]
+        for problem in losses or [problem for _place, problem in self._find_strays()]:
+            raise ServiceError.of(problem)
 
     def prepare(self, result: Outcome, *, present: bool | None) -> None:
         """Install the service before anything is stopped."""
@@ -321,7 +335,7 @@ class Control:
             if self._cluster and self._later:
                 joining.refuse_new(self._cluster, self._admission.name_nodes(self._later), check_mode=False)
             for place in self._later:
-                data.note_path(place.config).unlink()
+                last_data.forget_directory(place.config)
         except ServiceError as refusal:
             result.warnings.append(f"{refusal}. {data.EMPTY_HINT}")
 
@@ -366,6 +380,7 @@ class Control:
             self._start_later(result)
             self._wait_for_nodes(result)
             self._note_data(result, timeout_s=DATABASE_TIMEOUT_S)
+        lost_log.refuse(self.running.pids(), self._definition.name)
 
     def _start_or_move_aside(self, result: Outcome, start: t.Callable[[], None], *, joins: bool) -> None:
         """Call ``start``. With start_empty, move aside a database that prevents it; the node then copies all data."""
@@ -560,6 +575,7 @@ class Control:
             return not alive and not self._provider.is_active()
 
         found = alive()
+        lost_log.refuse(found, self._definition.name)
         try:
             confirm()
             if active:
@@ -619,7 +635,7 @@ class Control:
             for config, was in lost.items():
                 result.change(str(data.note_path(config)), f"{was}\n", "")
                 if not self._check_mode:
-                    given_up.enter_context(data.given_up(config))
+                    given_up.enter_context(last_data.given_up(config))
             try:
                 yield bool(lost)
             finally:

@@ -10,9 +10,7 @@ not mounted and an emptied directory are one case. Who may start it empty, and o
 
 from __future__ import annotations
 
-import contextlib
 import os
-import subprocess
 import typing as t
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -23,11 +21,16 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, Problem, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate, locations
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.programs import Program
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import process_tree
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import read_if_exists, write
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.last_data import (
+    DIRECTORY_SUFFIX as NOTE_SUFFIX,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.last_data import (
+    locate_directory_note as note_path,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.last_data import note_directory as note
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.last_data import read_directory as noted
 
-NOTE_SUFFIX = ".data"
 EMPTY_HINT = (
     "To start a machine without its data and replicate from scratch, if the other nodes have quorum: -e "
     "start_empty=<host>"
@@ -118,50 +121,16 @@ def find_open_databases(config: str, pids: t.Iterable[int]) -> list[str]:
     return list(dict.fromkeys(filter(None, map(used_by, mine))))
 
 
-def note_path(config: str) -> Path:
-    return Path(f"{config}{NOTE_SUFFIX}")
-
-
-def noted(config: str) -> str | None:
-    """Return the directory in which the node had a database; None if it has never been seen to have one."""
-    return (read_if_exists(note_path(config)) or "").strip() or None
-
-
 def read_noted_beside(config: str) -> set[str]:
     """Return the noted data directories of all nodes whose configuration is in the same directory."""
     notes = Path(config).parent.glob(f"*{NOTE_SUFFIX}")
     return set(filter(None, (noted(str(path).removesuffix(NOTE_SUFFIX)) for path in notes)))
 
 
-def note(config: str, directory: str) -> None:
-    """Remember where the node has its database."""
-    if noted(config) != directory:
-        write(note_path(config), f"{directory}\n", 0o644)
-
-
 def follow(node: Place) -> None:
     """Note the new directory of data that were moved. Call it before a start: the unit's check reads the note."""
     if noted(node.config) and not node.in_memory and find(node.db) and not losses(node):
         note(node.config, os.path.realpath(node.db))
-
-
-@contextlib.contextmanager
-def given_up(config: str) -> t.Iterator[None]:
-    """Let the node be started empty. If it then has no note, the old one returns, even if this process is killed."""
-    command = ["/bin/sh", "-c", _GIVE_BACK, "sh", str(note_path(config)), str(noted(config))]
-    null = subprocess.DEVNULL
-    with Program(command, stdin=subprocess.PIPE, stdout=null, stderr=null, start_new_session=True) as guard:
-        note_path(config).unlink()
-        try:
-            yield
-        finally:
-            guard.communicate()
-
-
-_GIVE_BACK = (
-    'trap "" HUP INT TERM; umask 022; cat >/dev/null; '  # which ends with the process that has started it
-    '[ -e "$1" ] || { printf "%s\\n" "$2" >"$1.new" && mv "$1.new" "$1"; }'
-)
 
 
 # -- the rule ----------------------------------------------------------------------------------------------------------
@@ -254,12 +223,12 @@ def _report_missing(node: Place, was: str) -> Problem:
 
 
 __all__ = [
+    "NOTE_SUFFIX",
     "Data",
     "Place",
     "find",
     "find_open_databases",
     "follow",
-    "given_up",
     "has_data",
     "is_scavenged",
     "list_directories",

@@ -17,8 +17,8 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.files.directories import give, keep
+from ansible_collections.eventstore.cluster.plugins.module_utils.files.notes import read_if_exists, write
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
@@ -198,25 +198,6 @@ def open_own(path: Path, flags: int, mode: int = 0o600) -> int:
         return descriptor
     os.close(descriptor)
     raise OSError(errno.EPERM, "it is a link, or belongs to another user; remove it", str(path))
-
-
-def write(path: Path, text: str, mode: int) -> None:
-    """Replace the file in one step; ServiceError if it cannot be written."""
-    try:
-        atomic.write(path, os.fsencode(text), mode=mode)
-    except OSError as error:
-        raise ServiceError(f"cannot be written: {error.strerror}", where=str(path), hint="Run as root") from error
-
-
-def read_if_exists(path: Path) -> str | None:
-    try:
-        return path.read_text(encoding="utf-8", errors="surrogateescape")
-    except (FileNotFoundError, NotADirectoryError):
-        return None
-    except OSError as error:
-        raise ServiceError(
-            f"cannot be read: {error.strerror}", where=str(path), hint="Run as root, a playbook with --become"
-        ) from error
 
 
 __all__ = ["Definition", "Provider", "open_own", "provide_run_dir", "read_if_exists", "write"]

@@ -53,6 +53,10 @@ class StopPolicy:
         self.alarm = alarm
         self.owner: str = given.get("owner") or ""
         self.hold: str = given.get("hold") or ""
+        arguments = (given.get("hold_arguments") or {}).items()
+        self.hold_arguments = {str(name): str(value) for name, value in arguments if value not in ("", None)}
+        self.hold_limit: str = given.get("hold_limit") or ""
+        self.hold_owner: str = given.get("hold_owner") or ""
         self.release_hold = bool(given.get("release_hold"))
         self._sweeper = query.build_sweeper(given.get("tls"))
         self.tls = self._sweeper.tls

@@ -22,6 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import m
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import results
 from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import quorum
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import lost_log
 from es_manager.disks import Disk, Disks
 
 if t.TYPE_CHECKING:
@@ -218,6 +219,11 @@ METRICS = (
         "1 if the manager does not start the node, because its disk is full, read-only or without its data.",
         lambda own: own.is_held,
         servers=WITH_MANAGERS,
+    ),
+    _own(
+        "eventstore_machine_node_log_on_disk",
+        "0 if files of the running node's log were deleted: its events end with its process.",
+        lambda own: lost_log.is_on_disk(own.pid) if own.pid else None,
     ),
     _own("eventstore_machine_node_open_fds", "Open files of the node.", lambda own: _count_files(own.pid)[0]),
     _own(

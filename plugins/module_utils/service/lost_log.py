@@ -1,0 +1,100 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Finds a running node whose log was deleted, and says how to save it.
+
+Such a node serves all events from its open files, acknowledges more, and looks healthy. Its exit ends them: 0 of 16,918
+were left (measured on 26.1.0). Windows deletes no file that a node has open.
+"""
+
+from __future__ import annotations
+
+import glob
+import os
+import shlex
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import CHUNK, MARK, WRITER
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, Remedy, ServiceError, Shell
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import process_tree
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data
+
+LOG_DELETED = "log-deleted"
+_DELETED = " (deleted)"  # what the kernel appends to the name of an open file
+# Checkpoints first, as in a backup: the chunks then have all that these name. A node opens each chunk several times.
+_SAVE = (
+    'mkdir "$to" && for kind in "*.chk" "chunk-*"; do for fd in /proc/{pid}/fd/*; do name=$(readlink "$fd"); '
+    'name=${{name% (deleted)}}; name=${{name##*/}}; case $name in $kind) [ -e "$to/$name" ] || cp -p "$fd" "$to/$name"'
+    ";; esac; done; done"
+)
+
+
+class LostLog(t.NamedTuple):
+    """The files of a log in ``directory`` that only the process ``pid`` still has."""
+
+    pid: int
+    directory: str
+    names: tuple[str, ...]
+
+
+def find(pids: t.Iterable[int]) -> list[LostLog]:
+    """Find those of the processes that have deleted files of a log open."""
+    found = []
+    for pid in pids:
+        targets = {target for _number, target in procfs.list_descriptors(pid) if target.endswith(_DELETED)}
+        paths = sorted(filter(_is_needed, (target.removesuffix(_DELETED) for target in targets)))
+        if paths:
+            found.append(LostLog(pid, os.path.dirname(paths[0]), tuple(map(os.path.basename, paths))))
+    return found
+
+
+def is_on_disk(pid: int) -> bool | None:
+    """Tell whether the node of a process has its log on its disk; None if its files may not be seen."""
+    return not find([pid, *procfs.list_descendants([pid])]) if procfs.is_visible(pid) else None
+
+
+def check_node(config: str) -> list[Problem]:
+    """Report the node with this configuration if it runs without its log."""
+    pids = process_tree.find_with_config([config])
+    return [explain(lost) for lost in find({*pids, *procfs.list_descendants(pids)})] if pids else []
+
+
+def refuse(pids: t.Iterable[int], where: str) -> None:
+    """Raise ServiceError if one of the processes is a node that runs without its log."""
+    for lost in find(pids):
+        raise ServiceError.of(explain(lost, where))
+
+
+def explain(lost: LostLog, where: str = "") -> Problem:
+    shown = ", ".join(lost.names[:2]) + (f" and {len(lost.names) - 2} more" if lost.names[2:] else "")
+    saved = f"{lost.directory}-saved-{lost.pid}"
+    return Problem(
+        LOG_DELETED,
+        f"the log of the running node (pid {lost.pid}) is not on its disk: {shown} in {lost.directory} were deleted. "
+        "Its events end with this process, so no playbook stops it",
+        "Do not stop it, and do not reboot. First stop all clients that write, and save the log on each such machine. "
+        "Only then stop the service by hand, remove the cause (such as an Index that leads to this directory), copy "
+        f"the files of {saved} to {lost.directory} with cp -p, and run playbook eventstore.cluster.start",
+        where,
+        [Remedy("To save the log", Shell("", _build_save_command(lost, saved)))],
+    )
+
+
+def _build_save_command(lost: LostLog, target: str) -> str:
+    line = f"to={shlex.quote(target)}; {_SAVE.format(pid=lost.pid)}"
+    note = last_data.locate_marks_note(process_tree.find_config_file(lost.pid) or "/")
+    # The mark went with the log, and without it the data would count as from before any restore.
+    return f'{line}; cp {shlex.quote(str(note))} "$to/{MARK}"' if os.path.exists(note) else line
+
+
+def _is_needed(path: str) -> bool:
+    """Tell whether a deleted file was a part of the log. A scavenge replaces a chunk by its next version."""
+    directory, name = os.path.split(path)
+    chunk = CHUNK.fullmatch(name)
+    if not chunk:
+        return name == WRITER
+    versions = glob.glob(os.path.join(glob.escape(directory), f"chunk-{chunk[1]}.*"))
+    return not any(os.path.basename(version) > name for version in versions)
+
+
+__all__ = ["LOG_DELETED", "LostLog", "check_node", "explain", "find", "is_on_disk", "refuse"]

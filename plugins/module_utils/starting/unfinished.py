@@ -1,0 +1,262 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Records that an operation on a node has not ended, and says how to finish or abandon it.
+
+``CONFIG.hold``, next to the node's configuration, names the operation, who runs it, and its arguments. While that file
+is there, no boot, no manager and no other playbook starts the node. A restore goes on after the nodes have started:
+``CONFIG.restore`` names it until the cluster is healthy.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import time
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    FormatError,
+    Playbook,
+    Problem,
+    Remedy,
+    ServiceError,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.files.notes import read_if_exists, write
+from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import quorum
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json
+
+HOLD_SUFFIX, RESTORE_SUFFIX = ".hold", ".restore"
+HELD, HOLD_LOST, RESTORE_UNFINISHED = "held", "hold-lost", "restore-unfinished"
+UNKNOWN = "unknown"  # each field of a damaged hold
+FULL_STOP = "full_stop_upgrade"
+
+# Machine/name -> the node as es_preflight has seen it.
+Seen = t.Mapping[str, t.Mapping[str, t.Any]]
+
+
+class Hold(t.NamedTuple):
+    """The hold of a node. ``operation``: the playbook. ``owner``: user@controller:pid:machine. ``since``: in UTC.
+
+    ``arguments``, ``limit``: the variables and the --limit of that run. ``version``: that of the stopped node.
+    """
+
+    operation: str
+    owner: str
+    since: str
+    arguments: t.Mapping[str, str] = {}
+    limit: str = ""
+    version: str = ""
+
+    def __str__(self) -> str:
+        if self.operation == UNKNOWN:
+            return "it is held, and the file that says by which playbook is damaged"
+        return f"it is held by playbook {self.operation} of {self.owner} since {self.since}"
+
+
+class Unfinished(t.NamedTuple):
+    """The operation that has not ended on a node. ``restore``: the name of a restore that has begun on its data."""
+
+    hold: Hold | None = None
+    restore: str = ""
+
+    def facts(self) -> dict[str, t.Any]:
+        """Return the record as es_preflight has it among the facts of a node."""
+        found = {"hold": self.hold and self.hold._asdict(), "restore": self.restore}
+        return {name: value for name, value in found.items() if value}
+
+
+# -- the files ---------------------------------------------------------------------------------------------------------
+
+
+def read(config: str) -> Unfinished:
+    return Unfinished(read_hold(config), read_restore(config))
+
+
+def locate_hold(config: str) -> Path:
+    return Path(f"{config}{HOLD_SUFFIX}")
+
+
+def locate_restore(config: str) -> Path:
+    return Path(f"{config}{RESTORE_SUFFIX}")
+
+
+def read_hold(config: str) -> Hold | None:
+    """Read the hold of a node; None if it has none. A damaged file holds it, too."""
+    text = read_if_exists(locate_hold(config))
+    if text is None:
+        return None
+    with contextlib.suppress(FormatError, KeyError, TypeError, AttributeError):
+        content = parse_json(text)
+        return Hold(
+            *(str(content[name]) for name in ("operation", "owner", "since")),
+            arguments={str(name): str(value) for name, value in content.get("arguments", {}).items()},
+            limit=str(content.get("limit", "")),
+            version=str(content.get("version", "")),
+        )
+    return Hold(UNKNOWN, UNKNOWN, UNKNOWN)
+
+
+def acquire(config: str, operation: str, owner: str, **details: t.Any) -> None:
+    """Hold a node for an operation. ``details``: the other fields of Hold."""
+    hold = Hold(operation, owner, time.strftime("%Y-%m-%d %H:%M:%S UTC", time.gmtime()), **details)
+    write(locate_hold(config), json.dumps(hold._asdict()) + "\n", 0o644)
+
+
+def release(config: str) -> None:
+    """Let the node be started again."""
+    locate_hold(config).unlink(missing_ok=True)
+
+
+def read_restore(config: str) -> str:
+    """Read the name of the restore that has begun on this node and has not ended; empty if there is none."""
+    return (read_if_exists(locate_restore(config)) or "").strip()
+
+
+def note_restore(config: str, name: str) -> None:
+    """Note that a restore of this name has begun; with an empty name, that it has ended."""
+    if not name:
+        locate_restore(config).unlink(missing_ok=True)
+    elif read_restore(config) != name:
+        write(locate_restore(config), f"{name}\n", 0o644)
+
+
+# -- a step of an operation --------------------------------------------------------------------------------------------
+
+
+def require_own(config: str, owner: str) -> None:
+    """Raise ServiceError unless this owner still holds the node. Without an owner, the task is no such step."""
+    problem = check_own(read_hold(config), owner, config) if owner else None
+    if problem:
+        raise ServiceError.of(problem)
+
+
+def check_own(hold: Hold | None, owner: str, where: str) -> Problem | None:
+    """Report that a node which this owner has stopped is not its own any more: it may have run and written since."""
+    if hold and hold.owner == owner:
+        return None
+    return Problem(
+        HOLD_LOST,
+        f"this run had stopped and held the node, and now {hold or 'the hold is gone: someone has released it'}",
+        "This step changed nothing. Ask who else works on the cluster, and run this playbook again when they are done",
+        where,
+        [Remedy("To see the cluster", Playbook("status"))],
+    )
+
+
+# -- what the operator is told -----------------------------------------------------------------------------------------
+
+
+def explain(hold: Hold, node: str = "", *, owner: str = "") -> Problem:
+    """Say who holds a node, where no other node is known. ``owner``: who asks, if the hold names no machine."""
+    machines = [name.split(":", 2)[2] for name in (hold.owner, owner) if name.count(":") >= 2]
+    abandon = Remedy("To abandon it", Playbook("start", {"release_hold": next(iter(machines), "<host>")}))
+    return _report_hold(hold, node, [abandon])
+
+
+def find_holds(
+    nodes: Seen,
+    *,
+    operation: str = "",
+    released: t.Container[str] = (),
+    is_running: t.Callable[[str], bool] = lambda _owner: False,
+) -> list[Problem]:
+    """Find the holds in the way of a playbook, one problem for each operation.
+
+    The same ``operation`` continues the work of a killed run, but not of one whose owner ``is_running``. ``released``:
+    the machines that the operator has named.
+    """
+    in_the_way: dict[str, dict[str, Hold]] = {}
+    for name, hold in _select_holds(nodes).items():
+        if _get_machine(name) not in released and (hold.operation != operation or is_running(hold.owner)):
+            in_the_way.setdefault(hold.operation, {})[name] = hold
+    problems = []
+    for holds in in_the_way.values():
+        where, last = ", ".join(holds), max(holds.values(), key=lambda hold: hold.since)
+        if is_running(last.owner):
+            problems.append(Problem(HELD, f"{last}, which still runs", "Wait for that run to finish", where))
+        else:
+            problems.append(_report_hold(last, where, _advise_to_abandon(last, nodes)))
+    return problems
+
+
+def find_operations(nodes: Seen, cluster: str) -> list[Problem]:
+    """Report each operation that has not ended, with the command that finishes it and the one that abandons it."""
+    restores = {name: str(node["restore"]) for name, node in nodes.items() if node.get("restore")}
+    problems = find_holds(nodes)
+    if problems or not restores:
+        return problems
+    restore = max(restores.values())
+    backup, _tilde, until = restore.rpartition("@")[0].partition("~")
+    variables = {"backup_name": "" if until and backup == "log" else backup, "restore_until": until}
+    finish = Playbook("restore", {**{name: text for name, text in variables.items() if text}, "stop_cluster": cluster})
+    remedies = [Remedy("To finish it", finish), *_advise_to_abandon(Hold("restore", "", ""), nodes)]
+    text = f"the restore {restore} has not finished"
+    return [Problem(RESTORE_UNFINISHED, text, "Wait for it, if it still runs", ", ".join(restores), remedies)]
+
+
+def list_held_machines(nodes: Seen) -> list[str]:
+    return _list_machines(_select_holds(nodes))
+
+
+def _report_hold(hold: Hold, where: str, abandon: t.Sequence[Remedy]) -> Problem:
+    again = Playbook(hold.operation, hold.arguments, [hold.limit] if hold.limit else ())
+    finish = [] if hold.operation == UNKNOWN else [Remedy("To finish it", again)]
+    hint = "Wait for that run, unless it was killed"
+    if not abandon:
+        hint += ". It has come too far to be abandoned by one command"
+    return Problem(HELD, str(hold), hint, where, [*finish, *abandon])
+
+
+def _advise_to_abandon(hold: Hold, nodes: Seen) -> list[Remedy]:
+    """Return the command that starts the cluster as it was before the operation; nothing if there is none."""
+    replaced = [name for name, node in nodes.items() if node.get("restore")]
+    held = _select_holds(nodes)
+    variables = {"release_hold": ",".join(_list_machines([*held, *replaced]))}
+    if hold.operation == FULL_STOP:  # a node that is not held may have opened its data in the new version
+        if not hold.version or len(held) < len(nodes):
+            return []
+        variables["eventstore_version"] = hold.version
+    if not replaced:
+        return [Remedy("To abandon it", Playbook("start", variables))]
+    size = max(node.get("cluster_size") or len(nodes) for node in nodes.values())
+    emptied = _list_machines(replaced)
+    if sum(_get_machine(name) not in emptied for name in nodes) < quorum(size):
+        return []
+    variables["start_empty"] = ",".join(emptied)
+    return [Remedy("To abandon it, and go on with the data from before", Playbook("start", variables))]
+
+
+def _select_holds(nodes: Seen) -> dict[str, Hold]:
+    return {name: Hold(**node["hold"]) for name, node in nodes.items() if node.get("hold")}
+
+
+def _get_machine(node: str) -> str:
+    return node.partition("/")[0]
+
+
+def _list_machines(nodes: t.Iterable[str]) -> list[str]:
+    return sorted(set(map(_get_machine, nodes)))
+
+
+__all__ = [
+    "HELD",
+    "HOLD_SUFFIX",
+    "RESTORE_SUFFIX",
+    "Hold",
+    "Unfinished",
+    "acquire",
+    "check_own",
+    "explain",
+    "find_holds",
+    "find_operations",
+    "list_held_machines",
+    "locate_hold",
+    "locate_restore",
+    "note_restore",
+    "read",
+    "read_hold",
+    "read_restore",
+    "release",
+    "require_own",
+]
