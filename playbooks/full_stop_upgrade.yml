@@ -7,11 +7,14 @@
 #   -e upgrade_shortest=true         takes the route with the fewest hops, even if it stops all nodes
 #   -e upgrade_from=<version>        the version of stopped nodes, if no machine shows it
 # One machine starts first. If it fails, the others can return to the old version, because they have not seen the new one.
+#   -e lost=<hosts>                  machines that never return; they are left out
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
+  vars:
+    check_playbook: full_stop_upgrade
 
 - name: Plan the hop, and install the new version next to the old one
-  hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
+  hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_without_lost(hostvars | default({})) }}"
   strategy: ansible.builtin.linear
   gather_facts: false
   max_fail_percentage: 0
@@ -30,7 +33,7 @@
         tasks_from: stage.yml
 
 - name: Stop all nodes, the leader last, and start them in the new version, one machine first
-  hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
+  hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_without_lost(hostvars | default({})) }}"
   strategy: ansible.builtin.linear
   gather_facts: false
   vars: *full_stop

@@ -2,11 +2,14 @@
 ---
 # Brings back a cluster without quorum. Shows how far the log of each node goes and which nodes are missing, then starts the nodes, the most advanced first.
 # Starts nothing if an acknowledged write could be lost, or with --check.
+#   -e lost=<hosts>   machines that never return; they are left out
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
+  vars:
+    check_playbook: recover
 
 - name: Show the state of the cluster, and start the nodes that its quorum needs
-  hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
+  hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_without_lost(hostvars | default({})) }}"
   strategy: ansible.builtin.linear
   gather_facts: false
   tasks:
@@ -84,7 +87,7 @@
       ansible.builtin.import_role: *start
 
 - name: Show the cluster
-  hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
+  hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_without_lost(hostvars | default({})) }}"
   strategy: ansible.builtin.linear
   gather_facts: false
   tasks:

@@ -1,22 +1,26 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Starts a new machine in place of a lost one, while clients write. The new machine copies all data from the other nodes.
-#   -e replace_lost=<host>      a machine of the inventory that has a new, empty disk
-#   -e replace_lost=<address>   of a node that is dead for good. First replace its machine in the inventory with the new one.
-# Never start the lost node with its old data again: two leaders would then be possible.
+#   -e lost=<host>      a machine of the inventory that has a new, empty disk; or one with eventstore_leaving, next to which the inventory has the new one
+#   -e lost=<address>   of a node that is dead for good, if its machine is no longer in the inventory
+# replace_lost is another name of this variable. Never start the lost node with its old data again: two leaders would then be possible.
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
+  vars:
+    check_playbook: replace
 
 - name: Start the new machine
-  hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
+  hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_without_lost(hostvars | default({})) }}"
   strategy: ansible.builtin.linear
   gather_facts: false
   any_errors_fatal: true
+  vars:
+    replace_named: "{{ [lost | default('', true), replace_lost | default('', true)] | flatten | select | join(',') | replace(' ', '') }}"
   tasks:
     - name: Check that the lost machine is named
       ansible.builtin.fail:
-        msg: "Name the lost machine, if its disk is empty, or else the address of the node that never returns: -e replace_lost=<host or address>"
-      when: replace_lost | default('') == ''
+        msg: "Name the lost machine, if its disk is empty, or else the address of the node that never returns: -e lost=<host or address>"
+      when: replace_named == ''
       run_once: true
 
     - name: Start the new machine
@@ -25,5 +29,5 @@
         tasks_from: main.yml
       vars:
         preflight_certificates: true
-        scaling_lost: "{{ replace_lost }}"
-        start_empty: "{{ replace_lost }}"
+        scaling_lost: "{{ replace_named }}"
+        start_empty: "{{ replace_named }}"

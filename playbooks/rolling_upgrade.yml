@@ -6,11 +6,14 @@
 #   -e upgrade_shortest=true       takes the route with the fewest hops, even if it stops all nodes
 #   -e upgrade_from=<version>      the version of stopped nodes, if no machine shows it
 # If a machine fails in the new version, it is started in the old one, and the upgrade stops.
+#   -e lost=<hosts>                machines that never return; they are left out
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
+  vars:
+    check_playbook: rolling_upgrade
 
 - name: Plan the hop, and install the new version next to the old one
-  hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
+  hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_without_lost(hostvars | default({})) }}"
   strategy: ansible.builtin.linear
   gather_facts: false
   max_fail_percentage: 0
@@ -29,7 +32,8 @@
         tasks_from: prepare.yml
 
 - name: Upgrade one machine after the other, the leader's last
-  hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_leader_last(groups, hostvars | default({})) }}"
+  hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_leader_last(groups, hostvars | default({}))
+    | eventstore.cluster.es_without_lost(hostvars | default({})) }}"
   strategy: ansible.builtin.linear
   gather_facts: false
   serial: 1
@@ -42,7 +46,7 @@
         upgrade_last_turn: "{{ inventory_hostname == ansible_play_hosts_all | last }}"
 
 - name: Upgrade a machine whose node has become leader in the meantime
-  hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
+  hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_without_lost(hostvars | default({})) }}"
   strategy: ansible.builtin.linear
   gather_facts: false
   serial: 1
@@ -55,7 +59,7 @@
         upgrade_last_turn: true
 
 - name: Wait until the cluster is stable
-  hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
+  hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_without_lost(hostvars | default({})) }}"
   strategy: ansible.builtin.linear
   gather_facts: false
   tasks:

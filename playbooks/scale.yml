@@ -6,11 +6,14 @@
 # run it again.
 #   eventstore_admin_password         of eventstore_admin_user, for nodes with certificates, because there is one switchover
 #   -e stop_cluster=<cluster name>    if a step stops writes until a node is back, as when a cluster up to 5.x shrinks
+#   -e lost=<hosts>                   machines that never return; they are left out
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
+  vars:
+    check_playbook: scale
 
 - name: Change the size of the cluster
-  hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
+  hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_without_lost(hostvars | default({})) }}"
   strategy: ansible.builtin.linear
   gather_facts: false
   any_errors_fatal: true
@@ -19,3 +22,5 @@
       ansible.builtin.import_role:
         name: eventstore.cluster.scaling
         tasks_from: main.yml
+      vars:
+        scaling_lost: "{{ [lost | default('', true)] | flatten | join(',') | replace(' ', '') }}"

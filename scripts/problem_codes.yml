@@ -790,11 +790,27 @@ codes:
   lost-node-runs:
     severity: [refusal]
     meaning: >-
-      Playbook `replace` was told that a node is permanently lost, but the other nodes see it alive.
+      The node of a machine that was declared lost runs, or could start at the next boot.
     remedy: >-
-      Check the address in `replace_lost`. If it is right, switch that machine off or disable its service, and run the
-      playbook again.
-
+      Correct `lost`, switch the machine off, or remove its node with `remove` and `--limit`.
+  lost-unknown:
+    severity: [refusal]
+    meaning: >-
+      `lost` names a machine that the inventory does not have, or the playbook does not read `lost`.
+    remedy: >-
+      Use the names of the inventory, with commas. In other playbooks, leave machines out with `--limit`.
+  machine-unreachable:
+    severity: [refusal]
+    meaning: >-
+      `restore`, `scale` or `replace` needs a machine that does not answer.
+    remedy: >-
+      Switch the machine on. If it never returns, add `-e lost=<host>`, as the message shows.
+  majority-lost:
+    severity: [refusal]
+    meaning: >-
+      Without the lost machines, too few voting nodes are left to elect a leader.
+    remedy: >-
+      Install new machines under the names of lost ones, and run `recover`.
   master-silent:
     severity: [unhealthy]
     meaning: >-
@@ -816,12 +832,9 @@ codes:
   may-return:
     severity: [preflight, refusal]
     meaning: >-
-      A new node would start while gossip still lists a dead node that is not in the inventory. If the dead node came
-      back, a split brain would be possible.
+      A new node would take the place of a dead one that may return. Then two leaders are possible.
     remedy: >-
-      Make sure that the dead node cannot return: its data are lost, or its service is disabled. Then run playbook
-      `replace` with `-e replace_lost=<address>`, as the message shows.
-
+      If the dead node cannot return, run `replace` with `-e lost=<address>`, as the message shows.
   missing-member:
     severity: [unhealthy]
     meaning: >-

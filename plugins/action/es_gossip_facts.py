@@ -19,6 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.facts im
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import Progress
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ClusterView
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.lost import list_lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import router
@@ -47,6 +48,7 @@ class ActionModule(HostAction):
                 params["tls"]["ca"] = self._find_needle("files", params["tls"]["ca"])
         if params["cluster"] and self.plan and self.plan.get("endpoints") == params["endpoints"]:
             params["options"] = _name_address_options(self.plan)
+        params["lost"] = list_lost(self.plan or {})
         progress = Progress()
 
         def tell(cluster: ClusterView) -> None:

@@ -8,9 +8,11 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.checks import all_machines
 from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import collect_preflight_results
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import GossipFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import scaling
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.versions import OTHER_VERSION
 
 Hosts = t.Sequence[str]
 HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
@@ -29,7 +31,7 @@ options:
   plan:
     description: The plan that P(eventstore.cluster.es_plan#filter) makes with C(with_leaving=true).
   lost:
-    description: The addresses of dead nodes that will never return, separated by commas.
+    description: The machines or the addresses of nodes that will never return, separated by commas.
     type: str
     default: ""
   stop_cluster:
@@ -55,6 +57,7 @@ _value:
       only with the name of the cluster.
     - C(plan) and C(after), the plans of the nodes that run before and after the step; C(left), the machines that leave
       and no longer run a node.
+    - C(outdated), the machines that a half-done upgrade has not reached, and C(advice), lines on how to finish it.
   type: dict
 """
 
@@ -69,8 +72,14 @@ def es_steps(
         problem.facts() for problem in scaling.check_scaling(plan, gossip, nodes, lost=lost, confirmed=stop_cluster)
     ]
     staying = {host: look for host, look in looks.items() if not plan["hosts"][host]["leaving"]}
-    problems += all_machines.check_all_machines(gossip, plan, staying, sizes_change=True)
-    return {"problems": problems, "way": [], **({} if problems else scaling.plan_next_step(plan, gossip, nodes))}
+    outdated = scaling.list_outdated_machines(plan, gossip, nodes) if lost else []
+    found = all_machines.check_all_machines(gossip, plan, staying, sizes_change=True)
+    problems += [problem for problem in found if not outdated or problem["code"] != OTHER_VERSION]
+    if problems:
+        return {"problems": problems, "way": []}
+    finish = Remedy("To finish the upgrade", Playbook("rolling_upgrade", {"upgrade_accept": plan["version"]}))
+    advice = [str(finish)] if outdated else []
+    return {"problems": [], "outdated": outdated, "advice": advice, **scaling.plan_next_step(plan, gossip, nodes)}
 
 
 class FilterModule:

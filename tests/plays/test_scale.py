@@ -169,11 +169,10 @@ def test_machines_leave_while_events_are_appended(site: Site) -> None:
 
 def test_a_machine_with_an_empty_disk_is_replaced(site: Site) -> None:
     lose(site, "node3")
-    left = [f"{site.net}.14", f"{site.net}.15"]
     assert "Name the lost machine" in site.refused("playbooks/replace.yml")
     with Writer(nodes(site, 1, 2)) as writer:
         # The nodes of the test before are still in gossip, as dead ones.
-        site.done("playbooks/replace.yml", "-e", f"replace_lost=node3,{','.join(left)}")
+        site.done("playbooks/replace.yml", "-e", "lost=node3")
     assert has_master_and(site, 2)
     wait_for(lambda: not writer.lost(nodes(site, 3)[0]), 10)
 

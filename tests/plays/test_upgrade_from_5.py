@@ -66,7 +66,7 @@ def test_from_5_0_with_managers_to_22_10_over_tls(site: Site) -> None:
     before = {each.pid for each in site.processes("")}
     for arguments, said in (
         (("--check",), "There are no managers: every node is a separate service"),
-        ((), "type its name: -e stop_cluster=cluster1"),
+        ((), "type its name: `ansible-playbook eventstore.cluster.full_stop_upgrade"),
         (("-e", "stop_cluster=cluster1"), f"-e upgrade_accept={NEW}"),
     ):
         done = upgrade(site, *arguments)
@@ -81,7 +81,7 @@ def test_from_5_0_with_managers_to_22_10_over_tls(site: Site) -> None:
     said = text(failed.stdout)
     assert f"node1 is stopped; it last ran {NEW}; it has failed" in said, failed.stdout
     assert f"node2 is stopped; it last ran {OLD}" in said
-    assert f"playbook eventstore.cluster.site with -e eventstore_version={OLD} --limit node2,node3" in said
+    assert f"playbook eventstore.cluster.site -e eventstore_version={OLD} -e release_hold=node2,node3" in said
     assert not site.processes("eventstored")
 
     (site.lab / "node1/data/lab-refuses").unlink()

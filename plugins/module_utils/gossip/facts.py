@@ -12,7 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import G
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import default_password, election, query, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.findings import CONFIRM_AFTER_S, Doubts
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import JOINING
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import report
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import is_whole_without, report
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.rules_quorum import QUORUM_UNKNOWN
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.rules_reachability import SILENT_CODES
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import GossipFacts
@@ -85,7 +85,7 @@ def gather(params: t.Mapping[str, t.Any], tell: Tell = lambda _cluster: None) ->
     """Ask all endpoints, again and again until the condition holds; ConditionNotMet if it does not in time.
 
     ``tell`` gets the cluster whenever the wait is extended for a node that copies data. ``params`` may have
-    ``options``: name of an endpoint -> ``Target.options``.
+    ``options``: name of an endpoint -> ``Target.options``; and ``lost``: machines that are not waited for.
     """
     options = params.get("options") or {}
     listed = query.read_endpoints(params["endpoints"], names=True)
@@ -127,7 +127,7 @@ def _gather(
     if until == "none":
         longest_s = max(params["watch"], look.election_s) + 2 * CONFIRM_AFTER_S
         return wait_until(look, look.is_over, timeout_s=longest_s).last
-    holds = _CONDITIONS[until]
+    holds = _choose_condition(until, params.get("lost") or ())
     began = time.monotonic()
     waited = wait_until(look, holds, timeout_s=params["wait_timeout"], settle_s=params["settle"])
     while not waited.ok and params.get("copying") and look.copies():
@@ -145,6 +145,14 @@ def _gather(
             "\n".join([first, *format_problem_lines(waited.last["problems"]), *happened]), waited.last
         )
     return waited.last
+
+
+def _choose_condition(until: str, lost: t.Collection[str]) -> t.Callable[[GossipFacts], bool]:
+    """Return the condition of ``until``. A cluster with ``lost`` machines is as healthy as it gets without them."""
+    holds = _CONDITIONS[until]
+    if not lost or until not in ("healthy", "steady"):
+        return holds
+    return lambda facts: holds({**facts, "healthy": is_whole_without(facts, lost)})
 
 
 def _describe_failure(until: str, facts: GossipFacts) -> str:

@@ -13,6 +13,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import (
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.advice_generated import ADVICE
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.findings import Doubts, Findings
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import REPLICA
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import (
     ClusterFacts,
     MasterFacts,
@@ -80,6 +81,13 @@ def report(cluster: ClusterView, doubts: Doubts | None = None, now: float = 0.0)
     }
 
 
+def is_whole_without(gossip: ClusterFacts, lost: t.Collection[str]) -> bool:
+    """Tell whether all nodes but those of the lost machines follow one leader, as voters or as replicas."""
+    nodes = [member for member in gossip["members"] if member["asked"] and member["host"] not in lost]
+    follow = all(member["in_sync"] or (member["answers"] and member["state"] == REPLICA) for member in nodes)
+    return gossip["has_quorum"] and gossip["agreed"] and follow
+
+
 def _get_shown_state(node: ServerView) -> str:
     is_up = node.answers if node.target else node.is_alive
     return node.state if is_up else UNREACHABLE
@@ -143,4 +151,4 @@ def _describe_view(cluster: ClusterView, view: View) -> ViewFacts:
     }
 
 
-__all__ = ["ADVICE", "RULES", "UNREACHABLE", "report"]
+__all__ = ["ADVICE", "RULES", "UNREACHABLE", "is_whole_without", "report"]

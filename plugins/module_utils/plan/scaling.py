@@ -14,7 +14,8 @@ import typing as t
 from dataclasses import dataclass, replace
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.lost import LOST, list_lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.sizes import Nodes, SeenNode
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
     Plan,
@@ -26,6 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import (
     count_common_nodes,
     quorum,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.versions import is_newer, is_release
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import GossipFacts
@@ -180,17 +182,18 @@ def check_scaling(
 ) -> list[Problem]:
     """Return the reasons why the next step must not be taken now.
 
-    ``plan``: with the nodes of the machines that leave. Typed by the operator: ``lost``, the addresses of dead nodes
-    that never return, with commas between them; ``confirmed``, the name of a cluster whose writes may stop.
+    ``plan``: with the nodes of the machines that leave. Typed by the operator: ``lost``, the machines or the
+    addresses of nodes that never return, with commas between them; ``confirmed``, the name of a cluster whose writes
+    may stop.
     """
-    left_out = plan["hosts"].keys() - {name.partition("/")[0] for name in nodes}
+    left_out = plan["hosts"].keys() - {name.partition("/")[0] for name in nodes} - {*list_lost(plan)}
     if left_out:
         text = f"the ClusterSize with which the nodes of {', '.join(sorted(left_out))} run is not known"
         return [Problem("cluster-size-unknown", text, "Run the playbook again without --limit")]
     voters = _list_voters(plan, gossip, nodes)
     if not any(voter.size for voter in voters):
         return [Problem("nothing-runs", "no node runs, so there is no cluster to change", "Run playbook site")]
-    refusal = check_size_change(voters) or _check_nodes_together(plan, voters)
+    refusal = check_size_change(voters) or _check_nodes_together(plan, voters) or _check_gaps(plan, voters)
     if refusal:
         return [refusal]
     away = _find_out_of_sync(plan, gossip, nodes, voters)
@@ -199,7 +202,39 @@ def check_scaling(
         text = f"the size of a cluster changes only while all its nodes follow one leader: {what}"
         return [Problem("not-healthy", text, "Run playbook status, correct what it shows, and run this playbook again")]
     way = list(_plan_voter_steps(plan, voters))
-    return [*_check_confirmation(plan, voters, way, confirmed), *_check_lost_nodes(plan, gossip, way, lost.split(","))]
+    names = [name for name in lost.split(",") if name]
+    return [*_check_confirmation(plan, voters, way, confirmed, names), *_check_lost_nodes(plan, gossip, way, names)]
+
+
+def _check_gaps(plan: Plan, voters: t.Sequence[Voter]) -> Problem | None:
+    """Refuse another ClusterSize that counts nodes of lost machines."""
+    staying = [host for host in list_lost(plan) if not plan["hosts"][host]["leaving"]]
+    if not staying or _has_planned_size(voters):
+        return None
+    return Problem(
+        "not-healthy",
+        f"the new ClusterSize {plan['cluster_size']} counts the nodes of {', '.join(staying)}, which are lost",
+        "Set eventstore_leaving: true for these machines, or first replace them, with the inventory as it was",
+    )
+
+
+def _has_planned_size(voters: t.Iterable[Voter]) -> bool:
+    """Tell whether no running node has to be restarted or stopped."""
+    return all(voter.size in (0, voter.planned) for voter in voters)
+
+
+def list_outdated_machines(plan: Plan, gossip: GossipFacts, nodes: Nodes) -> list[str]:
+    """Return the machines that a half-done upgrade to the planned version has not reached, if only new nodes start.
+
+    Such a node gets the planned version: the upgrade cannot go on without it.
+    """
+    versions = [(member["host"], member["es_version"]) for member in gossip["members"] if member["es_version"]]
+    others = [(host, version) for host, version in versions if not is_release(version, plan["version"])]
+    is_half_done = len(others) < len(versions) and all(is_newer(plan["version"], version) for _host, version in others)
+    only_starts = all(
+        _get_running_size(plan, node) in (0, _get_planned_size(plan, name)) for name, node in nodes.items()
+    )
+    return list(dict.fromkeys(host for host, _version in others)) if is_half_done and only_starts else []
 
 
 def _find_out_of_sync(plan: Plan, gossip: GossipFacts, nodes: Nodes, voters: t.Sequence[Voter]) -> list[str]:
@@ -215,7 +250,7 @@ def _check_nodes_together(plan: Plan, voters: t.Sequence[Voter]) -> Problem | No
     """Refuse nodes that cannot change their ClusterSize one at a time, because they share files and a manager."""
     hosts = collections.Counter(voter.name.partition("/")[0] for voter in voters if voter.size)
     host, count = hosts.most_common(1)[0]
-    if count == 1 or all(voter.size in (0, voter.planned) for voter in voters):
+    if count == 1 or _has_planned_size(voters):
         return None
     text = f"the {count} voting nodes of {host} would get the new ClusterSize {plan['cluster_size']} together"
     hint = "With an outage: playbook stop, site with -e quorum_until=quorum --limit to the machines with data, site"
@@ -235,7 +270,7 @@ def _find_followers(gossip: GossipFacts, voters: t.Sequence[Voter]) -> set[str]:
 
 
 def _check_confirmation(
-    plan: Plan, now: t.Sequence[Voter], way: t.Sequence[Step], confirmed: str
+    plan: Plan, now: t.Sequence[Voter], way: t.Sequence[Step], confirmed: str, lost: t.Sequence[str]
 ) -> t.Iterator[Problem]:
     """Refuse steps that leave no node to spare, until the operator has typed the cluster's name."""
     before = [now, *(step.after for step in way)]
@@ -246,8 +281,9 @@ def _check_confirmation(
     ]
     if lines and confirmed != plan["cluster_name"]:
         text = f"the cluster can lose no other node during these steps: {'; '.join(lines)}"
-        hint = f"Choose a quiet time, and type the name of the cluster: -e stop_cluster={plan['cluster_name']}"
-        yield Problem("writes-stop", text, hint)
+        typed = {"stop_cluster": plan["cluster_name"], **({LOST: ",".join(lost)} if lost else {})}
+        remedy = Remedy("Choose a quiet time, and type the name of the cluster", Playbook("scale", typed))
+        yield Problem("writes-stop", text, "", remedies=[remedy])
 
 
 def _is_unchecked(plan: Plan, voters: t.Sequence[Voter], step: Step) -> bool:
@@ -275,12 +311,22 @@ def _check_lost_nodes(
     plan: Plan, gossip: GossipFacts, way: t.Sequence[Step], lost: t.Sequence[str]
 ) -> t.Iterator[Problem]:
     """Refuse a node that was declared lost and is alive, and a start next to dead nodes that may return."""
-    for address in filter(_find_unplanned_voters(gossip).get, lost):
+    alive = [
+        member["address"] for member in gossip["members"] if member["is_alive"] and member["host"] in list_lost(plan)
+    ]
+    for address in [*alive, *filter(_find_unplanned_voters(gossip).get, lost)]:
         text = f"the node at {address} was declared lost, but the others see it alive"
         yield Problem("lost-node-runs", text, "Switch its machine off, or disable its service")
-    if way and way[0].action == START:
+    if way and way[0].action == START and not _takes_own_place(gossip, way[0].names[0], lost):
         sizes = [voter.size for voter in way[0].after if voter.size]
         yield from _check_dead_nodes(plan, gossip, way[0].names, sizes, lost)
+
+
+def _takes_own_place(gossip: GossipFacts, name: str, lost: t.Sequence[str]) -> bool:
+    """Tell whether a node is the successor of a member with its address, so that it adds no voter."""
+    return any(
+        member["name"] == name and member["host"] in lost and member["instance_id"] for member in gossip["members"]
+    )
 
 
 def _find_unplanned_voters(gossip: GossipFacts) -> dict[str, bool]:
@@ -304,8 +350,13 @@ def _check_dead_nodes(
             "may-return",
             f"with {', '.join(new)}, two leaders become possible if the dead node at {' or '.join(dead)} returns "
             "(split brain)",
-            "If it cannot, as its data are lost or its service is disabled permanently, run playbook "
-            f"eventstore.cluster.replace with -e replace_lost={','.join([*filter(None, lost), *dead])}",
+            "",
+            remedies=[
+                Remedy(
+                    "If it cannot, as its data are lost or its service is disabled permanently",
+                    Playbook("replace", {LOST: ",".join([*lost, *dead])}),
+                )
+            ],
         )
 
 
@@ -401,4 +452,12 @@ def _reduce_to_running(plan: Plan, running: t.Container[str], voters: t.Sequence
     return {**made, "cluster": {**plan["cluster"], "endpoints": endpoints, "cluster_size": size}}
 
 
-__all__ = ["Voter", "check_scaling", "check_size_change", "check_successors", "choose_safest_step", "plan_next_step"]
+__all__ = [
+    "Voter",
+    "check_scaling",
+    "check_size_change",
+    "check_successors",
+    "choose_safest_step",
+    "list_outdated_machines",
+    "plan_next_step",
+]

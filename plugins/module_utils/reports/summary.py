@@ -12,6 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_mach
     warn_of_close_reboots,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, format_problem_lines
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.lost import advise_on_lost, list_lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan, list_voting_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import group_by_statement
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns import REGISTERED, format_restart_table
@@ -99,7 +100,7 @@ def format_play_outcome(
     """Say on which machines a playbook has done its work (``done``: deployed). ``left``: the hosts without failure."""
     name, machines = plan["cluster_name"], [host for host in plan["hosts"] if not plan["hosts"][host]["leaving"]]
     missing = [host for host in machines if host in hosts and host not in left]
-    excluded = [host for host in machines if host not in hosts]
+    excluded = [host for host in machines if host not in hosts and host not in list_lost(plan)]
     reached = ", ".join(host for host in machines if host in left)
     lines = [
         f"{name}: would be {done} on {reached} (check mode)" if check else f"{name}: {done} on {reached or 'none'}"
@@ -110,7 +111,7 @@ def format_play_outcome(
         )
     if excluded:
         lines.append(f"NOT {done} on {', '.join(excluded)}: excluded by --limit")
-    return lines
+    return [*lines, *advise_on_lost(plan)]
 
 
 def report_two_databases(nodes: t.Mapping[str, t.Mapping[str, t.Any]], plan: Plan) -> Problem | None:

@@ -10,17 +10,25 @@ from dataclasses import dataclass
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.certificates import checks
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import format_problem_lines
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    Playbook,
+    Remedy,
+    append_remedies,
+    format_problem_lines,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.lost import LOST, list_lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import list_planned_servers
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import encryption, report
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.matrix import STOP_ALL
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.status import (
     is_full_stop_interrupted,
+    list_left_out_machines,
     list_stopped_machines,
     refuse_left_out_machines,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.versions import is_release
 
 Facts = t.Mapping[str, t.Any]
 
@@ -42,7 +50,8 @@ class Reason(t.NamedTuple):
     """A reason not to begin a hop, and its remedy."""
 
     why: str
-    hint: str
+    hint: str = ""
+    remedies: t.Sequence[Remedy] = ()
 
 
 def check(gossip: ClusterFacts, plan: Plan, looks: t.Mapping[str, Facts], asked: Asked) -> dict[str, t.Any]:
@@ -78,13 +87,63 @@ def find_upgrade_refusal(
     gossip: ClusterFacts, plan: Plan, looks: t.Mapping[str, Facts], asked: Asked, way: Facts
 ) -> str:
     """Return the first reason not to begin, or "". ``way``: the ``hops`` and the ``problems`` of the route."""
-    message = refuse_left_out_machines(plan, looks) or "\n".join(format_problem_lines(way["problems"]))
-    if message:
-        return message
-    reason = next(_find_reasons(gossip, plan, looks, asked, way["hops"]), None)
+    missing = list_left_out_machines(plan, looks)
+    if missing:
+        again = _repeat(plan, asked, **{LOST: ",".join([*list_lost(plan), *missing])})
+        remedy = Remedy("If they never return", again, discards=f"the data on {', '.join(missing)}")
+        return append_remedies(refuse_left_out_machines(plan, looks), [remedy])
+    reason = _check_new_machines(gossip, plan, looks, asked)
+    if not reason and way["problems"]:
+        return "\n".join(format_problem_lines(way["problems"]))
+    reason = reason or next(_find_reasons(gossip, plan, looks, asked, way["hops"]), None)
     if reason is None:
         return ""
-    return f"Not upgraded: {reason.why}. Nothing was changed. {reason.hint}"
+    return f"Not upgraded: {reason.why}. Nothing was changed. {append_remedies(reason.hint, reason.remedies)}"
+
+
+def _repeat(plan: Plan, asked: Asked, playbook: str = "", **more: str) -> Playbook:
+    """Return the operator's command with more variables, or for the other playbook."""
+    typed = {
+        "upgrade_accept": asked.accept,
+        "stop_cluster": asked.stop_cluster,
+        "upgrade_from": asked.start,
+        "upgrade_shortest": "true" if asked.shortest else "",
+        LOST: ",".join(list_lost(plan)),
+        **more,
+    }
+    playbook = playbook or ("full_stop_upgrade" if asked.stop_all else "rolling_upgrade")
+    return Playbook(playbook, {name: str(value) for name, value in typed.items() if value})
+
+
+def _check_new_machines(gossip: ClusterFacts, plan: Plan, looks: t.Mapping[str, Facts], asked: Asked) -> Reason | None:
+    """Refuse machines on which no node is deployed: an upgrade has nothing to restart there."""
+    new = [host for host, look in looks.items() if _is_bare(look)]
+    if not new:
+        return None
+    running = [member["es_version"] for member in gossip["members"] if member["es_version"]]
+    is_interrupted = is_full_stop_interrupted(looks)
+    if not (running or is_interrupted):
+        return None
+    names = ",".join(new)
+    if is_interrupted:
+        commands = [
+            _repeat(plan, asked, **{LOST: ",".join([*list_lost(plan), *new])}),
+            Playbook("replace", {LOST: names}),
+        ]
+    else:
+        has_begun = any(is_release(version, plan["version"]) for version in running)
+        last = [version for look in looks.values() for version in look.get("last_versions", {}).values()]
+        before = {} if has_begun else {"eventstore_version": (last or running)[0]}
+        commands = [Playbook("replace", {LOST: ",".join([*list_lost(plan), *new]), **before}), _repeat(plan, asked)]
+    return Reason(
+        f"no node is deployed on {', '.join(new)}", remedies=[Remedy("To deploy it and to upgrade", *commands)]
+    )
+
+
+def _is_bare(look: Facts) -> bool:
+    """Tell whether a machine has neither a service nor the configuration of any of its nodes."""
+    sizes = {node.get("cluster_size", 0) for node in look.get("nodes", ())}
+    return sizes == {None} and not look["running"] and not look.get("last_versions")
 
 
 def _find_reasons(
@@ -105,6 +164,7 @@ def _find_reasons(
     if not asked.check:
         yield from _check_playbook(plan, hop, asked)
         yield from _check_acceptance(plan, hop, asked)
+        yield from _check_spare_node(gossip, plan, asked)
 
 
 def _check_target(plan: Plan, asked: Asked) -> t.Iterator[Reason]:
@@ -145,17 +205,29 @@ def _check_staged_files(plan: Plan, looks: t.Mapping[str, Facts], hop: Facts) ->
 
 def _check_quorum(gossip: ClusterFacts, plan: Plan) -> t.Iterator[Reason]:
     if not gossip["has_quorum"]:
-        hint = f"See playbook eventstore.cluster.recover.{_format_problems(gossip)}"
+        recover = Playbook("recover", {LOST: ",".join(list_lost(plan))} if list_lost(plan) else {})
+        hint = f"{Remedy('To start its nodes', recover)}.{_format_problems(gossip)}"
         yield Reason(f"{plan['cluster_name']} has no quorum", hint)
 
 
+def _check_spare_node(gossip: ClusterFacts, plan: Plan, asked: Asked) -> t.Iterator[Reason]:
+    """Refuse a rolling hop in which lost machines make each restart an outage, until the cluster's name is typed."""
+    name = plan["cluster_name"]
+    if list_lost(plan) and not asked.stop_all and not gossip["can_lose"] and asked.stop_cluster != name:
+        yield Reason(
+            f"without {', '.join(list_lost(plan))}, no client can write while a node restarts",
+            remedies=[Remedy("To accept that, type the cluster's name", _repeat(plan, asked, stop_cluster=name))],
+        )
+
+
 def _check_health(gossip: ClusterFacts, plan: Plan, hop: Facts) -> t.Iterator[Reason]:
-    if not gossip["healthy"]:
+    if not report.is_as_healthy_as_planned(gossip, plan):
+        lost = {LOST: ",".join(list_lost(plan))} if list_lost(plan) else {}
+        start = Playbook("start", {"eventstore_version": hop["from"], **lost})
         yield Reason(
             f"{plan['cluster_name']} is not healthy, and a full stop begins only when every node is seen to have every "
             "acknowledged write",
-            "Fix this first; if the cluster was stopped: playbook eventstore.cluster.start with -e "
-            f"eventstore_version={hop['from']}.{_format_problems(gossip)}",
+            f"Fix this first. {Remedy('If the cluster was stopped', start)}.{_format_problems(gossip)}",
         )
 
 
@@ -170,13 +242,16 @@ def _check_playbook(plan: Plan, hop: Facts, asked: Asked) -> t.Iterator[Reason]:
     stops_all = hop["mode"] == STOP_ALL
     down = f"all nodes of {name} have to be stopped together, and no client can read or write until they run again"
     if stops_all and not asked.stop_all:
-        yield Reason(f"this hop needs a full stop: {down}", "Run playbook eventstore.cluster.full_stop_upgrade")
+        yield Reason(f"this hop needs a full stop: {down}", f"Run {_repeat(plan, asked, 'full_stop_upgrade')}")
     if asked.stop_all and not stops_all:
         yield Reason(
-            "this hop allows a rolling upgrade, without downtime", "Run playbook eventstore.cluster.rolling_upgrade"
+            "this hop allows a rolling upgrade, without downtime", f"Run {_repeat(plan, asked, 'rolling_upgrade')}"
         )
     if stops_all and asked.stop_cluster != name:
-        yield Reason(down, f"To stop the cluster on purpose, type its name: -e stop_cluster={name}")
+        yield Reason(
+            down,
+            remedies=[Remedy("To stop the cluster on purpose, type its name", _repeat(plan, asked, stop_cluster=name))],
+        )
 
 
 def _check_acceptance(plan: Plan, hop: Facts, asked: Asked) -> t.Iterator[Reason]:
@@ -185,7 +260,9 @@ def _check_acceptance(plan: Plan, hop: Facts, asked: Asked) -> t.Iterator[Reason
         yield Reason(
             f"what has to be done before this hop ({len(hop['before'])}) and what cannot be undone after it "
             f"({len(hop['one_way'])}) is listed above",
-            f"When you have done and accepted that, run it again with -e upgrade_accept={plan['version']}",
+            remedies=[
+                Remedy("When you have done and accepted that", _repeat(plan, asked, upgrade_accept=plan["version"]))
+            ],
         )
 
 

@@ -14,10 +14,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     UpgradeError,
     format_problem_lines,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import ADVICE
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import ADVICE, is_whole_without
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts, MemberFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import join
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import licence
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.lost import list_lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.requested_version import read
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import list_planned_servers
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
@@ -56,6 +57,7 @@ def plan_upgrade_route(
     stopped, target = stopped or {}, read(target)
     planned = {endpoint["name"] for endpoint in plan["endpoints"]}
     members = [member for member in gossip["members"] if member["name"] in planned or member["is_alive"]]
+    members = [member for member in members if member["host"] not in list_lost(plan)]
     silent = [member for member in members if not member["es_version"]]
     missing = [member for member in silent if member["host"] not in stopped]
     if missing or not members:
@@ -169,13 +171,18 @@ def _format_head(
         yield from _wrap(licence.LAST_WITHOUT)
     if route.interrupted:
         yield "An upgrade was interrupted; hop 1 finishes it"
-    if not gossip["healthy"]:
+    if not is_as_healthy_as_planned(gossip, plan):
         yield "NOT NOW: the cluster is not healthy. Fix this before the first hop:"
         for line in format_problem_lines(problem for problem in gossip["problems"] if problem["code"] not in ADVICE):
             yield from _wrap(line)
     if gossip["quorum_size"] == gossip["cluster_size"] and not all(hop.stops_all for hop in route.hops):
         size = gossip["cluster_size"]
         yield from _wrap(f"NO NODE TO SPARE: quorum needs all {size}, so a rolling hop stops writes for each node")
+
+
+def is_as_healthy_as_planned(gossip: ClusterFacts, plan: Plan) -> bool:
+    """Tell whether the cluster is healthy, but for the machines that are declared lost."""
+    return is_whole_without(gossip, list_lost(plan)) if list_lost(plan) else gossip["healthy"]
 
 
 def _format_count(hops: t.Sequence[routes.Hop]) -> str:
@@ -241,4 +248,4 @@ def _wrap(text: str, indent: int = 2) -> list[str]:
     return textwrap.wrap(text, 72, subsequent_indent=" " * indent, break_long_words=False, break_on_hyphens=False)
 
 
-__all__ = ["MODES", "ONLY_PLANNED", "format_hop_lines", "plan_upgrade_route"]
+__all__ = ["MODES", "ONLY_PLANNED", "format_hop_lines", "is_as_healthy_as_planned", "plan_upgrade_route"]

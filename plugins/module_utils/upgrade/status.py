@@ -7,7 +7,9 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.lost import list_lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.matrix import STOP_ALL
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import is_release
@@ -27,9 +29,9 @@ def report_upgrade_status(
     running = [name for name, version in versions.items() if is_release(version, plan["version"])]
     problems = [f"{host}: {why}" for host, why in failures.items()]
     problems += _check_machines(plan, hop, looks, versions)
-    machines = [f"{host} {_describe_machine(looks.get(host), failures.get(host))}" for host in plan["hosts"]]
+    machines = [f"{host} {_describe_machine(looks.get(host), failures.get(host))}" for host in _list_machines(plan)]
     upgrading = list(dict.fromkeys(name.partition("/")[0] for name in hop.get("nodes", ())))
-    others = [host for host in plan["hosts"] if host not in upgrading]
+    others = [host for host in _list_machines(plan) if host not in upgrading]
     return {
         "problems": problems,
         "lines": [*machines, *_advise(plan, hop, looks, running)],
@@ -42,11 +44,21 @@ def report_upgrade_status(
     }
 
 
+def _list_machines(plan: Plan) -> list[str]:
+    """Return the machines that an upgrade takes: all but the lost ones."""
+    return [host for host in plan["hosts"] if host not in list_lost(plan)]
+
+
+def list_left_out_machines(plan: Plan, looks: t.Collection[str]) -> list[str]:
+    """Return the machines that were not reached, and are not declared lost."""
+    return sorted(set(_list_machines(plan)) - set(looks))
+
+
 def _check_machines(
     plan: Plan, hop: Facts, looks: t.Mapping[str, Facts], versions: t.Mapping[str, str]
 ) -> t.Iterator[str]:
     """Report unreachable machines, and in a full stop the nodes that still run another version than the planned one."""
-    missing = [host for host in plan["hosts"] if host not in looks]
+    missing = [host for host in _list_machines(plan) if host not in looks]
     if missing:
         yield f"{', '.join(missing)} cannot be reached, so the running version is not known"
     if hop and hop["mode"] == STOP_ALL:
@@ -67,7 +79,7 @@ def is_full_stop_interrupted(looks: t.Mapping[str, Facts]) -> bool:
 
 def refuse_left_out_machines(plan: Plan, looks: t.Collection[str]) -> str:
     """Return the refusal of an upgrade that would leave out machines; "" if ``looks`` has all of them."""
-    missing = ", ".join(sorted(set(plan["hosts"]) - set(looks)))
+    missing = ", ".join(list_left_out_machines(plan, looks))
     return missing and (
         f"Not upgraded: {missing} would be left out, and an upgrade takes all machines. No node was stopped. Run it"
         " without --limit, with every machine in reach."
@@ -89,14 +101,12 @@ def _advise(plan: Plan, hop: Facts, looks: t.Mapping[str, Facts], running: t.Seq
         return
     if hop["from"] == hop["to"]:
         if not running:
-            yield (
-                f"Or roll back: set eventstore_tls to {hop['tls']} again, and run playbook eventstore.cluster.site "
-                f"with -e release_hold={','.join(plan['hosts'])}. It writes the files of all machines and starts them"
-            )
+            site = Playbook("site", {"release_hold": ",".join(plan["hosts"])})
+            yield f"Or roll back: set eventstore_tls to {hop['tls']} again, and run {site}"
         return
     untouched = [host for host, look in looks.items() if set(look["last_versions"].values()) == {hop["from"]}]
     started = {name.partition("/")[0] for name in running}
-    touched = [host for host in plan["hosts"] if host not in untouched or host in started]
+    touched = [host for host in _list_machines(plan) if host not in untouched or host in started]
     nodes = sum(len(plan["hosts"][host]["nodes"]) for host in untouched)
     changes = [f"{change['text']}; rollback: {change['going_back']}" for change in hop["one_way"]]
     # What the later family has no use for, such as managers, was removed.
@@ -105,16 +115,17 @@ def _advise(plan: Plan, hop: Facts, looks: t.Mapping[str, Facts], running: t.Seq
         yield f"A rollback to {hop['from']} is not planned: {hop['to']} was started on {', '.join(touched)}"
         yield from changes
         return
-    yield (
-        f"Or roll back to {hop['from']}, because no leader of {hop['to']} was elected: playbook "
-        f"eventstore.cluster.{playbook} with -e eventstore_version={hop['from']} --limit {','.join(untouched)} "
-        f"-e release_hold={','.join(untouched)}"
-    )
+    back = Playbook(playbook, {"eventstore_version": hop["from"], "release_hold": ",".join(untouched)}, untouched)
+    yield str(Remedy(f"Or roll back to {hop['from']}, because no leader of {hop['to']} was elected", back))
     if touched:
+        typed = {
+            "eventstore_version": hop["from"],
+            "preflight_last_version": hop["from"],
+            "release_hold": ",".join(touched),
+        }
         yield (
             f"{', '.join(touched)} may have opened its database with {hop['to']}. When that is reversed or known to be "
-            f"harmless: playbook eventstore.cluster.site with -e eventstore_version={hop['from']} -e "
-            f"preflight_last_version={hop['from']}"
+            f"harmless: {Playbook('site', typed)}"
         )
         yield from changes
 
@@ -123,4 +134,10 @@ def _has_managers(version: str) -> bool:
     return server_traits.traits(version).managers
 
 
-__all__ = ["is_full_stop_interrupted", "list_stopped_machines", "refuse_left_out_machines", "report_upgrade_status"]
+__all__ = [
+    "is_full_stop_interrupted",
+    "list_left_out_machines",
+    "list_stopped_machines",
+    "refuse_left_out_machines",
+    "report_upgrade_status",
+]

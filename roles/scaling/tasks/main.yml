@@ -1,11 +1,24 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+- name: Note the lost machines
+  ansible.builtin.set_fact:
+    scaling_left_out: "{{ preflight_plan.lost }}"
+  when: preflight_plan.lost | default([]) | length > 0
+  run_once: true
+
 - name: Plan the cluster, with the machines that leave
   ansible.builtin.import_role:
     name: eventstore.cluster.preflight
     tasks_from: known
   vars:
     preflight_with_leaving: true
+
+- name: Leave out the lost machines # noqa: var-naming[no-role-prefix] (the plan is that of role preflight)
+  ansible.builtin.set_fact:
+    preflight_plan: "{{ preflight_plan | combine({'lost': scaling_left_out}) }}"
+  when: scaling_left_out is defined
+  run_once: true
+  no_log: true # the plan holds every option, secret ones too
 
 - name: Check the certificates of all machines
   ansible.builtin.import_role:
@@ -72,6 +85,7 @@
   when:
     - scaling_step.action == ''
     - not preflight_plan.hosts[inventory_hostname].leaving
+    - inventory_hostname not in scaling_step.outdated # their services would get the new version, outside any upgrade
 
 - name: Wait until the cluster is healthy
   ansible.builtin.include_role:
@@ -81,4 +95,5 @@
     preflight_plan: "{{ scaling_step.after }}"
     quorum_until: healthy
     quorum_done: "a cluster of {{ preflight_plan.cluster_size }}"
+    quorum_outcome: "{{ scaling_step.advice }}"
   when: scaling_step.action == '' # with --check, steps can be left

@@ -6,7 +6,7 @@
     upgrade_checked: "{{ __upgrade_check }}"
     upgrade_hop: "{{ __upgrade_check.hop }}"
     upgrade_previous: "{{ preflight_plan.hosts | list | eventstore.cluster.es_plan(hostvars, __upgrade_check.hop.from, __upgrade_check.hop.tls | default(''))
-      if __upgrade_check.hop and not __upgrade_check.refusal else {} }}"
+      | combine({'lost': preflight_plan.lost | default([])}) if __upgrade_check.hop and not __upgrade_check.refusal else {} }}"
     services_results: {}
   run_once: true
   no_log: true # the plan holds every option, secret ones too

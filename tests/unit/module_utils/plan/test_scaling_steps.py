@@ -33,6 +33,9 @@ def gossip(master: str = "es1", away: str = "", *, agreed: bool = True) -> dict[
     members = [
         {
             "name": f"{host}/database",
+            "host": host,
+            "address": f"192.168.1.1{host[-1]}:2113",
+            "instance_id": host,
             "in_sync": host != away,
             "asked": True,
             "es_version": "",
@@ -220,7 +223,7 @@ def test_nodes_of_one_machine_cannot_change_one_after_the_other():
     assert [problem.code for problem in scaling.check_scaling(made, gossip(), machines)] == ["nodes-together"]
 
 
-DEAD = {"name": "192.168.1.19:2113", "internal": "192.168.1.19:2113", "asked": False, "is_alive": False}
+DEAD = {"name": "192.168.1.19:2113", "host": "", "internal": "192.168.1.19:2113", "asked": False, "is_alive": False}
 
 
 @pytest.mark.parametrize(
@@ -260,3 +263,53 @@ def test_a_new_node_does_not_take_the_place_of_one_that_may_return(has_data, run
     nodes["es3/database"] = {"running": runs, "cluster_size": None, "has_data": has_data}
     found = scaling.check_successors(made, facts, nodes)
     assert [problem.code for problem in found] == (["may-return"] if refused else [])
+
+
+@pytest.mark.parametrize(("instance", "codes"), [("known", []), (None, ["may-return"])])
+def test_a_successor_at_the_same_address_is_not_asked_about_nodes_that_scale_has_removed(instance, codes):
+    machines = {host: {"eventstore_int_ip": f"192.168.1.1{host[-1]}", **MODERN} for host in HOSTS[:3]}
+    facts = gossip(away="es3")
+    facts["members"][2]["instance_id"] = instance
+    facts["members"][3:] = [{**DEAD, "in_sync": False, "state": "Unknown"}]
+    found = scaling.check_scaling(plan(machines), facts, seen(3, 3, 0), lost="es3")
+    assert [problem.code for problem in found] == codes
+
+
+def without(*lost):
+    facts = gossip()
+    for member in facts["members"]:
+        member["is_alive"] = member["in_sync"] = member["host"] not in lost
+    return facts
+
+
+def test_a_cluster_shrinks_by_machines_that_are_lost():
+    made = {**planned(leaving=("es4", "es5"), **INSECURE), "lost": ["es4", "es5"]}
+    (problem,) = scaling.check_scaling(made, without("es4", "es5"), seen(5, 5, 5), lost="es4,es5")
+    assert problem.hint.endswith("eventstore.cluster.scale -e stop_cluster=cluster1 -e lost=es4,es5`")
+    confirmed = {"lost": "es4,es5", "confirmed": "cluster1"}
+    assert not scaling.check_scaling(made, without("es4", "es5"), seen(5, 5, 5), **confirmed)
+    (alive,) = scaling.check_scaling(made, without("es4"), seen(5, 5, 5), **confirmed)
+    assert alive.code == "lost-node-runs"
+
+
+def test_a_new_size_does_not_count_a_lost_machine():
+    made = {**planned(**INSECURE), "lost": ["es5"]}
+    (problem,) = scaling.check_scaling(made, without("es5"), seen(3, 3, 3, 0), lost="es5")
+    assert "counts the nodes of es5, which are lost" in problem.text
+    assert not scaling.check_scaling(made, without("es5"), seen(5, 5, 5, 0), lost="es4,es5")
+
+
+@pytest.mark.parametrize(
+    ("versions", "sizes", "outdated"),
+    [
+        (("24.10.4", "23.10.6"), (5, 5, 0), ["es2"]),
+        (("23.10.6", "23.10.6"), (5, 5, 0), []),  # no upgrade has begun
+        (("24.10.4", "25.0.1"), (5, 5, 0), []),  # the inventory is older
+        (("24.10.4", "23.10.6"), (3, 3, 0), []),  # restarts would upgrade es2
+    ],
+)
+def test_a_new_node_joins_a_half_done_upgrade(versions, sizes, outdated):
+    facts = gossip()
+    for member, version in zip(facts["members"], versions):
+        member["es_version"] = version
+    assert scaling.list_outdated_machines(planned(**INSECURE), facts, seen(*sizes)) == outdated

@@ -85,7 +85,7 @@ ACCEPTED = {"accept": "23.10.6", "stop_cluster": "cluster1"}
         ({"stop_all": True, **ACCEPTED}, ""),
         ({"stop_all": True, "stop_cluster": "cluster1"}, "-e upgrade_accept=23.10.6"),
         ({"stop_all": True}, "-e stop_cluster=cluster1"),
-        ({}, "Run playbook eventstore.cluster.full_stop_upgrade"),
+        ({}, "Run `ansible-playbook eventstore.cluster.full_stop_upgrade"),
     ],
 )
 def test_the_hop_that_changes_tls_is_told_and_accepted_like_any_other(asked, refusal):

@@ -162,3 +162,48 @@ def test_a_silent_node_is_refused_unless_nothing_runs_on_its_machine_or_all_are_
     assert "unknown-version" in check("4.0.3.0", "4.0.3.0", "")["refusal"]
     assert check("4.0.3.0", "4.0.3.0", "", stopped=["node3"])["hop"]["from"] == "4.0.3"
     assert "unknown-version" not in check("4.0.3.0", "4.0.3.0", "", stop_all=True)["refusal"]
+
+
+BARE = {"running": [], "last_versions": {}, "nodes": [{"name": "database", "running": False, "cluster_size": None}]}
+WITHOUT_NODE3 = {**PLAN, "lost": ["node3"]}
+TWO = {"node1": RUNS, "node2": RUNS}
+
+
+def list_commands(refusal):
+    return [command.removeprefix("ansible-playbook eventstore.cluster.") for command in refusal.split("`")[1::2]]
+
+
+def running(*versions):
+    return {**HEALTHY, "members": [{"es_version": version} for version in versions]}
+
+
+@pytest.mark.parametrize(
+    ("given", "commands"),
+    [
+        (begin(looks=TWO, asked=Asked(accept="4.1.4")), ["rolling_upgrade -e upgrade_accept=4.1.4 -e lost=node3"]),
+        (
+            begin(looks={**TWO, "node3": BARE}, gossip=running("4.1.4.0", "4.0.3.0")),
+            ["replace -e lost=node3", "rolling_upgrade"],
+        ),
+        (
+            begin(looks={**TWO, "node3": BARE}, gossip=running("4.0.3.0", "4.0.3.0")),
+            ["replace -e lost=node3 -e eventstore_version=4.0.3", "rolling_upgrade"],
+        ),
+        (
+            begin([STOP], looks={**INTERRUPTED, "node3": BARE}, gossip=running(), asked=NAMED),
+            ["full_stop_upgrade -e stop_cluster=cluster1 -e lost=node3", "replace -e lost=node3"],
+        ),
+        (
+            begin(looks=TWO, made=WITHOUT_NODE3, gossip={**SICK, "can_lose": 0}),
+            ["rolling_upgrade -e stop_cluster=cluster1 -e lost=node3"],
+        ),
+    ],
+)
+def test_an_upgrade_that_lacks_a_machine_names_the_way_out(given, commands):
+    assert list_commands(find_upgrade_refusal(*given)) == commands
+
+
+@pytest.mark.parametrize(("can_lose", "asked"), [(1, NOTHING), (0, Asked(stop_cluster="cluster1"))])
+def test_an_upgrade_goes_on_without_a_lost_machine(can_lose, asked):
+    given = begin(looks=TWO, made=WITHOUT_NODE3, gossip={**SICK, "can_lose": can_lose}, asked=asked)
+    assert find_upgrade_refusal(*given) == ""

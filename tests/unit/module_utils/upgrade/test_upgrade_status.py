@@ -71,7 +71,7 @@ def test_the_first_machine_failed_and_the_others_can_go_back():
         "node3 is stopped; it last ran 3.4.0",
     ]
     assert "It continues from here" in lines[3]
-    assert "start with -e eventstore_version=3.4.0 --limit node2,node3" in lines[4]
+    assert "start -e eventstore_version=3.4.0 -e release_hold=node2,node3 --limit node2,node3" in lines[4]
     assert "node1 may have opened its database with 4.0.3" in lines[5]
     assert "preflight_last_version=3.4.0" in lines[5]
     assert lines[6:] == ["it writes records; rollback: to 3.9.4 only"]
@@ -82,7 +82,7 @@ def test_a_full_stop_that_changes_tls_alone_goes_back_with_the_option():
     hop = {"from": "4.0.3", "to": "4.0.3", "tls": "insecure", "mode": "stop all", "one_way": []}
     *machines, _again, back = status("", "", "", looks=[look(NEW)] * 3, hop=hop)["lines"]
     assert len(machines) == 3
-    assert "set eventstore_tls to insecure again, and run playbook eventstore.cluster.site" in back
+    assert "set eventstore_tls to insecure again, and run `ansible-playbook eventstore.cluster.site" in back
     assert len(status("4.0.3", "", "", looks=[look(NEW)] * 3, hop=hop)["lines"]) == 4
 
 

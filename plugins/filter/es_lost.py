@@ -1,0 +1,73 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Filter es_lost: add the machines that the operator declares lost to the plan."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan import lost
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
+
+HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
+
+DOCUMENTATION = r"""
+name: es_lost
+version_added: 2.3.0
+short_description: Internal - Add the machines that the operator declares lost to the plan
+description:
+  - Reads the variable C(lost), and what the machines have answered, registered as C(check_probe).
+  - Refuses unknown names, a lost machine whose node runs or could start, a lost majority, and a machine that is silent
+    and not declared lost.
+extends_documentation_fragment:
+  - eventstore.cluster.filters.planned
+  - eventstore.cluster.filters.hostvars
+positional: _input, hostvars, playbook, members
+options:
+  playbook:
+    description: The name of a playbook of this collection, such as V(restore).
+    type: str
+    required: true
+  members:
+    description: The C(members) of the fact C(es_gossip).
+    type: list
+    elements: dict
+    required: true
+"""
+
+EXAMPLES = r"""
+plan: "{{ preflight_plan | eventstore.cluster.es_lost(hostvars, 'start', ansible_facts.es_gossip.members) }}"
+"""
+
+RETURN = r"""
+_value:
+  description: The plan with C(lost), the machines to leave out; or with the refusal as its only problem.
+  type: dict
+"""
+
+
+def es_lost(plan: Plan, hostvars: HostVars, playbook: str, members: t.Sequence[t.Any]) -> dict[str, t.Any]:
+    """Return the plan with its lost machines, or with a refusal."""
+    given = hostvars[next(iter(plan["hosts"]))]
+    typed = {name: str(given[name]) for name in lost.TYPED if name in given}
+    request = lost.Request(str(playbook), lost.read_names(given.get(lost.LOST)), typed)
+    found = lost.decide(plan, request, _read_probes(plan, hostvars), members)
+    return {**plan, "problems": [found.facts()]} if isinstance(found, Problem) else {**plan, lost.LOST: found}
+
+
+def _read_probes(plan: Plan, hostvars: HostVars) -> lost.Probes:
+    silent, deployed = {}, []
+    for host in plan["hosts"]:
+        probe = hostvars[host].get("check_probe") or {"skipped": True}
+        if probe.get("unreachable"):
+            silent[host] = " ".join(str(probe.get("msg", "")).split())
+        elif not probe.get("skipped") and probe.get("rc") != 1:
+            deployed.append(host)
+    return lost.Probes(silent, deployed)
+
+
+class FilterModule:
+    """The collection's filter es_lost."""
+
+    def filters(self) -> dict[str, t.Callable[..., t.Any]]:
+        return {"es_lost": es_lost}

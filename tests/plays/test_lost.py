@@ -1,0 +1,26 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""-e lost: playbooks go on without a machine that never returns."""
+
+from __future__ import annotations
+
+import uuid
+
+import pytest
+
+from tests.lab_site import HOSTS, Site, append, lose_power, stored, wait_for
+
+
+@pytest.mark.slow  # tests/unit/module_utils/plan/test_lost.py has the decisions
+@pytest.mark.parametrize("cluster", ["modern"], indirect=True)
+def test_recover_starts_the_others_once_the_lost_node_cannot_start(cluster: Site) -> None:
+    event = str(uuid.uuid4())
+    assert append(cluster.master(), event) == 201
+    assert "lost-node-runs: node3: declared lost, but its node runs" in cluster.refused(
+        "playbooks/recover.yml", "-e", "lost=node3"
+    )
+    lose_power(cluster, *HOSTS)
+    assert "its node could start" in cluster.refused("playbooks/recover.yml", "-e", "lost=node3")
+    cluster.done("playbooks/remove.yml", "-e", "stop_cluster=cluster1", "--limit", "node3")
+    assert "LOST: node3" in cluster.done("playbooks/recover.yml", "-e", '{"lost": ["node3"]}')
+    assert len(cluster.node_processes()) == 2
+    wait_for(lambda: all(event in stored(address) for address in cluster.nodes[:2]))

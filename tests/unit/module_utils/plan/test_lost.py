@@ -1,0 +1,99 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The variable lost: which machines a playbook leaves out, and the slips that it refuses."""
+
+from __future__ import annotations
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.filter.es_lost import es_lost
+from ansible_collections.eventstore.cluster.plugins.filter.es_without_lost import es_without_lost
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import is_whole_without
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.reports.summary import format_play_outcome
+
+SILENT, BARE, DEPLOYED = {"unreachable": True, "msg": "No route\r\nto host"}, {"rc": 1}, {"rc": 0}
+PLAN = plan({f"es{number}": {"eventstore_int_ip": f"192.168.1.1{number}"} for number in (1, 2, 3)})
+
+
+def decide(playbook, lost, *, members=(), typed=(), **probes):
+    hostvars = {host: {"lost": lost, **dict(typed), "check_probe": probes.get(host)} for host in PLAN["hosts"]}
+    return es_lost(PLAN, hostvars, playbook, members)
+
+
+@pytest.mark.parametrize("lost", ["es3", " es3, es3,", ["es3"]])
+@pytest.mark.parametrize("probe", [SILENT, BARE, None])
+def test_a_lost_machine_is_left_out_and_still_counts(lost, probe):
+    made = decide("start", lost, es3=probe)
+    assert made == {**PLAN, "lost": ["es3"]}
+    assert es_without_lost("eventstore", {"other": {}, "es1": {"preflight_plan": made}}) == ["eventstore", "!es3"]
+
+
+def test_without_a_plan_or_a_lost_machine_a_play_has_its_hosts():
+    assert es_without_lost("eventstore", {}) == ["eventstore"]
+    assert es_without_lost(["es2", "eventstore"], {"es1": {"preflight_plan": PLAN}}) == ["es2", "eventstore"]
+
+
+@pytest.mark.parametrize(
+    ("playbook", "lost", "probes", "code"),
+    [
+        ("start", "es4", {}, "lost-unknown"),
+        ("start", "192.168.1.13", {}, "lost-unknown"),
+        ("replace", "es4", {}, "lost-unknown"),
+        ("site", "es3", {}, "lost-unknown"),
+        ("start", "es3", {"es3": DEPLOYED}, "lost-node-runs"),
+        ("start", "es3", {"es3": {"msg": "Missing sudo password"}}, "lost-node-runs"),
+        ("recover", "es2,es3", {"es2": SILENT, "es3": SILENT}, "majority-lost"),
+        ("replace", "es3", {"es3": SILENT}, "machine-unreachable"),
+        ("restore", "es2", {"es2": BARE, "es3": SILENT}, "machine-unreachable"),
+    ],
+)
+def test_a_slip_is_refused(playbook, lost, probes, code):
+    assert [problem["code"] for problem in decide(playbook, lost, **probes)["problems"]] == [code]
+
+
+@pytest.mark.parametrize(("answers", "is_alive"), [(True, False), (False, True)])
+def test_a_node_that_runs_is_not_lost(answers, is_alive):
+    members = [{"host": "es3", "answers": answers, "is_alive": is_alive}]
+    (problem,) = decide("start", "es3", es3=SILENT, members=members)["problems"]
+    assert (problem["code"], problem["where"]) == ("lost-node-runs", "es3")
+
+
+def test_a_silent_machine_gets_the_same_command_with_lost():
+    typed = {"backup_name": "night", "stop_cluster": "cluster1", "other": "secret"}
+    (problem,) = decide("restore", None, es1=DEPLOYED, es3=SILENT, typed=typed)["problems"]
+    assert "(es3: No route to host)" in problem["text"]
+    assert problem["hint"].endswith("cluster.restore -e backup_name=night -e stop_cluster=cluster1 -e lost=es3`")
+
+
+def test_a_silent_majority_is_not_advised_to_be_declared_lost():
+    (problem,) = decide("restore", "", es2=SILENT, es3=SILENT)["problems"]
+    assert "lost=" not in problem["hint"]
+
+
+@pytest.mark.parametrize("lost", ["es3", "192.168.1.19"])
+def test_replace_keeps_the_new_machine_in_its_play(lost):
+    assert decide("replace", lost, es3=BARE) == {**PLAN, "lost": []}
+
+
+def test_the_outcome_names_the_lost_machine_and_its_replacement():
+    lines = format_play_outcome({**PLAN, "lost": ["es3"]}, "started", ["es1", "es2"], ["es1", "es2"], check=False)
+    assert [line.split()[0] for line in lines] == ["cluster1:", "LOST:", "When"]
+    assert lines[-1].endswith("`ansible-playbook eventstore.cluster.replace -e lost=es3`")
+
+
+@pytest.mark.parametrize(
+    ("state", "agreed", "is_whole"),
+    [
+        ("Follower", True, True),
+        ("ReadOnlyReplica", True, True),
+        ("CatchingUp", True, False),
+        ("Follower", False, False),
+    ],
+)
+def test_a_wait_is_for_all_nodes_but_the_lost_ones(state, agreed, is_whole):
+    states = {"es1": "Leader", "es2": state, "es3": "Unknown"}
+    members = [
+        {"host": host, "asked": True, "answers": host != "es3", "state": its, "in_sync": its in ("Leader", "Follower")}
+        for host, its in states.items()
+    ]
+    assert is_whole_without({"members": members, "has_quorum": True, "agreed": agreed}, ["es3"]) == is_whole
