@@ -34,7 +34,8 @@ options:
     required: true
   state:
     description: V(present) unpacks the software. V(absent) removes it, and fails if a process uses it, or on Windows if
-      a service is installed from it. Software that this module did not unpack is not removed.
+      a service is installed from it. Software that this module did not unpack is not removed. On Linux, a version
+      that a systemd service names, such as that of another cluster, stays with a warning.
     type: str
     choices: [present, absent]
     default: present

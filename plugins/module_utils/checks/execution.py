@@ -7,15 +7,23 @@ from __future__ import annotations
 import contextlib
 import os
 import re
+import shlex
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, Remedy, Shell
 from ansible_collections.eventstore.cluster.plugins.module_utils.software import executables
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import InspectedMachine
 
 NO_EXEC = "no-exec"
 FAPOLICYD, FAPOLICYD_PID = Path("/etc/fapolicyd"), Path("/run/fapolicyd.pid")
+SELINUX_ENFORCE = Path("/sys/fs/selinux/enforce")
 
+# The types of /srv, /var/lib, a new directory in /, /mnt, a new disk, homes and NFS. The targeted policy of CentOS
+# Stream 9, compiled and queried, lets systemd execute none of them, but usr_t, which /opt has.
+_NOT_EXECUTED = re.compile("(var|var_lib|default|root|mnt|unlabeled|home_root|(user|admin)_home(_dir)?|nfs)_t")
 # fapolicyd.rules(5). Both policies that come with it end by denying all that they have not allowed.
 _DENIES_ALL = re.compile(r"(?m)^deny\w* +perm=(?:execute|any) +all *: *all *$")
 _ALLOWS = re.compile(r"(?m)^allow\w* +perm=(?:execute|any) +(?P<subject>.*?) *: *(?P<object>.*?) *$")
@@ -61,6 +69,60 @@ def check_fapolicyd(root: str, program: str) -> t.Iterator[Problem]:
         )
 
 
+def check_selinux(machine: InspectedMachine, program: str) -> t.Iterator[Problem]:
+    """Refuse labels with which SELinux keeps systemd from starting the nodes; ``program`` need not be installed yet."""
+    if machine["provider"] == "process" or not _is_selinux_enforcing():
+        return
+    for link in _list_links([program, *machine["directories"]]):
+        if _read_selinux_type(link) == "default_t":
+            yield _report_label(
+                f"follow the link {link}", "default_t", re.escape(link), f"restorecon {shlex.quote(link)}"
+            )
+    if machine["manager"]:  # systemd starts Python, and SELinux does not confine what that starts
+        return
+    real = Path(os.path.realpath(program))
+    # A new file gets the type of its directory.
+    kind = _read_selinux_type(str(next(path for path in (real, *real.parents) if os.path.exists(path))))
+    root = os.path.realpath(machine["software"]["root"])
+    if kind == "nfs_t":
+        text = f"SELinux does not let systemd execute {program}, which is on NFS"
+        yield Problem(NO_EXEC, text, "Set eventstore_root to a directory on a local disk, such as /opt/eventstore")
+    elif _NOT_EXECUTED.fullmatch(kind):
+        folder = root if real.is_relative_to(root) else str(real.parent)
+        relabel = f"mkdir -p {shlex.quote(folder)} && restorecon -R {shlex.quote(folder)}"
+        yield _report_label(f"execute {program}", kind, f"{re.escape(folder)}(/.*)?", relabel)
+
+
+def _report_label(action: str, kind: str, pattern: str, relabel: str) -> Problem:
+    label = Shell("", f"semanage fcontext -a -t usr_t {shlex.quote(pattern)}")
+    return Problem(
+        NO_EXEC,
+        f"SELinux does not let systemd {action}, whose type is {kind}",
+        "The package policycoreutils-python-utils has semanage",
+        remedies=[Remedy("To label it", label, Shell("", relabel))],
+    )
+
+
+def _is_selinux_enforcing() -> bool:
+    with contextlib.suppress(OSError):  # a machine without SELinux
+        return SELINUX_ENFORCE.read_text("ascii").strip() == "1"
+    return False
+
+
+def _list_links(paths: t.Iterable[str]) -> list[str]:
+    """List the symbolic links among these paths and the directories above them."""
+    parts = {str(part) for path in paths for part in (Path(path), *Path(path).parents)}
+    return sorted(filter(os.path.islink, parts))
+
+
+def _read_selinux_type(path: str) -> str:
+    """Read the third field of a label such as system_u:object_r:usr_t:s0; empty if the label cannot be read."""
+    with contextlib.suppress(OSError, IndexError):
+        label = os.getxattr(path, "security.selinux", follow_symlinks=False)
+        return label.decode("ascii", "replace").rstrip("\0").split(":")[2]
+    return ""
+
+
 def _may_allow(subject: str, target: str, paths: t.Collection[str]) -> bool:
     """Tell whether a rule can apply to an untrusted program at one of these paths."""
     fields = dict(word.partition("=")[::2] for word in target.split())
@@ -81,4 +143,4 @@ def _read_files(*patterns: str) -> str:
     return "\n".join(texts)
 
 
-__all__ = ["check_fapolicyd", "check_mount", "check_program"]
+__all__ = ["check_fapolicyd", "check_mount", "check_program", "check_selinux"]

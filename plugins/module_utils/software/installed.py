@@ -27,6 +27,7 @@ MARKER = ".es_distribution.json"
 TEMPORARY = ".es_distribution-"
 # In the marker of a version that was copied from an installed package, whose archive no one knows.
 COPIED = "copied"
+UNITS = Path("/etc/systemd/system")
 
 T = t.TypeVar("T")
 
@@ -132,7 +133,7 @@ def copy(source: Path, files: t.Sequence[Path], home: Path, executable: str) -> 
         for path in files:
             target = temporary / locate_copy(source, path)
             target.parent.mkdir(parents=True, exist_ok=True)
-            shutil.copy2(path, target)
+            shutil.copy(path, target)  # without extended attributes: the SELinux label is that of the new place
         temporary.chmod(0o755)
 
     _provide(home, executable, COPIED, sum(path.stat().st_size for path in files), provide)
@@ -199,12 +200,12 @@ def choose_oldest(found: t.Sequence[T], home: T, keep: int) -> list[T]:
 
 
 def find_superfluous(home: Path, keep: int) -> list[Path]:
-    """Return the ``oldest`` versions that no process uses, and in which no one keeps a database."""
+    """Return the ``oldest`` versions that no process uses, no service names, and that hold no database."""
     found = []
     for path in choose_oldest(list_versions(home.parent), home, keep):
         with contextlib.suppress(DistributionError):
             gate.require_no_database(path)
-            found += [] if find_users(path) else [path]
+            found += [] if find_users(path) or find_services(path) else [path]
     return found
 
 
@@ -218,6 +219,18 @@ def is_removable(home: Path, *, check_mode: bool = False) -> bool:
     gate.refuse_users(str(home), [] if check_mode else find_users(home))
     gate.require_no_database(home)
     return True
+
+
+def find_services(directory: Path) -> list[str]:
+    """Find the services, running or not, whose unit or drop-in names a file in a directory, as of another cluster."""
+    places = {f"{place}/".replace("%", "%%") for place in (directory, directory.resolve())}
+    services = set()
+    for path in (*UNITS.glob("*.service"), *UNITS.glob("*.service.d/*.conf")):
+        with contextlib.suppress(OSError):  # a link to a unit that is gone; all can read the collection's own
+            lines = re.findall(r"(?m)^[ \t]*Exec\w+=(?:.*\\\n)*.*", path.read_text("utf-8", "replace"))
+            if any(re.search(rf"(?<![\w./]){re.escape(place)}", line) for line in lines for place in places):
+                services.add(path.relative_to(UNITS).parts[0].removesuffix(".d"))
+    return sorted(services)
 
 
 def find_users(directory: Path) -> list[int]:
@@ -278,6 +291,7 @@ __all__ = [
     "choose_oldest",
     "clear",
     "copy",
+    "find_services",
     "find_superfluous",
     "find_users",
     "install",

@@ -95,6 +95,9 @@ def _run(module: AnsibleModule) -> dict[str, t.Any]:
         changes.needs += [program["dest"] for program in changes.programs]
     if params["state"] != "absent":
         _provide_version(module, home, changes)
+    # In check mode the services that earlier tasks would have removed are still there.
+    elif home.exists() and not is_check and (services := installed.find_services(home)):
+        module.warn(f"{home} stays, because {', '.join(services)} cannot start without it")
     elif installed.is_removable(home, check_mode=is_check):
         changes.removed = [home]
     if not is_check and not changes.needs:

@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Programs that a machine cannot start: those of another kind of machine, and those that fapolicyd denies."""
+"""Programs that a machine cannot start: built for another kind of machine, or denied by fapolicyd or SELinux."""
 
 from __future__ import annotations
 
 import os
 import re
+import shlex
 import subprocess
 from pathlib import Path
 
@@ -91,3 +92,55 @@ def test_fapolicyd_that_may_allow_the_program_passes(tmp_path, files):
 def test_fapolicyd_that_does_not_run_passes(tmp_path):
     (tmp_path / "fapolicyd.pid").unlink()
     assert find_hints(tmp_path, {}) == []
+
+
+def check_labels(tmp_path, monkeypatch, types, *, enforce="1", **machine):
+    """Check a machine with its software in ``srv/es``, whose files have these SELinux types, and all others usr_t."""
+
+    def read_label(path, _name, **_more):
+        return f"system_u:object_r:{types.get(os.path.relpath(path, tmp_path), 'usr_t')}:s0\0".encode()
+
+    (tmp_path / "srv").mkdir(exist_ok=True)
+    (tmp_path / "enforce").write_text(enforce)
+    monkeypatch.setattr(execution, "SELINUX_ENFORCE", tmp_path / "enforce")
+    monkeypatch.setattr(os, "getxattr", read_label)
+    planned = {"provider": "auto", "manager": None, "directories": [], "software": {"root": f"{tmp_path}/srv/es"}}
+    return list(execution.check_selinux({**planned, **machine}, f"{tmp_path}/srv/es/26.1.2/kurrentd"))
+
+
+@pytest.mark.parametrize("kind", ["var_t", "var_lib_t", "default_t", "mnt_t", "unlabeled_t", "user_home_t"])
+def test_a_place_from_which_systemd_executes_nothing_is_refused_with_the_commands(tmp_path, monkeypatch, kind):
+    (problem,) = check_labels(tmp_path, monkeypatch, {"srv": kind})
+    assert (problem.code, kind in problem.text) == ("no-exec", True)
+    label, relabel = (shlex.split(command.line) for command in problem.remedies[0].commands)
+    assert label[:-1] == ["semanage", "fcontext", "-a", "-t", "usr_t"]
+    assert re.fullmatch(label[-1], f"{tmp_path}/srv/es/26.1.2/kurrentd")
+    assert not re.fullmatch(label[-1], f"{tmp_path}/srv/other")
+    assert relabel[-3:] == ["restorecon", "-R", f"{tmp_path}/srv/es"]
+
+
+def test_the_label_of_an_installed_program_counts_and_not_that_of_its_place(tmp_path, monkeypatch):
+    program = "srv/es/26.1.2/kurrentd"
+    (tmp_path / program).parent.mkdir(parents=True)
+    (tmp_path / program).touch()
+    assert check_labels(tmp_path, monkeypatch, {"srv": "var_t"}) == []
+    assert len(check_labels(tmp_path, monkeypatch, {program: "var_t"})) == 1
+
+
+@pytest.mark.parametrize("machine", [{"enforce": "0"}, {"provider": "process"}, {"manager": {"service": "es"}}])
+def test_labels_do_not_count_where_selinux_or_systemd_does_not_decide(tmp_path, monkeypatch, machine):
+    assert check_labels(tmp_path, monkeypatch, {"srv": "var_t"}, **machine) == []
+
+
+def test_nfs_cannot_be_labelled(tmp_path, monkeypatch):
+    (problem,) = check_labels(tmp_path, monkeypatch, {"srv": "nfs_t"})
+    assert "eventstore_root" in problem.hint
+    assert not problem.remedies
+
+
+def test_a_link_to_the_data_that_systemd_may_not_follow_is_refused(tmp_path, monkeypatch):
+    (tmp_path / "data").symlink_to("srv")
+    directories = [f"{tmp_path}/data/es"]
+    assert check_labels(tmp_path, monkeypatch, {}, directories=directories) == []
+    (problem,) = check_labels(tmp_path, monkeypatch, {"data": "default_t"}, directories=directories)
+    assert f"follow the link {tmp_path}/data" in problem.text

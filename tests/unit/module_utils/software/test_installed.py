@@ -8,11 +8,12 @@ import subprocess
 import typing as t
 import zipfile
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import DistributionError
-from ansible_collections.eventstore.cluster.plugins.module_utils.software import installed
+from ansible_collections.eventstore.cluster.plugins.module_utils.software import installed, task
 from ansible_collections.eventstore.cluster.plugins.module_utils.software.archive import Archive, open_archive
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
@@ -241,3 +242,51 @@ def test_only_own_versions_are_removable(tmp_path: Path) -> None:
     assert not installed.is_removable(tmp_path / "absent")
     installed.remove(make_version(tmp_path / "3.3.0"))
     assert os.listdir(tmp_path) == ["3.4.0"]
+
+
+@pytest.mark.parametrize(
+    ("unit", "line", "is_named"),
+    [
+        ("es-orders-database.service", "ExecStart={home}/eventstored --config /etc/a.yaml", True),
+        ("es-orders.service", 'ExecStart=/usr/bin/python3 /opt/m.pyz --node-executable "{home}/eventstored"', True),
+        ("eventstore.service.d/own.conf", "ExecStart=/usr/bin/env \\\n  {home}/eventstored", True),
+        ("a.service", "# ExecStart={home}/eventstored", False),
+        ("a.service", "ExecStart={home}0/eventstored", False),
+        ("a.service", "ExecStart=/srv{home}/eventstored", False),
+    ],
+)
+def test_a_version_that_a_stopped_service_names_stays(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, unit: str, line: str, is_named: bool
+) -> None:
+    old, new = make_version(tmp_path / "opt/3.4.0", age=10), make_version(tmp_path / "opt/4.1.4")
+    monkeypatch.setattr(installed, "UNITS", tmp_path / "units")
+    path = tmp_path / "units" / unit
+    path.parent.mkdir(parents=True)
+    path.write_text(f"[Service]\n{line.format(home=old)}\n")
+    assert installed.find_superfluous(new, 1) == ([] if is_named else [old])
+
+    warnings: list[str] = []
+    params = {name: spec.get("default") for name, spec in task.ARGUMENTS.items()} | {
+        "home": str(old),
+        "state": "absent",
+    }
+    result = task.run(t.cast("t.Any", SimpleNamespace(params=params, check_mode=False, warn=warnings.append)))
+    assert (result["changed"], old.exists()) == (not is_named, is_named)
+    assert [unit.partition(".d/")[0] in warning for warning in warnings] == ([True] if is_named else [])
+
+
+def test_a_copy_has_the_mode_but_not_the_extended_attributes_of_its_source(tmp_path: Path) -> None:
+    """An SELinux label is such an attribute, which only root may set."""
+    source = tmp_path / "srv"
+    source.mkdir()
+    for name in ("eventstored", "helper"):
+        (source / name).touch()
+        (source / name).chmod(0o755)
+    try:
+        os.setxattr(source / "eventstored", "user.label", b"var_t")
+    except OSError:
+        pytest.skip("this file system has no extended attributes")
+    home = tmp_path / "opt/24.10.14"
+    installed.copy(source, installed.list_files_to_copy(source, "eventstored"), home, "eventstored")
+    assert "user.label" not in os.listxattr(home / "eventstored")
+    assert (home / "helper").stat().st_mode & 0o777 == 0o755
