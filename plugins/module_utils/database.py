@@ -32,8 +32,10 @@ _UUID = r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}"
 _TIME = r"\d{8}T\d{6}Z"
 # Whole names. What matches none of these is not a node's, nor ours.
 LOG_FILE = re.compile(
-    rf"{CHUNK.pattern}|(?:writer|chaser|epoch|proposal|truncate)\.chk|kurrent\.ddb(?:\.wal)?"
-    rf"|{_UUID}(?:\.scavenge)?\.tmp"
+    rf"{CHUNK.pattern}|(?:writer|chaser|epoch|proposal|truncate)\.chk"
+    r"|kurrent\.ddb(?:\.wal(?:\.checkpoint|\.recovery)?)?"
+    rf"|{CHUNK.pattern}\.(?:archive\.bkup|{_UUID}\.tmp)"
+    rf"|{_UUID}(?:\.scavenge|\.merge\.scavenge|\.archive|\.unmerge)?\.tmp|write-attempt-{_UUID}\.tmp"
     r"|ballot\.(?:chk|tmp)|lock"  # of the lab's node
 )
 INDEX_FILE = re.compile(
@@ -41,7 +43,11 @@ INDEX_FILE = re.compile(
     rf"|(?:{INDEX_MAP}\.)?{_UUID}\.indexmap\.tmp"
     r"|streamExistenceFilter\.(?:dat|chk)|scavenging\.db(?:-wal|-shm|-journal)?"
 )
-INDEX_DIRECTORY = re.compile("stream-existence|scavenging")
+INDEX_DIRECTORY = re.compile("stream-existence|scavenging|kontext")
+# Beside the log: the state of the Kontrol Plane, which must never be resumed with another log, and DuckDB's overflow.
+LOG_DIRECTORY = re.compile(r"kontroller(?:-retired-[\dTZ_:.-]+)?|kurrent\.ddb\.tmp")
+# A node makes these again, so no backup or move takes them: the key of the web UI's logins, and its socket.
+_LOCAL_FILE = re.compile(r"tag\.chk|(?:eventstore|kurrent)\.sock")
 OUR_FILE = re.compile(
     rf"{NOTES}(?:backup(?:-disk)?|scavenge|sent|proof(?:-failed)?|run-[a-z]+)|{FORMER}|{MARK}|backup\.json"
 )
@@ -51,12 +57,17 @@ _DIRECTORY = re.compile(rf"index|index-backup-[\d_.-]+|{INDEX_DIRECTORY.pattern}
 
 def is_known_file(name: str) -> bool:
     """Tell whether a node or this collection gives a file this name; one that was set aside twice ends with ~."""
-    return any(pattern.fullmatch(name.rstrip("~")) for pattern in (LOG_FILE, INDEX_FILE, OUR_FILE))
+    return any(pattern.fullmatch(name.rstrip("~")) for pattern in (LOG_FILE, INDEX_FILE, _LOCAL_FILE, OUR_FILE))
 
 
 def is_known_directory(name: str) -> bool:
     """Tell whether a node or this collection gives a directory among the data this name."""
-    return bool(_DIRECTORY.fullmatch(name.rstrip("~")))
+    return bool(_DIRECTORY.fullmatch(name.rstrip("~"))) or is_opaque_directory(name)
+
+
+def is_opaque_directory(name: str) -> bool:
+    """Tell whether all in a directory of this name is a node's, though the names in it are not known."""
+    return name.rstrip("~") == "kontext" or bool(LOG_DIRECTORY.fullmatch(name.rstrip("~")))
 
 
 def is_database(names: t.Iterable[str]) -> bool:
@@ -167,6 +178,7 @@ __all__ = [
     "INDEX_MAP",
     "LAST_BACKUP",
     "LAST_SCAVENGE",
+    "LOG_DIRECTORY",
     "LOG_FILE",
     "MARK",
     "NOTES",
@@ -179,4 +191,5 @@ __all__ = [
     "is_database",
     "is_known_directory",
     "is_known_file",
+    "is_opaque_directory",
 ]

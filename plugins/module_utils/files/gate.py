@@ -218,8 +218,10 @@ class _Walk:
             self._found.foreign.append(prefix + name)
             return
         inner = os.open(name, _DIRECTORY | os.O_NOFOLLOW, dir_fd=descriptor)
+        is_opaque = self._only_known and database.is_opaque_directory(name)
+        walk = _Walk(self._found, only_known=False, removes=self._removes) if is_opaque else self
         try:
-            self.run(inner, f"{prefix}{name}/")
+            walk.run(inner, f"{prefix}{name}/")
         finally:
             os.close(inner)
         if self._removes:

@@ -100,3 +100,20 @@ def test_a_directory_is_known_behind_a_bind_mount(tmp_path: Path) -> None:
     command = ["unshare", "--mount", "sh", "-c", script, sys.executable, asked]
     said = subprocess.check_output(command, cwd=tmp_path, env=environment, text=True)
     assert said.split() == ["True", "True", "True", "False", "False"]
+
+
+def test_all_that_servers_up_to_26_2_leave_among_their_data_is_removed(tmp_path: Path) -> None:
+    """The names are from the server's source. Several of these files are whole chunks."""
+    chunk = "chunk-000003.000001"
+    for name in (
+        *("tag.chk", "eventstore.sock", "kurrent.sock", "kurrent.ddb.wal.checkpoint", "kurrent.ddb.wal.recovery"),
+        *(f"{chunk}.archive.bkup", f"{chunk}.{TABLE}.tmp", f"write-attempt-{TABLE}.tmp"),
+        *(f"{TABLE}.{kind}.tmp" for kind in ("merge.scavenge", "archive", "unmerge")),
+        *(f"index/indexmap.{TABLE}.indexmap.tmp", "index/.forceverify", "index/kontext/a/segment"),
+        *("kontroller/raft/0", "kontroller-retired-20261007120000/members", "kurrent.ddb.tmp/block"),
+        *("kontroller-notes/mine", f"{chunk}.bkup"),
+    ):
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).touch()
+    assert gate.remove_database(tmp_path) == [f"{chunk}.bkup", "kontroller-notes"]
+    assert sorted(os.listdir(tmp_path)) == [f"{chunk}.bkup", "kontroller-notes"]
