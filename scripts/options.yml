@@ -14,13 +14,14 @@
 # Sources: ClusterNodeOptions.cs and Opts.cs in the tags oss-v3.4.0, oss-v4.0.3, oss-v4.1.4 and oss-v5.0.11; the release
 # notes of 3.5.0, 4.1.1, 5.0.0 and 5.0.10 for the options that have no ``after``.
 # ClusterNodeOptions.cs and ClusterVNodeOptions.cs in the tag of every release from 20.6.0 to 26.1.0, and in that
-# of 26.1.1-rc.1; for 26.2, the main branch two months before its release.
+# of 26.1.1-rc.1; for 26.2, the main branch two months before its release, and the page on the Kontrol Plane in its documents.
 # 23.10.6, 24.10.4 and 26.1.0 were measured. Run scripts/options.py after a change.
 Sections:
   24.6.0: [Authorization, AutoScavenge, Connectors, EncryptionAtRest, Kestrel, LdapsAuth, Licensing, Metrics, OAuth, OpenTelemetry, TcpPlugin, UserCertificates]
   24.10.0: [Telemetry]
   25.0.0: [Archive]
   25.1.0: [SchemaRegistry, SecondaryIndexing]
+  26.2.0: [Kontext]
 Default User Options:
   DefaultAdminPassword: {type: string, default: changeit, since: 23.6.0, environment_only: true, secret: true}
   DefaultOpsPassword: {type: string, default: changeit, since: 23.6.0, environment_only: true, secret: true}
@@ -95,6 +96,17 @@ Cluster Options:
   QuorumSize: {type: int, default: 1, since: 21.6.0, change: cluster}
   PrepareAckCount: {type: int, default: null, since: 21.6.0, until: "22.10", change: cluster}
   CommitAckCount: {type: int, default: null, since: 21.6.0, until: "22.10", change: cluster}
+Kontrol Plane Options:
+  IsKontrolPlaneNode: {type: bool, default: false, since: 26.2.0, change: cluster}
+  IsDataPlaneNode: {type: bool, default: false, since: 26.2.0, change: cluster}
+  KontrollerPort: {type: int, default: 3113, since: 26.2.0}
+  KontrollerPortAdvertiseAs: {type: int, default: 0, since: 26.2.0}
+  KontrollerHostAdvertiseAs: {type: string, default: null, since: 26.2.0}
+  KontrolPlaneBootstrapSeed: {type: "endpoint[]", default: [], since: 26.2.0}
+  KontrolPlaneApiSeed: {type: "endpoint[]", default: [], since: 26.2.0}
+  KontrolPlaneLowerElectionTimeoutMs: {type: int, default: 700, since: 26.2.0}
+  KontrolPlaneUpperElectionTimeoutMs: {type: int, default: 1000, since: 26.2.0}
+  KontrolPlaneAppointmentTimeoutMs: {type: int, default: 1000, since: 26.2.0}
 Database Options:
   MinFlushDelayMs: {type: double, default: 2, since: 3.4.0}
   DisableScavengeMerging: {type: bool, default: false, since: 3.4.0}

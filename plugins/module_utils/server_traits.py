@@ -60,6 +60,7 @@ class Traits:
     max_event_size: int = 0  # 0: not looked at. Later ones also refuse one above MaxAppendSize
     starts_alone: bool = True  # without seeds and DNS: logs an error and continues
     licensed_clusters: bool = False  # a node of a cluster shuts down without a licence
+    licensed_single_nodes: bool = True  # else a single node has all plugins without a licence
     # -- the network
     managers: bool = True
     master: str = "master"  # the servers' word for the node that accepts writes
@@ -79,6 +80,8 @@ class Traits:
     windows_executable: str = "EventStore.ClusterNode.exe"
     windows_service: bool = False
     url_acls: bool = True
+    installer_needs_logon: bool = True  # that of the manager may do nothing in a remote session (KurrentDB issue 905)
+    needs_vc_runtime: bool = False  # on Windows; read from the imports of DuckDB 1.2.1, 1.4.1 and 1.5.0
     config: str = "/etc/eventstore/eventstore.conf"
     db: str = "/var/lib/eventstore"
     log: str = "/var/log/eventstore"
@@ -102,7 +105,7 @@ _CHANGES: tuple[tuple[str, dict[str, t.Any]], ...] = (
     ("3.0.0", {}),
     ("3.6.0", {"consumer_limit": True}),
     ("4.0.0", {"failed_start": 0, "unreadable_file": 0, "starts_alone": False}),
-    ("5.0.0", {"references": True, "scavenges_index": True}),
+    ("5.0.0", {"references": True, "scavenges_index": True, "installer_needs_logon": False}),
     (
         "20.6.0",
         {
@@ -160,9 +163,18 @@ _CHANGES: tuple[tuple[str, dict[str, t.Any]], ...] = (
             "scavenges_any_chunk_size": True,
         },
     ),
-    ("25.1.0", {"windows_service": True, "max_append_size": 256 * 1024**2, "max_event_size": 16 * 1024**2}),
+    (
+        "25.1.0",
+        {
+            "windows_service": True,
+            "needs_vc_runtime": True,
+            "max_append_size": 256 * 1024**2,
+            "max_event_size": 16 * 1024**2,
+        },
+    ),
     ("26.0.0", {"file_overrides_json": True}),
-    ("26.2.0", {"licensed_clusters": True}),
+    ("26.1.0", {"needs_vc_runtime": False}),
+    ("26.2.0", {"licensed_clusters": True, "licensed_single_nodes": False}),
 )
 
 

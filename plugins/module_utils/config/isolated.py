@@ -10,6 +10,8 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import build_settings, read_settings
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
 
 Options = dict[str, t.Any]
 # Option of a port -> the variable that sets it: up to 5.x, and from 20.6 on, where the names of the options differ.
@@ -21,6 +23,12 @@ VARIABLES_UNTIL_5 = {
 }
 
 LOOPBACK = "127.0.0.1"
+# Sections with which a node on a copy of the data would act on the systems of the original cluster, and how.
+OUTWARD_SECTIONS = {
+    "Archive": "the node would fetch the log of that cluster from its archive, and an archiver would overwrite it",
+    "AutoScavenge": "the node would act on the external systems of that cluster",
+    "Connectors": "the node would act on the external systems of that cluster",
+}
 
 
 @functools.cache
@@ -31,9 +39,26 @@ def list_named_ports(version: str, with_tcp: bool) -> tuple[tuple[str, addresses
 
 
 def build_quiet_options(version: str) -> Options:
-    """Return the options that disable connectors and automatic scavenges, which come with another cluster's data."""
+    """Return the options that turn off the ``OUTWARD_SECTIONS`` of this version."""
     known = option_set("database", version).sections
-    return {name: {"Enabled": False} for name in ("AutoScavenge", "Connectors") if name in known}
+    return {name: {"Enabled": False} for name in OUTWARD_SECTIONS if name in known}
+
+
+def check_json_switches(
+    version: str, options: Options, environment: t.Mapping[str, str], home: str
+) -> t.Iterator[Problem]:
+    """Report JSON files of this machine that turn on what the planned options turn off, as they can up to 25.1."""
+    planned = build_settings(version, options, environment)
+    effective = read_settings(version, options, environment, home=home)
+    for section in OUTWARD_SECTIONS:
+        switch = f"{section}.Enabled"
+        if planned.is_on(switch, default=True) is False and effective.is_on(switch):
+            yield Problem(
+                "other-options",
+                f"it turns {section} on, and {version} prefers it to the node's own file, which turns {section} off",
+                f"Remove {section} there",
+                effective.locate(switch),
+            )
 
 
 def build_standalone_options(version: str, free_ports: t.Iterator[int], access: Options) -> Options:
@@ -50,4 +75,12 @@ def build_standalone_options(version: str, free_ports: t.Iterator[int], access: 
     return {**found, **build_quiet_options(version), **access, "EnableAtomPubOverHttp": True}
 
 
-__all__ = ["LOOPBACK", "VARIABLES_UNTIL_5", "build_quiet_options", "build_standalone_options", "list_named_ports"]
+__all__ = [
+    "LOOPBACK",
+    "OUTWARD_SECTIONS",
+    "VARIABLES_UNTIL_5",
+    "build_quiet_options",
+    "build_standalone_options",
+    "check_json_switches",
+    "list_named_ports",
+]

@@ -79,6 +79,16 @@ OPTIONS = json.loads("""[
 ["QuorumSize", "int", 1, {"since": "21.6.0", "change": "cluster"}],
 ["PrepareAckCount", "int", null, {"since": "21.6.0", "until": "22.10", "change": "cluster"}],
 ["CommitAckCount", "int", null, {"since": "21.6.0", "until": "22.10", "change": "cluster"}],
+["IsKontrolPlaneNode", "bool", false, {"since": "26.2.0", "change": "cluster"}],
+["IsDataPlaneNode", "bool", false, {"since": "26.2.0", "change": "cluster"}],
+["KontrollerPort", "int", 3113, {"since": "26.2.0"}],
+["KontrollerPortAdvertiseAs", "int", 0, {"since": "26.2.0"}],
+["KontrollerHostAdvertiseAs", "string", null, {"since": "26.2.0"}],
+["KontrolPlaneBootstrapSeed", "endpoint[]", [], {"since": "26.2.0"}],
+["KontrolPlaneApiSeed", "endpoint[]", [], {"since": "26.2.0"}],
+["KontrolPlaneLowerElectionTimeoutMs", "int", 700, {"since": "26.2.0"}],
+["KontrolPlaneUpperElectionTimeoutMs", "int", 1000, {"since": "26.2.0"}],
+["KontrolPlaneAppointmentTimeoutMs", "int", 1000, {"since": "26.2.0"}],
 ["MinFlushDelayMs", "double", 2, {}],
 ["DisableScavengeMerging", "bool", false, {}],
 ["ScavengeHistoryMaxAge", "int", 30, {"since": "4.0.3", "after": "3.4.0"}],
@@ -236,7 +246,8 @@ SECTIONS = json.loads("""{
   "Metrics", "OAuth", "OpenTelemetry", "TcpPlugin", "UserCertificates"],
 "24.10.0": ["Telemetry"],
 "25.0.0": ["Archive"],
-"25.1.0": ["SchemaRegistry", "SecondaryIndexing"]
+"25.1.0": ["SchemaRegistry", "SecondaryIndexing"],
+"26.2.0": ["Kontext"]
 }""")
 
 __all__ = ["OPTIONS", "SECTIONS"]

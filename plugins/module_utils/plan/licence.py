@@ -4,6 +4,7 @@
 
 From 26.2 on, a node of a cluster shuts down without the entitlement MULTI_NODE_CLUSTER; a single node does not. That
 was read in the vendor's MultiNodeClusterLicenseMonitor.cs, not measured. Only the vendor can tell what a key includes.
+The plan does not see the JSON files of the machines.
 """
 
 from __future__ import annotations
@@ -11,34 +12,40 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import Found, Settings, build_settings
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Options, ServicePlan
+    from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import ServicePlan
 
-SET_KEY = "Set LicenseKey in the section Licensing of eventstore_database_options"
+SET_KEY = "Set LicenseKey in the section Licensing of eventstore_database_options, even if a JSON file has it too"
 LAST_WITHOUT = "26.0 (long-term) and 26.1 are the last series that run as a cluster without a licence"
 
 
-def get_nested_setting(options: Options, path: str) -> t.Any:
-    """Return the value at a path such as ``Licensing.LicenseKey``, ignoring case; None if there is none."""
-    found: t.Any = options
-    for name in path.lower().split("."):
-        found = {str(key).lower(): value for key, value in found.items()} if isinstance(found, dict) else {}
-        found = found.get(name)
-    return found
+def read_planned_settings(version: str, node: ServicePlan) -> Settings:
+    """Join the planned options and the planned environment of a node."""
+    return build_settings(version, node["options"], node["environment"], where="eventstore_database_options")
 
 
-def has_key(node: ServicePlan) -> bool:
-    """Tell whether the options or the environment of the node have a key that is not blank."""
-    keys = [get_nested_setting(node["options"], "Licensing.LicenseKey")]
-    keys += [value for name, value in node["environment"].items() if name.upper().endswith("_LICENSING__LICENSE_KEY")]
-    return any(str(key or "").strip() for key in keys)
+def has_key(settings: Settings) -> bool:
+    """Tell whether a node has a key that is not blank."""
+    key = settings.find("Licensing.LicenseKey")
+    return isinstance(key, Found) and bool(key.value.strip())
+
+
+def has_plugins(version: str, node: ServicePlan) -> bool:
+    """Tell whether the node may use the plugins that need a licence (SingleNodeFallbackLicenseProvider.cs)."""
+    is_free = not server_traits.traits(version).licensed_single_nodes and not _is_in_cluster(node)
+    return is_free or has_key(read_planned_settings(version, node))
 
 
 def shuts_down(version: str, node: ServicePlan) -> bool:
     """Tell whether the node would shut down with this version, because it is one of several and has no key."""
-    is_in_cluster = str(get_nested_setting(node["options"], "ClusterSize") or 1) != "1"
-    return server_traits.traits(version).licensed_clusters and is_in_cluster and not has_key(node)
+    needs_key = server_traits.traits(version).licensed_clusters and _is_in_cluster(node)
+    return needs_key and not has_key(read_planned_settings(version, node))
 
 
-__all__ = ["LAST_WITHOUT", "SET_KEY", "get_nested_setting", "has_key", "shuts_down"]
+def _is_in_cluster(node: ServicePlan) -> bool:
+    return str(node["options"].get("ClusterSize") or 1) != "1"
+
+
+__all__ = ["LAST_WITHOUT", "SET_KEY", "has_key", "has_plugins", "read_planned_settings", "shuts_down"]

@@ -23,7 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.suspicio
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import is_any, is_ip
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, WatchdogError
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import is_within, join, normalize_path
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan import index
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan import index, licence
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import PlannedServer, list_planned_servers
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
     Options,
@@ -333,8 +333,11 @@ def _check_roles(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
     if len(archivers) > 1:
         text = f"{' and '.join(archivers)} are archivers, and a cluster has one"
         yield Problem("archiver-twice", text, "Set eventstore_role: archiver for one machine")
-    without = [server.label for server in _list_servers(plan, "database") if "Archive" not in server.options]
-    if archivers and without:
+    without = []
+    for server, service in list_planned_servers(plan["hosts"]) if archivers else ():
+        if not licence.read_planned_settings(plan["version"], service).read_section("Archive"):
+            without.append(server.label)
+    if without:
         text = f"{archivers[0]} is an archiver, but there is no section Archive in the options of {', '.join(without)}"
         yield Problem("archive-unset", text, "Set Archive once for all machines in eventstore_database_options")
 

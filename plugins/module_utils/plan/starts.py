@@ -13,6 +13,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, isolated, layers, writing
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import Found, build_settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.suspicious_values import (
     check_client_prefixes,
     describe_suspicious_values,
@@ -39,6 +40,7 @@ _SWITCHES = {
 # The others need a licence. Without one the node exits after its start, with code 0 (measured on 26.1.0); of
 # AutoScavenge it only says in its log that it stays off.
 _WITHOUT_LICENCE = ("AutoScavenge", "Licensing")
+KONTROL_PLANE_SWITCHES = ("IsKontrolPlaneNode", "IsDataPlaneNode")
 
 
 def check(plan: Plan, known: t.Sequence[Problem], inventory: t.Sequence[HostVariables]) -> list[Problem]:
@@ -68,11 +70,14 @@ def check(plan: Plan, known: t.Sequence[Problem], inventory: t.Sequence[HostVari
         if effective.options.traits.managers:
             notes += filter(None, [check_client_prefixes(server.options) if server.kind == "database" else ""])
         else:
-            problems += _check_plugins(service, server.label, notes, is_scavenged=server.host in scavenged)
+            problems += _check_plugins(
+                plan["version"], service, server.label, notes, is_scavenged=server.host in scavenged
+            )
             if len(plan["endpoints"]) > 1:
                 problems += _check_dev_mode(effective, server.label)
             problems += _check_licence(plan["version"], service, server.label)
             problems += _check_disable_tls(effective, server.label)
+            problems += _check_kontrol_plane(effective, server.label)
             notes += _note_options(effective)
         plan["hosts"][server.host]["notes"] += [f"{server.name}: {told}" for told in notes]
     if not places and not problems:  # all addresses can be read
@@ -161,32 +166,56 @@ def _check_disable_tls(effective: layers.Effective, label: str) -> t.Iterator[Pr
         yield Problem("wrong-option", text, hint, label)
 
 
+def _check_kontrol_plane(effective: layers.Effective, label: str) -> t.Iterator[Problem]:
+    """Refuse the Kontrol Plane, which has its own members and majority. No stop was ever measured with it."""
+    for switch in KONTROL_PLANE_SWITCHES:
+        if effective.value(switch):
+            variable = ENVIRONMENT if "Environment" in effective[switch].source else OPTIONS
+            yield report_kontrol_plane(f"{switch} in {variable} turns on", label)
+            return
+
+
+def report_kontrol_plane(finding: str, where: str) -> Problem:
+    """Build the refusal of the Kontrol Plane; ``finding`` begins the sentence."""
+    return Problem(
+        "kontrol-plane",
+        f"{finding} the Kontrol Plane, which this collection does not support: it could not tell whether a node may "
+        "stop",
+        f"Remove {' and '.join(KONTROL_PLANE_SWITCHES)}. If nodes run with them, all must be stopped before the first "
+        "one starts without them",
+        where,
+    )
+
+
 def check_clone_isolation(variables: HostVariables, node: PlannedServer) -> t.Iterator[Problem]:
     """Refuse plugins that are enabled in a clone, where they would act on the source cluster's systems."""
     if not variables["clone_of"]:
         return
-    environment = {re.sub("_", "", name).lower(): value for name, value in variables["environment"].items()}
-    for section in isolated.build_quiet_options(variables["version"]):
-        given = [licence.get_nested_setting(node.options, f"{section}.Enabled")]
-        given += [value for name, value in environment.items() if name.endswith(f"{section.lower()}enabled")]
-        if any(str(value).lower() != "false" for value in given):
-            yield Problem(
-                "copy-acts",
-                f"{section} is on, and eventstore_clone_of says that the data are a copy of {variables['clone_of']}: "
-                "the node would act on the external systems of that cluster",
-                f"Remove {section} from {OPTIONS} and {ENVIRONMENT}",
-                node.label,
-            )
+    copy = f"eventstore_clone_of says that the data are a copy of {variables['clone_of']}"
+    if node.role == "archiver":
+        text = f"it is an archiver, and {copy}: a copy has no archive"
+        yield Problem("copy-acts", text, "Set eventstore_role: read_only", node.label)
+    settings = build_settings(variables["version"], node.options, variables["environment"])
+    turned_off = isolated.build_quiet_options(variables["version"])
+    for section, harm in isolated.OUTWARD_SECTIONS.items():
+        # A section that replaces the plan's has to say so itself: else a default or a JSON file decides.
+        if settings.is_on(f"{section}.Enabled", default=section in turned_off) is not False:
+            text = f"{section} is not turned off, and {copy}: {harm}"
+            yield Problem("copy-acts", text, f"Remove {section} from {OPTIONS} and {ENVIRONMENT}", node.label)
 
 
-def _check_plugins(service: ServicePlan, label: str, notes: list[str], *, is_scavenged: bool) -> t.Iterator[Problem]:
+def _check_plugins(
+    version: str, service: ServicePlan, label: str, notes: list[str], *, is_scavenged: bool
+) -> t.Iterator[Problem]:
     """Refuse plugins that make the node exit without a licence; note those that do nothing, or duplicate a job."""
-    options = service["options"]
-    is_licensed = licence.has_key(service)
+    settings = licence.read_planned_settings(version, service)
+    is_licensed = licence.has_plugins(version, service)
+    written = {str(name).lower(): value for name, value in service["options"].items()}
     for section, names in _SWITCHES.items():
-        given = licence.get_nested_setting(options, section)
-        values = [licence.get_nested_setting(options, f"{section}.{name}") for name in names]
-        is_on = any(str(value or False).lower() != "false" for value in values)
+        given = written.get(section.lower())
+        found = (settings.find(f"{section}.{name}") for name in names)
+        values = [setting.value.strip().lower() for setting in found if isinstance(setting, Found)]
+        is_on = any(value not in ("", "false") for value in values)
         if is_on and not is_licensed and section not in _WITHOUT_LICENCE:
             text = f"{section} needs a licence, and none is set: the node would start, and then exit"
             hint = f"{licence.SET_KEY}, or remove {section}"
@@ -196,9 +225,15 @@ def _check_plugins(service: ServicePlan, label: str, notes: list[str], *, is_sca
                 "both AutoScavenge and eventstore_scavenge_schedule would scavenge it: remove "
                 "eventstore_scavenge_schedule, once AutoScavenge has a schedule of its own"
             )
-        if isinstance(given, dict) and all(value is None for value in values):
-            found = ", ".join(map(str, given)) or "no setting"
-            notes.append(f"{section} does nothing without {' or '.join(names)}; it has {found}")
+        if isinstance(given, dict) and not values:
+            others = ", ".join(map(str, given)) or "no setting"
+            notes.append(f"{section} does nothing without {' or '.join(names)}; it has {others}")
 
 
-__all__ = ["check", "check_clone_isolation", "compute_effective_options"]
+__all__ = [
+    "KONTROL_PLANE_SWITCHES",
+    "check",
+    "check_clone_isolation",
+    "compute_effective_options",
+    "report_kontrol_plane",
+]
