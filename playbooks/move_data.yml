@@ -17,6 +17,7 @@
   any_errors_fatal: true
   vars:
     services_hold: move_data
+    preflight_playbook: move_data
   tasks:
     - name: Check that a start does not change the version of a node
       ansible.builtin.import_role:
@@ -24,7 +25,7 @@
         tasks_from: last
 
     - name: Copy the data to the planned directories
-      eventstore.cluster.es_move_data:
+      eventstore.cluster.es_move_data: &planned
         nodes: "{{ preflight_plan.hosts[inventory_hostname].nodes }}"
         files: "{{ preflight_plan.hosts[inventory_hostname] | eventstore.cluster.es_files }}"
         version: "{{ preflight_plan.version }}"
@@ -87,6 +88,20 @@
     - name: End the play if nothing was changed
       ansible.builtin.meta: end_play
       when: ansible_check_mode
+
+    - name: Find the directories in which the nodes run
+      eventstore.cluster.es_move_data: *planned
+      check_mode: true
+      changed_when: false
+      when: move_found.moves | length > 0
+      register: move_left
+
+    - name: Check that the nodes have left their former directories
+      ansible.builtin.fail:
+        msg: >-
+          The data of {{ inventory_hostname }} are still in {{ move_left.moves | map(attribute='from') | join(', ') }}. Remove nothing, and run this
+          playbook again.
+      when: move_left.moves | default([]) | length > 0
 
     # Also after a run that was killed between the configuration of a node and these.
     - name: Let the timers and the exporter use the planned directories

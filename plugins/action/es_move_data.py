@@ -6,12 +6,17 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.runs import find_hold_owner
 
 
 class ActionModule(HostAction):
     """Runs the module es_move_data on a POSIX host."""
 
     on_windows_hint = "Stop the node, copy its data, change eventstore_data_dir, and run eventstore.cluster.site"
+
+    def run_on_posix(self) -> Result:
+        self._task.args["hold_owner"] = find_hold_owner(self.host)
+        return super().run_on_posix()
 
     def describe(self, result: Result) -> t.Iterator[str]:
         if self._task.check_mode:

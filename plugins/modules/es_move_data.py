@@ -16,6 +16,7 @@ description:
     playbook C(eventstore.cluster.move_data) does this on one machine after the other.
   - Fails if the planned configuration differs in anything else, if a disk has too little space, or if a planned
     directory has another database or index. If it is the present directory under another name, nothing is copied.
+  - Fails if a running node has other data open than its configuration names.
 extends_documentation_fragment:
   - eventstore.cluster.attributes
 attributes:
@@ -35,6 +36,12 @@ options:
     description: The version of the nodes.
     type: str
     required: true
+  hold_owner:
+    description: The run that has stopped the nodes for the move. The module fails if that run does not hold them any
+      more. The action plugin sets it.
+    type: str
+    default: ""
+    version_added: 2.3.0
 """
 
 EXAMPLES = r"""
@@ -75,17 +82,20 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule, finish, require_yaml
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import moving
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import planned
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import unfinished
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "nodes": {"type": "list", "elements": "dict", "required": True},
     "files": {"type": "list", "elements": "dict", "required": True},
     "version": {"type": "str", "required": True},
+    "hold_owner": {"type": "str", "default": ""},
 }
 
 
 def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     """Copy the data to the planned directories, and return the result of the module."""
     nodes = params["nodes"]
+    _require_holds(params)
     movers = [mover for node in nodes if (mover := moving.plan_move(node, nodes)) and mover.rooms]
     if movers:
         moving.require_same(params["files"], params["version"])
@@ -95,6 +105,7 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     if not check:
         for mover in movers:
             mover.copy()
+        _require_holds(params)  # a node that was started and stopped meanwhile has more than the copy
     moves = [{"from": str(room.old), "to": str(room.new)} for mover in movers for room in mover.rooms]
     return {
         "changed": bool(movers),
@@ -106,6 +117,11 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
             "after": {"data": [move["to"] for move in moves]},
         },
     }
+
+
+def _require_holds(params: t.Mapping[str, t.Any]) -> None:
+    for node in params["nodes"]:
+        unfinished.require_own(node["config"], params["hold_owner"])
 
 
 def _list_paths_in_use(nodes: t.Sequence[t.Any]) -> list[str]:

@@ -31,20 +31,28 @@ def check_index(db: str, index: str, others: t.Mapping[str, str] | None = None) 
     """
     if locations.is_same(index, db):
         hint = f"{SET_INDEX}. If the node has this Index already, correct it in the node's configuration file too"
-        return [_report(index, f"is the directory of the data, {db}", hint)]
+        return [report(index, f"is the directory of the data, {db}", hint)]
     for path, purpose in (others or {}).items():
         if locations.is_inside(path, index):
             relation = "is" if locations.is_same(path, index) else "contains"
-            return [_report(index, f"{relation} {purpose}, {path}", SET_INDEX)]
+            return [report(index, f"{relation} {purpose}, {path}", SET_INDEX)]
     try:
-        foreign = _list_foreign_files(index)
+        names = _list_files(index)
     except OSError as error:
         finding = f"cannot be read ({error.strerror}), so it is not known which files it has"
-        return [_report(index, finding, "Run the playbook with --become")]
+        return [report(index, finding, "Run the playbook with --become")]
+    return check_file_names(index, names)
+
+
+def check_file_names(index: str, names: t.Iterable[str]) -> list[Problem]:
+    """Report those files in the directory of an index that a node would delete, and that someone could miss."""
+    foreign = sorted(
+        name for name in names if not database.INDEX_FILE.fullmatch(name) and not _DISPENSABLE.fullmatch(name)
+    )
     if not foreign:
         return []
     hint = SET_INDEX if database.is_database(foreign) else "Move these files to another directory, or set another Index"
-    return [_report(index, f"has other files: {gate.list_names(foreign)}", hint)]
+    return [report(index, f"has other files: {gate.list_names(foreign)}", hint)]
 
 
 def require_safe_index(db: str, index: str, others: t.Mapping[str, str] | None = None) -> None:
@@ -53,19 +61,17 @@ def require_safe_index(db: str, index: str, others: t.Mapping[str, str] | None =
         raise ServiceError.of(problem)
 
 
-def _report(index: str, finding: str, hint: str) -> Problem:
+def report(index: str, finding: str, hint: str) -> Problem:
+    """Build the refusal of an Index; ``finding`` follows its path in the sentence."""
     return Problem("unsafe-index", f"Index {index} {finding}. {DANGER}", hint)
 
 
-def _list_foreign_files(index: str) -> list[str]:
+def _list_files(index: str) -> list[str]:
     try:
         with os.scandir(index) as entries:
-            names = [entry.name for entry in entries if not entry.is_dir()]
+            return [entry.name for entry in entries if not entry.is_dir()]
     except (FileNotFoundError, NotADirectoryError):
         return []
-    return sorted(
-        name for name in names if not database.INDEX_FILE.fullmatch(name) and not _DISPENSABLE.fullmatch(name)
-    )
 
 
-__all__ = ["DANGER", "SET_INDEX", "check_index", "require_safe_index"]
+__all__ = ["DANGER", "SET_INDEX", "check_file_names", "check_index", "report", "require_safe_index"]

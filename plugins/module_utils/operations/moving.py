@@ -28,7 +28,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.files import (
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.index import list_directories_of_nodes
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, history, planned
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, planned
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import NodePlan
@@ -153,7 +154,7 @@ class Mover:
         here = t.cast("data.Data", data.find(str(room.old)))
         if there.writer > here.writer or identity.are_different(here.identity, there.identity):
             return False
-        own, other = history.read_mark(str(room.old)), history.read_mark(str(room.new))
+        own, other = last_data.read_mark(str(room.old)), last_data.read_mark(str(room.new))
         if other:
             return own is not None and own.token == other.token
         # Nodes that were restored from one backup have the same header, so it counts only where there is no mark.
@@ -174,7 +175,7 @@ class Mover:
         return text in (self._describe_origin(room), f"{room.old}\n")
 
     def _describe_origin(self, room: Room) -> str:
-        mark = history.read_mark(self._was.db)
+        mark = last_data.read_mark(self._was.db)
         return f"{room.old}\n{mark.token}\n" if mark else f"{room.old}\n"
 
     def _remove_writer(self) -> None:
@@ -223,6 +224,14 @@ def plan_move(node: NodePlan, nodes: t.Sequence[NodePlan]) -> Mover | None:
     was = data.read_place(["--config", node["config"]], node["environment"])
     if was is None:
         return None
+    for used in data.find_open_databases(was.config, procfs.all_pids()):
+        if not locations.is_same(used, was.db):
+            raise ServiceError(
+                f"the node runs with its data in {used}, and its configuration names {was.db}",
+                where=was.name,
+                hint=f"Do not remove {used}, and do not restart the node. Set Db: {used} in {was.config}, and run "
+                "playbook eventstore.cluster.move_data again",
+            )
     for loss in data.losses(was):
         raise ServiceError.of(loss)
     return Mover(was, planned.locate_data(node), list_directories_of_nodes(nodes, node))

@@ -4,6 +4,8 @@
 from __future__ import annotations
 
 import contextlib
+import subprocess
+import sys
 import typing as t
 from pathlib import Path
 
@@ -13,6 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup import c
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import moving
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data
+from ansible_collections.eventstore.cluster.plugins.modules import es_move_data
 from tests.doubles.database import TABLE, Database, back_up
 
 
@@ -159,3 +162,34 @@ def test_an_index_in_which_the_node_would_delete_files_is_refused(tmp_path: Path
             step()
         assert raised.value.codes == ("unsafe-index",)
     assert files(tmp_path) == before
+
+
+@pytest.fixture
+def node(tmp_path: Path, old: Database) -> t.Any:
+    """A deployed node that is planned in another directory."""
+    config = tmp_path / "database.yaml"
+    config.write_text(f"Db: {old.path}\n")
+    return {"name": "database", "config": str(config), "options": {"Db": str(tmp_path / "new")}, "environment": {}}
+
+
+def test_a_run_that_has_lost_its_hold_copies_nothing(tmp_path: Path, node: t.Any) -> None:
+    params = {"nodes": [node], "files": [], "version": "3.4.0"}
+    with pytest.raises(ServiceError) as raised:
+        es_move_data.run({**params, "hold_owner": "a run that slept"}, check=False)
+    assert raised.value.codes == ("hold-lost",)
+    assert not (tmp_path / "new").exists()
+    assert es_move_data.run({**params, "hold_owner": ""}, check=False)["changed"]
+
+
+def test_a_node_that_runs_in_the_former_directory_has_not_moved(tmp_path: Path, old: Database, node: t.Any) -> None:
+    moving.Mover(place(old.path), place(tmp_path / "new")).copy()
+    Path(node["config"]).write_text(f"Db: {tmp_path}/new\n")
+    script = f"opened = open('{old.path}/writer.chk', 'rb+'); print(flush=True); input()"
+    command = [sys.executable, "-c", script, "--config", node["config"]]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
+        assert process.stdout
+        process.stdout.readline()
+        with pytest.raises(ServiceError, match=f"runs with its data in {old.path}"):
+            moving.plan_move(node, [node])
+        process.communicate(b"\n")
+    assert t.cast("moving.Mover", moving.plan_move(node, [node])).rooms == []
