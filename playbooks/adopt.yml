@@ -36,8 +36,12 @@
 
     - name: Check that every node runs, and was found
       ansible.builtin.fail:
-        msg: "{{ adopt_stopped if adopt_found.stopped else adopt_elsewhere if adopt_addresses else adopt_unset if adopt_found.elsewhere else adopt_none }}"
+        msg: "{{ adopt_stopped if adopt_found.stopped else adopt_contained if adopt_containers else adopt_elsewhere if adopt_addresses
+          else adopt_unset if adopt_found.elsewhere else adopt_none }}"
       vars:
+        adopt_containers: "{{ adopt_found.containers | default([]) }}"
+        adopt_contained: No inventory was written. {{ adopt_containers | join('. ') }}. Give the node a systemd service of its own first, as the guide
+          'Taking over a cluster' shows, then run this again.
         adopt_addresses: "{{ adopt_found.elsewhere | select | join(', ') }}"
         adopt_stopped: "{{ adopt_found.stopped | join('. ') }}. Start it with systemctl or net start, then run this again: a stopped node shows no options."
         adopt_elsewhere: No inventory was written. The servers of {{ inventory_hostname }} have the addresses {{ adopt_addresses }}. Set eventstore_int_ip
@@ -45,7 +49,7 @@
         adopt_unset: No inventory was written. The node of {{ inventory_hostname }} has no address in its options, so it listens on 127.0.0.1 only. Set
           NodeIp and ReplicationIp (before 23.10 ExtIp and IntIp) in its configuration, restart it, then run this again.
         adopt_none: No inventory was written. No server was found on {{ ansible_play_hosts | join(', ') }}. Check that the servers run on these machines,
-          outside of containers, and that Ansible is root there (ansible_become). Playbook eventstore.cluster.site deploys a new cluster.
+          and that Ansible is root there (ansible_become). Playbook eventstore.cluster.site deploys a new cluster.
       when: adopt_found.stopped + adopt_found.elsewhere != []
         or ansible_play_hosts | map('extract', hostvars, ['adopt_found', 'servers']) | flatten == []
 

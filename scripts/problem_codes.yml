@@ -386,11 +386,11 @@ codes:
   copy-acts:
     severity: [inventory]
     meaning: >-
-      `eventstore_clone_of` says that this cluster is a clone of another one, but a plugin is enabled that would act on
-      the systems of the original cluster.
+      `eventstore_clone_of` says that this cluster is a clone of another one, but it has an archiver, or a plugin is not
+      turned off that would act on the systems of the original cluster: `Archive`, `AutoScavenge` or `Connectors`.
     remedy: >-
-      Remove the section that the message names from `eventstore_database_options` and `eventstore_environment`.
-
+      Remove the section that the message names from `eventstore_database_options` and `eventstore_environment`. Make an
+      archiver `read_only`.
   cut-off:
     severity: [unhealthy]
     meaning: >-
@@ -754,6 +754,14 @@ codes:
     remedy: >-
       Upgrade to the release that the message names, or to a later one. Playbook `upgrade_plan` shows the steps.
 
+  kontrol-plane:
+    severity: [inventory, refusal]
+    meaning: >-
+      `IsKontrolPlaneNode` or `IsDataPlaneNode` is true, in the inventory or in a node that is to be taken over. The
+      Kontrol Plane of 26.2 then appoints the leader, and has members and a majority of its own. The collection could
+      not tell whether a node may stop.
+    remedy: >-
+      Remove both options. If nodes run with them, stop all nodes before the first one starts without them.
   lagging:
     severity: [unhealthy]
     meaning: >-
@@ -912,12 +920,13 @@ codes:
   no-exec:
     severity: [preflight]
     meaning: >-
-      No node could start: the directory of the software is on a file system that is mounted with `noexec`, fapolicyd
-      denies the program, or the installed program was built for another processor, C library or system.
+      No node could start: the directory of the software is on a file system that is mounted with `noexec`, fapolicyd or
+      SELinux denies the program, SELinux denies a link to a node's directory, or the installed program was built for
+      another processor, C library or system.
     remedy: >-
-      Set `eventstore_root` to a directory on another file system, or mount this one without `noexec`. For fapolicyd, add
-      the rule that the message names. Replace a program for another kind of machine by the right build.
-
+      Set `eventstore_root` to a directory on another file system, or mount this one without `noexec`. For fapolicyd,
+      add the rule that the message names; for SELinux, run its commands. Replace a program for another kind of machine
+      by the right build.
   no-home:
     severity: [preflight]
     meaning: >-
@@ -1241,11 +1250,10 @@ codes:
     severity: [unhealthy, refusal]
     meaning: >-
       In playbook `status`, a node is down, and the message gives the reason that was found on its machine. In playbook
-      `take_over`, no systemd service runs the node that is to be taken over.
+      `take_over`, no systemd service runs the node that is to be taken over, or it runs in a container.
     remedy: >-
       Correct the cause, and run playbook `start` if the node does not start by itself. Before `take_over`, start the
-      node's existing service with `systemctl start`.
-
+      node's existing service with `systemctl start`, or give it one as the guide to the take-over shows.
   not-settled:
     severity: [stop]
     meaning: >-
@@ -1591,6 +1599,14 @@ codes:
       the data directory of one node of each side before you repair the network or start a node. Then correct
       `ClusterSize` and the seeds on all nodes.
 
+  shared-service:
+    severity: [refusal]
+    meaning: >-
+      Playbook `take_over` would stop a systemd service and keep it from starting, but that service is not the node's
+      own: it is cron, sshd, a supervisor or a boot script, or it runs other programs too.
+    remedy: >-
+      Give the node a systemd service of its own, as the guide to the take-over shows. Then run `adopt` and `take_over`
+      again.
   single-node:
     severity: [refusal]
     meaning: >-

@@ -67,10 +67,7 @@ def es_take_over(
     stop: object = "",
     back: object = "",
 ) -> dict[str, t.Any]:
-    found = {
-        host: {"servers": hostvars[host]["take_over_found"]["servers"], "look": hostvars[host]["preflight_look"]}
-        for host in hosts
-    }
+    found = {host: {**hostvars[host]["take_over_found"], "look": hostvars[host]["preflight_look"]} for host in hosts}
     return take_over.take_over(plan, found, gossip, changes=str(changes), stop=str(stop), back=str(back))
 
 

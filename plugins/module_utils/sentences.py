@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Helpers for lists of names in messages: shortening them, and grouping them by what is said of them."""
+"""Parts of messages: lists of names, shortened or grouped by what is said of them, and advice that several share."""
 
 from __future__ import annotations
 
@@ -9,6 +9,12 @@ import typing as t
 T = t.TypeVar("T")
 Name = t.TypeVar("Name")
 MAX_NAMES = 10
+
+# The way out where a node has no service of its own; the guide has each step.
+OWN_SERVICE = (
+    "Give the node a systemd service of its own first, one machine after the other, as the guide 'Taking over a "
+    "cluster' shows. Then run playbooks eventstore.cluster.adopt and take_over"
+)
 
 
 def join_names(names: t.Iterable[str]) -> str:
@@ -26,4 +32,4 @@ def group_by_statement(pairs: t.Iterable[tuple[T, Name]]) -> dict[T, list[Name]]
     return names
 
 
-__all__ = ["MAX_NAMES", "group_by_statement", "join_names"]
+__all__ = ["MAX_NAMES", "OWN_SERVICE", "group_by_statement", "join_names"]

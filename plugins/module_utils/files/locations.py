@@ -29,10 +29,10 @@ class Location(t.NamedTuple):
     path: Path
 
 
-def read_mounts() -> list[Mount]:
-    """Read all mounts, bind mounts too; there are none on a controller without /proc."""
+def read_mounts(process: int | str = "self") -> list[Mount]:
+    """Read all mounts that a process sees, bind mounts too; there are none on a controller without /proc."""
     try:
-        text = Path("/proc/self/mountinfo").read_text(encoding="utf-8", errors="surrogateescape")
+        text = Path(f"/proc/{process}/mountinfo").read_text(encoding="utf-8", errors="surrogateescape")
     except FileNotFoundError:
         return []
     mounts = []
@@ -68,6 +68,21 @@ def is_inside(inner: AnyPath, outer: AnyPath) -> bool:
     return any(part.device == location.device and location.path.is_relative_to(part.path) for part in reached)
 
 
+def find_outside(pid: int, directory: str) -> str:
+    """Find the path that a directory of a container's process has here, as that of a volume; empty if it has none."""
+    inside = Path(directory)
+    wanted = _read_inode(Path(f"/proc/{pid}/root{inside}"))
+    mounts = read_mounts()
+    for theirs in (mount for mount in read_mounts(pid) if inside.is_relative_to(mount.point)):
+        on_device = theirs.root / inside.relative_to(theirs.point)
+        for ours in mounts:
+            if ours.device == theirs.device and on_device.is_relative_to(ours.root):
+                outside = ours.point / on_device.relative_to(ours.root)
+                if wanted and _read_inode(outside) == wanted:
+                    return str(outside)
+    return ""
+
+
 def _locate(path: Path, mounts: t.Sequence[Mount]) -> Location:
     candidates = [mount for mount in mounts if path.is_relative_to(mount.point)]
     if not candidates:
@@ -100,4 +115,4 @@ def _unescape(field: str) -> str:
     return re.sub(r"\\([0-7]{3})", lambda match: chr(int(match[1], 8)), field)
 
 
-__all__ = ["is_inside", "is_same", "read_mount_points"]
+__all__ = ["find_outside", "is_inside", "is_same", "read_mount_points"]

@@ -19,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import P
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import on_windows, packaged, starts
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import map_options_to_variables
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import MachinePlan, NodePlan, Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import group_by_statement
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import OWN_SERVICE, group_by_statement
 
 Facts = t.Mapping[str, t.Any]
 
@@ -66,7 +66,7 @@ def take_over(
 ) -> dict[str, t.Any]:
     """Plan a take-over: the work on each machine (``turns``), their ``order``, ``problems``, and ``lines`` to show.
 
-    With any problem, no machine may begin. ``machines``: host -> ``servers`` of es_servers and ``look`` of
+    With any problem, no machine may begin. ``machines``: host -> the result of es_servers, with ``look`` of
     es_preflight. ``changes``, ``stop``, ``back``: the cluster's name, typed to accept other options, to stop the only
     node, and to roll back.
     """
@@ -81,6 +81,9 @@ def take_over(
             continue
         matches[host] = _match_nodes(host, planned, facts, leader.get("name"))
         for match in matches[host]:
+            if match.state == ABSENT and facts.get("containers"):
+                problems.append(Problem("not-running", ". ".join(facts["containers"]), OWN_SERVICE, match.name))
+                continue
             problems += _check_match(plan, planned, match, accepted=bool(changes), back=bool(back))
     work = {host: _plan_change(matches[host], back=bool(back)) for host in matches}
     stopped = {host: _list_interrupted(matches[host]) for host in work if work[host]["replaces"]}
@@ -186,6 +189,12 @@ def _check_running_node(
     plan: Plan, where: str, planned: MachinePlan, node: NodePlan, server: Facts, *, accepted: bool
 ) -> t.Iterator[Problem]:
     """Yield what the take-over would change in a running node. ``accepted``: options and environment may change."""
+    if server.get("shared"):
+        yield Problem("shared-service", server["shared"], OWN_SERVICE, where)
+        return
+    for switch in filter(server["options"].get, starts.KONTROL_PLANE_SWITCHES):
+        yield starts.report_kontrol_plane(f"it runs with {switch}, and so with", where)
+        return
     version = packaged.get_server_version(server)
     if version != plan["version"]:
         text = f"it runs {version}, and eventstore_version is {plan['version']}"
@@ -310,7 +319,7 @@ def _report_missing_service(where: str, other: str, *, back: bool) -> Problem:
                 f"node was never taken over: systemctl start {other}"
             )
         return Problem("no-way-back", text, hint, where)
-    start = f"Start it: systemctl start {other}" if other else "Run it as a systemd service first"
+    start = f"Start it: systemctl start {other}" if other else OWN_SERVICE
     return Problem("not-running", "no systemd service runs this node", start, where)
 
 

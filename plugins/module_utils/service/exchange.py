@@ -15,6 +15,7 @@ from dataclasses import dataclass, replace
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import programs
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import OWN_SERVICE
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, foreign_unit, packaged, systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.control import Control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import (
@@ -108,6 +109,9 @@ def others(name: str, *, version: str, timeout_s: float) -> Others:
             where="replaces",
             hint="Set replaces to the service that runs the node, such as eventstore; see systemctl list-units",
         )
+    if service.sharing:
+        hint = f"Nothing was stopped. {OWN_SERVICE}"
+        raise ServiceError(service.sharing, where="replaces", hint=hint, codes=["shared-service"])
     definition = Definition(
         name=name, kind="database", argv=service.command, environment=service.environment, timeout_s=timeout_s
     )
@@ -247,6 +251,23 @@ def _is_same_path(one: str, other: str) -> bool:
         return bool(other) and os.path.realpath(one) == os.path.realpath(other)
 
 
+def _refuse_service_without_node(service: Others, *, is_back: bool) -> None:
+    """Raise ServiceError for a service that is not known to start a node: it may be cron, or a supervisor."""
+    is_begun = service.is_barred()
+    if is_begun and not is_back:  # the rest of an interrupted take-over
+        return
+    unit = f"{service.definition.name}.service"
+    hint = "Nothing was stopped. Set replaces to the service that runs the node, and start that one first"
+    if is_begun:
+        hint = (
+            f"Nothing was stopped. If {unit} does other work too, take the node out of its configuration, remove "
+            f"{systemd.UNITS}/{unit}.d/{packaged.BARRED}, and run systemctl daemon-reload and systemctl enable --now "
+            f"{unit}. Else name the node's program in its ExecStart"
+        )
+    text = "runs no database node, and neither its command nor its script starts one"
+    raise ServiceError(text, where=unit, hint=hint, codes=["shared-service"])
+
+
 def _refuse_dependants(old: str, new: str) -> None:
     """Raise ServiceError if systemd would stop other units with the old service: they could not start again."""
     names = foreign_unit.find_dependants(f"{old}.service")
@@ -313,6 +334,8 @@ def exchange_services(own: Running, replaces: str, state: str, **given: t.Any) -
     ``given``: as Control takes it. Gives the service that runs the node now, too.
     """
     their = others(replaces, version=own.options.version, timeout_s=own.definition.timeout_s)
+    if not their.definition.program:
+        _refuse_service_without_node(their, is_back=state != "started")
     old, new = (their, own) if state == "started" else (own, their)
     given = {**given, "enabled": True}
     previous = Control(old, **given)

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Finds the settings that a node has from a foreign unit, and would not have from a unit of this collection.
+"""Finds the settings that a node has from a foreign unit, and would not have from a unit of this collection; and
+whether that unit is the node's own.
 
 systemd is asked, because the unit's own folder does not tell it all: ``systemctl set-property`` writes elsewhere, a
 link in ``UNIT.requires`` is a dependency, a start script exports variables, and other units name this one.
@@ -22,6 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service import 
 Lines = t.Mapping[str, t.Sequence[str]]
 
 OPEN_FILES = 32768  # LimitNOFILE of the collection's units
+SHOWN_PROGRAMS = 5
 # Directives that the plan has as options or variables, or that are read from systemd and the process instead.
 _CARRIED = re.compile("Environment(File)?|ExecStart|User|Group|LimitNOFILE|After|Requires|Wants|BindsTo|Requisite")
 # What a unit of a node has in any case, so that no one misses it in another unit.
@@ -42,6 +44,56 @@ _OF_SYSTEMD = re.compile(
     "|(RUNTIME|STATE|CACHE|LOGS|CONFIGURATION|CREDENTIALS)_DIRECTORY|(MEMORY_PRESSURE|WATCHDOG|LISTEN)_.+"
     "|PWD|OLDPWD|SHLVL|_"
 )
+# Programs that only start another one, and wait for it.
+_LAUNCHERS = re.compile("(ba|da|a|k|z)?sh|su|sudo|runuser|tini|dumb-init")
+# What a start script, or systemd, runs beside a node for the node's sake.
+_HELPERS = ("sleep", "tail", "(sd-pam)")
+_NAMED_FOR_NODE = re.compile("event-?store|kurrent|esdb", re.IGNORECASE)
+
+
+def explain_sharing(unit: str, pid: int) -> str:
+    """Say why a unit is more than the service of the node ``pid``, as cron or a supervisor is; empty if it is not.
+
+    systemd stops all processes of a unit. One that is the node's own has none but the node, the scripts that start it,
+    and the readers of its output.
+    """
+    above, below = procfs.list_ancestors(pid), procfs.list_descendants([pid])
+    members = [other for other in procfs.all_pids() if other != pid and procfs.unit(other) == unit]
+    strangers = []
+    for other in members:
+        name = _read_program_name(other)
+        if not name or other in below:  # without a name it has just ended
+            continue
+        if not (_starts_node(other, pid) if other in above else _helps_node(other, pid)):
+            strangers.append(name)
+    if strangers:
+        return f"it also runs {', '.join(sorted(set(strangers))[:SHOWN_PROGRAMS])}"
+    # An init script has no main process; nor have rc-local and cloud-final, which do other work at each boot.
+    main = int(systemd.show(unit, "MainPID")["MainPID"] or 0)
+    if main == pid or main in members or (not main and _NAMED_FOR_NODE.search(unit)):
+        return ""
+    return "the node is not what that service runs, but was left behind by it"
+
+
+def _read_program_name(pid: int) -> str:
+    """Return the name of a process's program, or of its script; never an argument, which can be a secret."""
+    words = procfs.command_line(pid)
+    is_script = len(words) > 1 and os.path.basename(words[0]).startswith("python") and os.path.isfile(words[1])
+    return os.path.basename(words[is_script].partition(" ")[0]).lstrip("-").rstrip(":") if words else ""
+
+
+def _starts_node(ancestor: int, node: int) -> bool:
+    """Tell whether a process above the node is a shell, or has the node's command as its arguments."""
+    program = _read_program_name(node)
+    names_node = any(os.path.basename(word) == program for word in procfs.command_line(ancestor))
+    return names_node or bool(_LAUNCHERS.fullmatch(_read_program_name(ancestor)))
+
+
+def _helps_node(other: int, node: int) -> bool:
+    """Tell whether a process beside the node only waits, or reads the node's output, as tee and logger do."""
+    output = {target for number, target in procfs.list_descriptors(node) if number in ("1", "2")}
+    source = dict(procfs.list_descriptors(other)).get("0", "")
+    return _read_program_name(other) in _HELPERS or (source.startswith("pipe:") and source in output)
 
 
 def list_drop_ins(unit: str) -> list[Path]:
@@ -139,4 +191,12 @@ def find_followers(unit: str) -> list[str]:
     return sorted(found.difference(find_dependants(unit)))
 
 
-__all__ = ["find_dependants", "find_followers", "list_drop_ins", "read_lines", "read_settings", "read_variables"]
+__all__ = [
+    "explain_sharing",
+    "find_dependants",
+    "find_followers",
+    "list_drop_ins",
+    "read_lines",
+    "read_settings",
+    "read_variables",
+]

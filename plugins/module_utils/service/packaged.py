@@ -21,6 +21,7 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import locations
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import (
     data,
@@ -64,6 +65,12 @@ class Service:
     def directives(self) -> tuple[str, ...]:
         """The other settings that the node has from its unit."""
         return tuple(foreign_unit.read_settings(self.unit, self.fragment or os.devnull, self.pid))
+
+    @functools.cached_property
+    def sharing(self) -> str:
+        """Why the unit must not be stopped for the sake of its running node; empty if it is the node's own."""
+        reason = foreign_unit.explain_sharing(self.unit, self.pid) if self.pid else ""
+        return reason and f"{self.unit} is not the node's own service: {reason}"
 
     @property
     def program(self) -> str:
@@ -129,6 +136,19 @@ def nodes() -> t.Iterator[int]:
     for pid in sorted(procfs.all_pids()):
         if is_node(pid) and not procfs.is_of_container(pid):
             yield pid
+
+
+def list_contained_nodes() -> list[int]:
+    """List the processes that are nodes in containers on this machine."""
+    return [pid for pid in sorted(procfs.all_pids()) if is_node(pid) and procfs.is_of_container(pid)]
+
+
+def describe_contained_node(pid: int) -> str:
+    """Describe a node in a container, with the place that its data have on this machine."""
+    inside = data.used_by(pid)
+    outside = locations.find_outside(pid, inside) if inside else ""
+    place = outside or (f"{inside} of the container" if inside else "an unknown directory")
+    return f"{procfs.describe(pid)} is a database node in a container with its data in {place}"
 
 
 def find(unit: str) -> Service | None:
@@ -257,10 +277,12 @@ __all__ = [
     "BARRED",
     "TAKE_OVER",
     "Service",
+    "describe_contained_node",
     "describe_service",
     "find",
     "find_forgotten_data",
     "is_node",
+    "list_contained_nodes",
     "list_services",
     "nodes",
     "package_of",

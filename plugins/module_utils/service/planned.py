@@ -21,12 +21,15 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types impo
     list_machine_servers,
     read_service_name,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import OWN_SERVICE
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, packaged, process_tree, systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import read_if_exists
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.packaged import Service
 
 # The options that say where data are.
 WHERE = ("Db", "Index", "MemDb")
+# Programs that hold a published port of a container, for Docker and Podman.
+_PORT_PUBLISHERS = ("docker-proxy", "conmon", "rootlessport")
 
 
 def locate_data(node: NodePlan) -> data.Place:
@@ -80,27 +83,32 @@ def find_foreign_services(machine: MachinePlan) -> dict[str, str]:
 
 def find_service(pid: int) -> Service | None:
     """Return the service whose node this process is; None if it has none, or one of this collection."""
-    unit = procfs.unit(pid) if systemd.BOOTED.is_dir() and packaged.is_node(pid) else ""
+    is_here = systemd.BOOTED.is_dir() and packaged.is_node(pid) and not procfs.is_of_container(pid)
+    unit = procfs.unit(pid) if is_here else ""
     return packaged.describe_service(unit, pid) if unit else None
 
 
 def explain_port_holder(pid: int) -> tuple[str, str] | None:
     """Return text and hint for a port that a foreign node holds; None if the process is no node."""
+    warning = "Do not stop the node: a new, empty database would begin in its place"
+    without_service = f"{warning}. {OWN_SERVICE}; or plan another port"
+    is_published = os.path.basename(procfs.program(pid)) in _PORT_PUBLISHERS
+    for node in packaged.list_contained_nodes() if is_published or procfs.is_of_container(pid) else ():
+        if is_published:
+            return f"{packaged.describe_contained_node(node)}, and {procfs.describe(pid)}", without_service
+        if node == pid:
+            return f"{packaged.describe_contained_node(node)}, which", without_service
     if not packaged.is_node(pid):
         return None
     service = find_service(pid)
     directory = (service.directory if service else data.used_by(pid)) or "an unknown directory"
-    warning = "Do not stop the node: a new, empty database would begin in its place"
-    if service:
+    if service and not service.sharing:
         return (
             f"{service.title} runs a database node with its data in {directory}, which",
             f"Run {packaged.TAKE_OVER}. {warning}",
         )
-    kind = "in a container" if procfs.is_of_container(pid) else "without a service"
-    return (
-        f"{procfs.describe(pid)} is a database node {kind} with its data in {directory}, which",
-        f"{warning}. Let a service of systemd run it first, then {packaged.TAKE_OVER}; or plan another port",
-    )
+    kind = f"without a service of its own, below {service.unit}," if service else "without a service"
+    return f"{procfs.describe(pid)} is a database node {kind} with its data in {directory}, which", without_service
 
 
 def find_service_conflicts(machine: MachinePlan) -> t.Iterator[Problem]:
@@ -115,15 +123,18 @@ def find_service_conflicts(machine: MachinePlan) -> t.Iterator[Problem]:
             )
 
 
-def find_other_clusters(machine: MachinePlan) -> t.Iterator[Problem]:
-    """Yield the services of another cluster, running or not, that have a planned configuration file or database."""
+def find_other_clusters(machine: MachinePlan, left_over: t.Container[str] = ()) -> t.Iterator[Problem]:
+    """Yield the services of another cluster, running or not, that have a planned configuration file or database.
+
+    ``left_over``: services that this cluster had under a former name.
+    """
     servers = list_machine_servers(machine)
     if not servers:
         return
     planned = {server["config"] for server in servers} | {locate_data(node).db for node in machine["nodes"]}
     real = {os.path.realpath(path) for path in planned}
     for name in systemd.list_installed_services():
-        if _is_of_this_cluster(name, machine):
+        if name in left_over or _is_of_this_cluster(name, machine):
             continue
         shared = [path for path in _list_paths(name, machine) if os.path.realpath(path) in real]
         if shared:
@@ -131,7 +142,8 @@ def find_other_clusters(machine: MachinePlan) -> t.Iterator[Problem]:
                 "other-cluster",
                 f"{shared[0]} belongs to the service {name}, and this inventory plans {servers[-1]['service']} there",
                 "Check the hosts and eventstore_cluster_name of the inventory. A cluster that you rename keeps its "
-                "services: set eventstore_service_name",
+                f"services: set eventstore_service_name. If {name} is left from a former name of this cluster, and "
+                f"does not run, remove it: systemctl disable {name}; rm {systemd.UNITS}/{name}.service",
             )
 
 

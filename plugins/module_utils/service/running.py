@@ -206,6 +206,7 @@ def _describe_foreign_service(pid: int, service: packaged.Service, effective: Ef
         "folder": os.path.dirname(service.program),
         "changed": _find_changed_files(os.path.dirname(service.program), service.package),
         "directives": list(service.directives),
+        "shared": service.sharing,
         "dependants": foreign_unit.find_dependants(service.unit),
         "followers": foreign_unit.find_followers(service.unit),
     }

@@ -436,3 +436,23 @@ def test_nodes_with_a_pkcs12_file_and_the_cas_of_the_system_can_have_timers() ->
     assert found["cluster"]["tls"] == {"ca": "/etc/ssl/certs"}
     files = {"certificate": own["CertificateFile"], "key": "", "authorities": "/etc/ssl/certs", "password": "x"}
     assert found["nodes"][0]["certificate"] == files
+
+
+def test_a_service_that_is_not_the_nodes_own_is_refused_whatever_is_accepted(cluster: Cluster) -> None:
+    shared = "cron.service is not the node's own service: it also runs cron"
+    cluster.machines["n2"]["servers"][0] |= {"shared": shared, "variables": ["SUPERVISOR_TOKEN"]}
+    for typed in ({}, {"changes": "orders"}):
+        (problem,) = cluster.plan(**typed)["problems"]
+        assert (problem["code"], problem["where"], problem["text"]) == ("shared-service", "n2/database", shared)
+    _adopted, unknown = adopt({host: facts["servers"] for host, facts in cluster.machines.items()}, "orders")
+    assert [line for line in unknown if line.startswith("n2: ")] == [f"n2: {shared}. {problem['hint']}"]
+
+
+def test_the_kontrol_plane_is_not_turned_off_node_by_node(cluster: Cluster) -> None:
+    cluster.machines["n2"]["servers"][0]["options"]["IsDataPlaneNode"] = True
+    assert [problem["code"] for problem in cluster.plan(changes="orders")["problems"]] == ["kontrol-plane"]
+
+
+def test_a_node_in_a_container_is_named(cluster: Cluster) -> None:
+    cluster.machines["n2"] |= {"servers": [], "containers": ["pid 7 is a database node in a container"]}
+    assert "n2/database: pid 7 is a database node in a container. Give the node a systemd service" in cluster.said()

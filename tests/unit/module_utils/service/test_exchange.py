@@ -304,3 +304,21 @@ def test_the_way_back_releases_only_what_the_take_over_has_put_on_hold(package):
     assert not bar.exists()
     assert [command for command in asked if command.startswith("apt-mark")] == ["apt-mark unhold eventstoredb-ee"]
     assert asked[-1] == "enable eventstore.service"
+
+
+@pytest.mark.parametrize(
+    ("is_barred", "is_back", "told"), [(False, False, "Set replaces"), (True, True, "es_taken_over.conf")]
+)
+def test_a_service_that_starts_no_node_is_neither_barred_nor_started(tmp_path, monkeypatch, is_barred, is_back, told):
+    """An earlier release has barred cron or a supervisor; or replaces names such a service."""
+    monkeypatch.setattr(systemd, "UNITS", tmp_path)
+    (tmp_path / "cron.service.d").mkdir()
+    if is_barred:
+        (tmp_path / "cron.service.d/es_taken_over.conf").touch()
+    state = {"LoadState": "loaded", "FragmentPath": str(tmp_path / "cron.service"), "MainPID": "0"}
+    monkeypatch.setattr(systemd, "show", lambda _unit, *names: {name: state.get(name, "") for name in names})
+    (tmp_path / "cron.service").write_text("[Service]\nExecStart=/usr/sbin/cron -f\n")
+    own = SimpleNamespace(options=SimpleNamespace(version="24.10.14"), definition=SimpleNamespace(timeout_s=1.0))
+    with pytest.raises(ServiceError, match=told) as raised:
+        exchange.exchange_services(own, "cron", "stopped" if is_back else "started")
+    assert raised.value.codes == ("shared-service",)

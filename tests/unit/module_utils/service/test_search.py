@@ -27,4 +27,5 @@ def test_they_are_found_or_their_addresses_are_named(monkeypatch, ip, searches, 
         return [address for address in addresses if address == wanted]
 
     monkeypatch.setattr(running, "servers", at)
-    assert search.find(ip, search=searches) == {"servers": servers, "elsewhere": elsewhere}
+    found = search.find(ip, search=searches)
+    assert (found["servers"], found["elsewhere"]) == (servers, elsewhere)
