@@ -788,6 +788,14 @@ codes:
       Do not stop the node, and do not reboot. Stop the clients that write, and run the command of the message, which
       copies the files from `/proc/PID/fd`. Then stop the service by hand, remove the cause, copy the files back, and
       run playbook `start`.
+  log-unreadable:
+    severity: [refusal]
+    meaning: >-
+      The log of a node or a backup cannot be read without a server. A chunk is encrypted, missing or damaged, or has a
+      format that no server from 3.4 to 26.2 writes.
+    remedy: >-
+      Read the log of another node, or another backup. If a scavenge has replaced a file meanwhile, try again. A backup
+      of an encrypted log can only be restored as a whole.
   loopback-address:
     severity: [inventory]
     meaning: >-
@@ -1648,6 +1656,12 @@ codes:
     remedy: >-
       Set `eventstore_data_dir` to a directory on a data disk.
 
+  time-ambiguous:
+    severity: [refusal]
+    meaning: >-
+      The clock of a leader has stepped back, so the log passes the given time more than once.
+    remedy: >-
+      Give one of the positions in the message in place of the time.
   tls-changes:
     severity: [preflight]
     meaning: >-

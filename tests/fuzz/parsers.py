@@ -29,6 +29,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import members
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import certificate, client, server
+from ansible_collections.eventstore.cluster.plugins.module_utils.log import (
+    exporting,
+    finding,
+    points,
+    reading,
+    summary,
+    wording,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import exit_reasons
 from ansible_collections.eventstore.cluster.plugins.module_utils.software import package
 from ansible_collections.eventstore.cluster.plugins.module_utils.software.archive import open_archive
@@ -37,7 +45,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.versions import
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import acl, answers, network, services, urlacl
 from es_manager import leases
 from lab.node import former_layout
-from tests.doubles import certificates
+from tests.doubles import certificates, logs
 from tests.doubles.gossip.received import Received
 
 FIXTURES = pathlib.Path(__file__).parents[1] / "unit/fixtures/gossip"
@@ -134,6 +142,33 @@ def _deb() -> bytes:
     return package.MAGIC + b"".join(head + part + b"\n" * (len(part) % 2) for head, (_name, part) in zip(heads, parts))
 
 
+def _log(raw: bytes) -> None:
+    """Read a log of one file in all ways. Its end and its last epoch are the first 16 bytes."""
+    with tempfile.TemporaryDirectory() as folder:
+        for name, content in (("writer.chk", raw[:8]), ("epoch.chk", raw[8:16]), ("chunk-000000.000000", raw[16:])):
+            pathlib.Path(folder, name).write_bytes(content)
+        log = reading.Log(pathlib.Path(folder))
+        for record in log.walk_back(log.end):
+            if record.position % 16 == 0:
+                finding.find_cut(log, points.Point(record.time, is_time=True))
+        for event in log.read_events():
+            exporting.format_event(event, with_data=True)
+        wording.format_summary(summary.summarize(log, log.start, log.end))
+
+
+def _log_seeds() -> list[bytes]:
+    """An active chunk, a complete one, and one that a scavenge has merged."""
+    seeds = []
+    for copy, name, end, kept in (
+        ("3.4.0/before", "chunk-000000.000000", 2102, 2400),
+        ("26.1.0/before", "chunk-000000.000000", 4096, None),
+        ("3.4.0/scavenged", "chunk-000000.000002", 6 * 65536, None),
+    ):
+        server, _slash, state = copy.partition("/")
+        seeds.append(end.to_bytes(16, "little") + (logs.unpack(server) / state / "db" / name).read_bytes()[:kept])
+    return seeds
+
+
 def _windows(read: t.Callable[..., object]) -> t.Callable[[str], object]:
     return lambda text: read(answers.Ran(0, text))
 
@@ -162,6 +197,10 @@ def parsers() -> dict[str, Parser]:
         "json": Parser(untrusted_input.parse_json, ['{"a": [1, -2.5e3, "\\u00fc\\ud834\\udd1e", null]}']),
         "layers": Parser(_layers, ["--cluster-size 3 --int-ip=10.0.0.1 -MemDb"]),
         "lease": Parser(leases.parse, [b'{"owner": "someone", "seconds": 30}']),
+        "log": Parser(_log, _log_seeds()),
+        "log point": Parser(
+            lambda text: str(points.parse_point(text, where="x")), [TIME, "2026-12-18 15:05+01", "548"]
+        ),
         "number": Parser(lambda text: untrusted_input.parse_number(text, -(2**63), 2**63), ["4711", "-1"]),
         "options": Parser(_option, ["3", "10.0.0.1", "10.0.0.1:2112,10.0.0.2:2112", "true", "/srv/es"]),
         "time": Parser(members.parse_time_stamp, [TIME, "2026-11-22T22:46:08Z"]),

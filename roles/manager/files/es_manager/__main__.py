@@ -45,6 +45,10 @@ def main(arguments: t.Sequence[str] | None = None) -> int:
         from es_manager import jobs  # a manager needs nothing of it
 
         return jobs.main(arguments[1:])
+    if arguments and arguments[0] == "inspect":
+        from es_manager import inspection  # nor of this
+
+        return inspection.main(arguments[1:])
     if not document.HAS_YAML:
         print(f"es-manager: PyYAML is missing for {sys.executable}. Install it there", file=sys.stderr)
         return 2
@@ -159,6 +163,7 @@ def _format_usage() -> str:
         "Usage: es-manager --config FILE [options]",
         "       es-manager check --help",
         "       es-manager job --help",
+        "       es-manager inspect --help",
         "",
         "Options, also as YAML in FILE and in the environment:",
     ]

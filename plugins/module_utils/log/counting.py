@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Counts events and bytes by name, and the names themselves, in bounded memory: a log can have millions of streams."""
+
+from __future__ import annotations
+
+import typing as t
+
+# One integer holds bytes and events, so that a count is one addition, and the largest sorts last.
+EVENT_BITS = 44
+MOST_NAMES, MOST_NAME_BYTES = 30_000, 2 * 1024 * 1024
+KEPT_NAMES = 3000
+MOST_HASHES = 100_000
+
+
+class Row(t.NamedTuple):
+    """The events of one name, and the bytes that they take in the log."""
+
+    name: bytes
+    events: int
+    size: int
+
+
+class Tally:
+    """The largest names. Beyond MOST_NAMES it forgets small ones; a name then lacks at most ``missed`` bytes."""
+
+    def __init__(self) -> None:
+        self._amounts: dict[bytes, int] = {}
+        self.missed = 0
+
+    def add(self, amounts: t.Mapping[bytes, int]) -> None:
+        """Add to each name its amount: ``bytes << EVENT_BITS | events``."""
+        sums = {name: amounts[name] + self._amounts[name] for name in amounts.keys() & self._amounts.keys()}
+        self._amounts.update(amounts)
+        self._amounts.update(sums)
+        kept = KEPT_NAMES
+        while len(self._amounts) > MOST_NAMES or sum(map(len, self._amounts)) > MOST_NAME_BYTES:
+            kept = min(kept, len(self._amounts) // 2)
+            limit = sorted(self._amounts.values())[-kept - 1]
+            self._amounts = {name: amount for name, amount in self._amounts.items() if amount > limit}
+            self.missed += limit >> EVENT_BITS
+
+    def list_largest(self, count: int) -> list[Row]:
+        """Return the names with the most bytes, the largest first."""
+        largest = sorted(self._amounts.items(), key=lambda item: (-item[1], item[0]))[:count]
+        return [Row(name, amount & (1 << EVENT_BITS) - 1, amount >> EVENT_BITS) for name, amount in largest]
+
+
+class Distinct:
+    """The number of different names. Beyond MOST_HASHES it counts a sample of them, and is right within 2 %."""
+
+    def __init__(self) -> None:
+        self._hashes: set[int] = set()
+        self._mask = 0
+
+    def add(self, names: t.Iterable[bytes]) -> None:
+        mask = self._mask
+        self._hashes.update([value for value in map(hash, names) if not value & mask])
+        while len(self._hashes) > MOST_HASHES:
+            self._mask = mask = self._mask << 1 | 1 << 32  # a set needs the low bits to differ
+            self._hashes = {value for value in self._hashes if not value & mask}
+
+    @property
+    def is_exact(self) -> bool:
+        return self._mask == 0
+
+    @property
+    def count(self) -> int:
+        return len(self._hashes) * ((self._mask >> 32) + 1)
+
+
+__all__ = ["EVENT_BITS", "Distinct", "Row", "Tally"]

@@ -1,0 +1,49 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Tells which events hide others: a hard delete, and the metadata of a stream (SystemNames.cs, StreamMetadata.cs)."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.records import DELETES, LARGEST_NUMBERS, Record
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json
+
+METADATA = b"$$"  # before the name of the stream that they are about
+TRUNCATE_BEFORE = "$tb"
+HARD, SOFT = "hard delete", "soft delete"
+_LONGEST_BYTES = 256 * 1024  # of metadata that are parsed; JSON takes many times its size in memory
+
+
+def read_limits(record: Record) -> dict[str, int]:
+    """Return the settings of a stream's metadata that hide events; none for any other record."""
+    if not record.stream.startswith(METADATA) or record.size > _LONGEST_BYTES:
+        return {}
+    try:
+        content = parse_json(record.data)
+    except FormatError:  # the server takes such metadata for empty ones
+        return {}
+    given = content if isinstance(content, dict) else {}
+    return {name: given[name] for name in (TRUNCATE_BEFORE, "$maxCount", "$maxAge") if isinstance(given.get(name), int)}
+
+
+def is_soft_delete(limits: t.Mapping[str, int]) -> bool:
+    """Tell whether metadata with these limits hide the whole stream."""
+    return limits.get(TRUNCATE_BEFORE) in LARGEST_NUMBERS
+
+
+def describe_deletion(event: Record) -> tuple[bytes, str] | None:
+    """Return the stream whose events this one hides, and in words how; None if it hides none."""
+    if event.flags & DELETES:
+        return event.stream, HARD
+    stream, limits = event.stream[len(METADATA) :], read_limits(event)
+    if is_soft_delete(limits):
+        return stream, SOFT
+    if stream.startswith(b"$"):  # the server limits its own streams all the time
+        return None
+    words = [f"{name} {value}" for name, value in limits.items() if value > 0]
+    return (stream, ", ".join(words)) if words else None
+
+
+__all__ = ["HARD", "METADATA", "SOFT", "TRUNCATE_BEFORE", "describe_deletion", "is_soft_delete", "read_limits"]

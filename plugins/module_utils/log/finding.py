@@ -1,0 +1,145 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Finds a point in a log, and the place before it at which the log can end without half a write."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError
+from ansible_collections.eventstore.cluster.plugins.module_utils.log import deletions
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import Point, format_time
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.records import (
+    COMMIT,
+    COMMITTED,
+    ENDS,
+    EPOCH,
+    EPOCH_INFORMATION,
+    PREPARE,
+    Record,
+)
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
+
+AMBIGUOUS = "time-ambiguous"
+STEP_BYTES = 1024 * 1024  # between the records whose times are sampled
+MARGIN_BYTES = 2 * STEP_BYTES  # so far around the place of a time, each record is looked at
+
+
+class Crossing(t.NamedTuple):
+    """Where a log passes a time. ``first``: the position of the first record at or after it, or the log's end.
+
+    ``last``: the position from which on no record is earlier. The two differ only if the clock has stepped back.
+    """
+
+    first: int
+    last: int
+
+
+def find_crossing(log: Log, time: int) -> Crossing:
+    """Find a time, at a cost that hardly grows with the log.
+
+    A time is the clock of a leader, so it can step back, mostly at an election. That is seen at each epoch, at each
+    chunk's start, and in the neighbourhood of the place.
+    """
+    samples = {}
+    for position in [chunk.start for chunk in log.chunks] + [epoch.position for epoch in log.epochs]:
+        if record := log.find_next(position):
+            samples[record.position] = record.time
+    for position in [epoch.position for epoch in log.epochs] + [log.end]:
+        if record := log.find_previous(position):
+            samples[record.position] = record.time
+    for low, high in _bracket(log, samples, time):
+        while record := next(log.walk(low, high), None):
+            samples[record.position] = record.time
+            low = max(record.end, record.position + STEP_BYTES)
+    first, last_early = log.end, -1
+    for low, high in _bracket(log, samples, time):
+        for record in log.walk(low - MARGIN_BYTES, high + 1 + MARGIN_BYTES):
+            if record.time < time:
+                last_early = max(last_early, record.position)
+            else:
+                first = min(first, record.position)
+    after = log.find_next(last_early + 1)
+    return Crossing(first, after.position if after else log.end)
+
+
+def _bracket(log: Log, samples: t.Mapping[int, int], time: int) -> set[tuple[int, int]]:
+    """Return the positions of the samples around the first and around the last place at which the time is passed."""
+    first_late = min((position for position, sampled in samples.items() if sampled >= time), default=log.end)
+    last_early = max((position for position, sampled in samples.items() if sampled < time), default=log.start)
+    before = max((position for position in samples if position < first_late), default=log.start)
+    after = min((position for position in samples if position > last_early), default=log.end)
+    return {(before, first_late), (last_early, after)}
+
+
+def find_cut(log: Log, point: Point) -> int:
+    """Return where a log ends that has only what was written before the point; its own end if that is all of it."""
+    position = point.value
+    if point.is_time:
+        position, last = find_crossing(log, point.value)
+        if position != last:
+            raise ConfigError(
+                f"the clock has stepped back, so the log passes {format_time(point.value)} more than once: first at "
+                f"position {position}, last at {last}",
+                where=str(log.directory),
+                hint="Give a position in place of the time",
+                codes=[AMBIGUOUS],
+            )
+    record = log.find_next(position)
+    if record:
+        return _find_start_of_write(log, record)
+    last_record = log.find_previous(log.end)
+    if last_record and last_record.flags & COMMITTED and not last_record.flags & ENDS:
+        return _find_start_of_write(log, last_record)  # up to 23.6, writer.chk can be inside a batch
+    return log.end
+
+
+def _find_start_of_write(log: Log, record: Record) -> int:
+    """Return where the write begins that a record belongs to.
+
+    The server follows an epoch with its information, and a write to a softly deleted stream with the metadata that
+    reopen the stream. Measured on 3.4.0 to 26.1.0: a node starts without an error if a cut parts these, and is wrong.
+    """
+    start = _find_start_of_batch(record)
+    if record.stream == EPOCH_INFORMATION:
+        before = log.find_previous(start)
+        return before.position if before and before.kind == EPOCH else start
+    return _find_reopening_write(log, record) if _may_reopen(record) else start
+
+
+def _find_start_of_batch(record: Record) -> int:
+    return record.transaction if record.kind == PREPARE and record.flags & COMMITTED else record.position
+
+
+def _may_reopen(record: Record) -> bool:
+    limits = deletions.read_limits(record)
+    is_alone = record.flags & COMMITTED and record.flags & ENDS and record.transaction == record.position
+    return bool(is_alone) and record.number > 0 and deletions.TRUNCATE_BEFORE in limits
+
+
+def _find_reopening_write(log: Log, metadata: Record) -> int:
+    """Return the start of the write after which the server has added these metadata; their own if a client has.
+
+    The two look the same. Only a soft delete before the write tells them apart.
+    """
+    streams = (metadata.stream, metadata.stream[len(deletions.METADATA) :])
+    # A batch that reopens several streams is followed by metadata for each.
+    before = (
+        record for record in log.walk_back(metadata.position) if record.stream in streams or not _may_reopen(record)
+    )
+    write = next(before, None)
+    if write is None or not (write.kind == COMMIT or write.flags & COMMITTED):
+        return metadata.position
+    written = (record for record in log.walk(write.transaction, write.end) if record.transaction == write.transaction)
+    if not any(record.stream in streams for record in written):
+        return metadata.position
+    start = _find_start_of_batch(write)
+    former = log.find_last_of(metadata.stream, start)
+    is_scavenged = former is None and metadata.number > (write.stream == metadata.stream)  # so it cannot be known
+    was_deleted = is_scavenged or (former is not None and deletions.is_soft_delete(deletions.read_limits(former)))
+    return start if was_deleted else metadata.position
+
+
+__all__ = ["AMBIGUOUS", "Crossing", "find_crossing", "find_cut"]

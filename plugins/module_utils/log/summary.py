@@ -1,0 +1,201 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Sums up a part of a log as plain data: events by stream, category and type, deletions, elections, writes over time.
+
+A summary has names and numbers only, and none of the data of an event.
+"""
+
+from __future__ import annotations
+
+import collections
+import itertools
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError
+from ansible_collections.eventstore.cluster.plugins.module_utils.log import deletions, finding
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.counting import EVENT_BITS, Distinct, Tally
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import SECOND, Point, format_time
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.records import DELETES, Record
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
+
+ROWS, LISTED = 20, 1000  # of the largest names; of deletions and of elections, the newest
+NAME_BYTES = 1000
+BARS = 120  # at most
+_BAR_SECONDS = (1, 2, 5, 10, 30, 60, 120, 300, 600, 1800, 3600, 3 * 3600, 6 * 3600, 12 * 3600, 86400)
+_BATCH_BYTES = 2 * 1024 * 1024  # of the log are counted exactly; the names in them cannot take more
+
+
+class EventFacts(t.TypedDict):
+    """An event without its data. ``time`` has all digits."""
+
+    position: int
+    time: str
+    stream: str
+    number: int
+    type: str
+
+
+class DeletionFacts(t.TypedDict):
+    """An event that hides events of ``stream``."""
+
+    position: int
+    time: str
+    stream: str
+    how: str
+
+
+class TableFacts(t.TypedDict):
+    """The largest names, each with ``name``, ``events`` and ``size``. A size can be too low by ``missed`` bytes."""
+
+    rows: list[dict[str, t.Any]]
+    missed: int
+
+
+class Summary(t.TypedDict):
+    """What the module es_inspect returns and documents."""
+
+    start: int
+    end: int
+    events: int
+    size: int
+    first: EventFacts | None
+    last: EventFacts | None
+    stream_count: int
+    is_stream_count_exact: bool
+    streams: TableFacts
+    categories: TableFacts
+    types: TableFacts
+    deletion_count: int
+    deletions: list[DeletionFacts]
+    elections: list[dict[str, t.Any]]
+    scavenged_until: int
+    timeline: dict[str, t.Any]
+
+
+def decode_name(name: bytes) -> str:
+    """Return the name of a stream or a type as text of bounded length."""
+    return name[:NAME_BYTES].decode("utf-8", "replace") + ("..." if len(name) > NAME_BYTES else "")
+
+
+def describe_event(event: Record) -> EventFacts:
+    """Return an event without its data."""
+    stream, kind = decode_name(event.stream), decode_name(event.type)
+    return EventFacts(
+        position=event.position, time=format_time(event.time), stream=stream, number=event.number, type=kind
+    )
+
+
+def find_span(log: Log, since: Point | None, until: Point | None) -> tuple[int, int]:
+    """Return the positions between which all lies that was written from ``since`` up to, and not at, ``until``."""
+    if since and until and since.is_time == until.is_time and since.value > until.value:
+        raise ConfigError(f"since is {since}, which is after until, {until}", hint="Exchange the two")
+    start, end = log.start, log.end
+    if since:
+        start = finding.find_crossing(log, since.value).first if since.is_time else since.value
+    if until:
+        end = finding.find_crossing(log, until.value).last if until.is_time else min(until.value, end)
+    return min(start, end), end
+
+
+def summarize(log: Log, start: int, end: int, *, rows: int = ROWS, stream: bytes | None = None) -> Summary:
+    """Sum up the events that are committed between two positions. ``stream``: only this one, with its metadata."""
+    opening, closing = log.find_next(start), log.find_previous(end)
+    counter = _Counter(opening.time if opening else 0, closing.time if opening and closing else 0)
+    events = log.read_events(start, end)
+    if stream is not None:
+        events = (event for event in events if event.stream in (stream, deletions.METADATA + stream))
+    first = next(events, None)
+    last = counter.count(itertools.chain([first], events)) if first else None
+    elections = [epoch for epoch in log.epochs if start <= epoch.position < end][-LISTED:]
+    scavenged = [
+        min(chunk.end, end) for chunk in log.chunks if chunk.is_scavenged and start < chunk.end and chunk.start < end
+    ]
+    return Summary(
+        start=start,
+        end=end,
+        events=sum(counter.bars),
+        size=counter.size,
+        first=describe_event(first) if first else None,
+        last=describe_event(last) if last else None,
+        stream_count=counter.distinct.count,
+        is_stream_count_exact=counter.distinct.is_exact,
+        streams=_tabulate(counter.streams, rows),
+        categories=_tabulate(counter.categories, rows),
+        types=_tabulate(counter.types, rows),
+        deletion_count=counter.deletion_count,
+        deletions=list(counter.deletions),
+        elections=[
+            {"position": each.position, "time": format_time(each.time), "epoch": each.number} for each in elections
+        ],
+        scavenged_until=max(scavenged, default=0),
+        timeline={"start": format_time(counter.origin), "seconds": counter.width // SECOND, "events": counter.bars},
+    )
+
+
+def _tabulate(tally: Tally, count: int) -> TableFacts:
+    rows = [
+        {"name": decode_name(row.name), "events": row.events, "size": row.size} for row in tally.list_largest(count)
+    ]
+    return TableFacts(rows=rows, missed=tally.missed)
+
+
+class _Counter:
+    """The sums of a summary. ``bars``: the events in each ``width`` ticks from ``origin`` on."""
+
+    def __init__(self, first_time: int, last_time: int) -> None:
+        needed_s = max(0, last_time - first_time) // SECOND // (BARS - 2) + 1
+        self.width = SECOND * next((each for each in _BAR_SECONDS if each >= needed_s), needed_s + -needed_s % 86400)
+        self.origin = first_time - first_time % self.width
+        self.bars = [0] * (max(0, last_time - self.origin) // self.width + 1)
+        self.streams, self.categories, self.types, self.distinct = Tally(), Tally(), Tally(), Distinct()
+        self.deletions: collections.deque[DeletionFacts] = collections.deque(maxlen=LISTED)
+        self.size = self.deletion_count = 0
+
+    def count(self, events: t.Iterable[Record]) -> Record | None:
+        """Count the events, and return the last one."""
+        streams: dict[bytes, int] = {}
+        types: dict[bytes, int] = {}
+        size = bar = bar_start = bar_end = 0
+        bars, event = self.bars, None
+        for event in events:
+            length, time, stream, kind = event.length, event.time, event.stream, event.type
+            amount = length << EVENT_BITS | 1
+            streams[stream] = streams.get(stream, 0) + amount
+            types[kind] = types.get(kind, 0) + amount
+            if not bar_start <= time < bar_end:
+                bar = min(max(0, (time - self.origin) // self.width), len(bars) - 1)
+                bar_start = self.origin + bar * self.width
+                bar_end = bar_start + self.width
+            bars[bar] += 1
+            if event.flags & DELETES or stream[:2] == deletions.METADATA:
+                self._note_deletion(event)
+            size += length
+            if size > _BATCH_BYTES:
+                self._add(streams, types, size)
+                streams, types, size = {}, {}, 0
+        self._add(streams, types, size)
+        return event
+
+    def _add(self, streams: t.Mapping[bytes, int], types: t.Mapping[bytes, int], size: int) -> None:
+        categories: dict[bytes, int] = {}
+        for stream, amount in streams.items():
+            category = stream.partition(b"-")[0]  # as the projection $by_category does by default
+            categories[category] = categories.get(category, 0) + amount
+        self.streams.add(streams)
+        self.categories.add(categories)
+        self.types.add(types)
+        self.distinct.add(streams)
+        self.size += size
+
+    def _note_deletion(self, event: Record) -> None:
+        found = deletions.describe_deletion(event)
+        if found:
+            self.deletion_count += 1
+            stream, how = decode_name(found[0]), found[1]
+            time = format_time(event.time)
+            self.deletions.append(DeletionFacts(position=event.position, time=time, stream=stream, how=how))
+
+
+__all__ = ["ROWS", "EventFacts", "Summary", "decode_name", "describe_event", "find_span", "summarize"]

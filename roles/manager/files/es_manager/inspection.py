@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""``es-manager inspect``: shows what the log of a node or a backup holds, without a server and without Ansible."""
+
+from __future__ import annotations
+
+import argparse
+import io
+import os
+import sys
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, EventStoreError
+from ansible_collections.eventstore.cluster.plugins.module_utils.log import exporting, finding, summary, wording
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import parse_point
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import open_log
+
+
+def main(arguments: t.Sequence[str]) -> int:
+    """Print a summary or events. 0: all was printed; 1: the log cannot be read; 2: the arguments are wrong."""
+    given = _parse(arguments)
+    if isinstance(sys.stdout, io.TextIOWrapper):
+        sys.stdout.reconfigure(errors="backslashreplace")  # for names in a locale without them
+    try:
+        for line in _inspect(given):
+            print(line)
+        sys.stdout.flush()
+    except BrokenPipeError:  # the reader, such as head, has all that it wants
+        os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
+    except EventStoreError as error:
+        print(f"es-manager: {error}", file=sys.stderr)
+        return 2 if isinstance(error, ConfigError) else 1
+    except OSError as error:
+        print(f"es-manager: {error.filename or given.directory}: {error.strerror}", file=sys.stderr)
+        return 1
+    return 0
+
+
+def _parse(arguments: t.Sequence[str]) -> argparse.Namespace:
+    parser = argparse.ArgumentParser(
+        prog="es-manager inspect",
+        description="Shows what a log holds. Changes nothing, and needs no server.",
+        epilog="A POINT is a time with a zone, as 2026-12-18T14:05:00Z, or a position in the log.",
+    )
+    parser.add_argument("directory", type=Path, metavar="DIRECTORY", help="the Db of a node, or a backup")
+    parser.add_argument("--since", metavar="POINT", help="only what was written from here on")
+    parser.add_argument("--until", metavar="POINT", help="only what was written before; with --events, up to the cut")
+    parser.add_argument("--stream", metavar="NAME", help="only this stream")
+    output = parser.add_mutually_exclusive_group()
+    output.add_argument("--show", choices=wording.PARTS, default=wording.ALL, help="all rows of one part")
+    output.add_argument("--events", action="store_true", help="print $all as JSON lines, without the events' data")
+    output.add_argument("--export", action="store_true", help="print --stream as JSON lines, with the events' data")
+    given = parser.parse_args(arguments)
+    if given.export and given.stream is None:
+        parser.error("--export needs --stream NAME")
+    return given
+
+
+def _inspect(given: argparse.Namespace) -> t.Iterator[str]:
+    since = None if given.since is None else parse_point(given.since, where="--since")
+    until = None if given.until is None else parse_point(given.until, where="--until")
+    stream = None if given.stream is None else os.fsencode(given.stream)
+    log = open_log(given.directory)
+    start, end = summary.find_span(log, since, until)
+    if not (given.events or given.export):
+        yield from wording.format_summary(summary.summarize(log, start, end, stream=stream), given.show)
+        return
+    if given.events and until:
+        end = finding.find_cut(log, until)
+    for event in log.read_events(start, end):
+        if stream in (None, event.stream):
+            yield exporting.format_event(event, with_data=given.export)

@@ -1,0 +1,83 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Points are read as typed, and a cut is where real servers have confirmed it."""
+
+from __future__ import annotations
+
+import typing as t
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError
+from ansible_collections.eventstore.cluster.plugins.module_utils.log import finding
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import Point, parse_point
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log, open_log
+from tests.doubles import logs
+from tests.doubles.logs import NOON, SECOND
+
+
+@pytest.mark.parametrize(
+    ("text", "ticks"),
+    [
+        ("2026-12-18T12:00Z", 0),
+        ("2026-12-18T13:00:01+01:00", SECOND),
+        ("2026-12-18 06:30:00-0530", 0),
+        ("20261218T120002Z", 2 * SECOND),
+        ("2026-12-18T12:00:00.0000001Z", 1),
+        ("2026-12-18T12:00:00.5Z", SECOND // 2),
+    ],
+)
+def test_a_time_is_read_with_its_zone(text: str, ticks: int) -> None:
+    assert parse_point(text, where="x") == Point(NOON + ticks, is_time=True)
+
+
+@pytest.mark.parametrize("text", ["", "14:04", "2026-12-18", "2026-12-18T14:05:00", "2026-02-30T00:00Z", "-1", "1.5"])
+def test_anything_else_is_refused(text: str) -> None:
+    with pytest.raises(ConfigError, match="until: expected a time with a zone or a position"):
+        parse_point(text, where="until")
+
+
+@pytest.mark.parametrize(("server", "cut"), logs.list_cuts(), ids=lambda it: it if isinstance(it, str) else it["name"])
+def test_a_cut_is_where_the_server_has_confirmed_it(server: str, cut: dict[str, t.Any]) -> None:
+    log = open_log(logs.unpack(server) / cut["donor"])
+    position = finding.find_cut(log, parse_point(str(cut["point"]), where="x"))
+    epoch, last = log.find_epoch(position), log.find_last_event(position)
+    assert epoch
+    assert last
+    assert (position, epoch.position, f"{last.number}@{last.stream.decode()}") == (
+        cut["cut"],
+        cut["epoch"],
+        cut["last"],
+    )
+
+
+def test_a_log_that_ends_inside_a_batch_is_cut_before_it(tmp_path: Path) -> None:
+    writer = logs.Writer(tmp_path)
+    writer.elect()
+    begun = writer.write(b"order-1", flags=0x23)
+    assert finding.find_cut(Log(writer.close()), Point(writer.position, is_time=False)) == begun
+
+
+def test_each_time_is_found_between_the_samples(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(finding, "STEP_BYTES", 4096)
+    monkeypatch.setattr(finding, "MARGIN_BYTES", 0)
+    writer = logs.Writer(tmp_path)
+    positions = [writer.elect(), *(writer.write(b"order-1", data=bytes(count % 900)) for count in range(400))]
+    log = Log(writer.close())
+    for count in (*range(0, 401, 13), 400):
+        assert finding.find_cut(log, Point(NOON + count * SECOND, is_time=True)) == positions[count]
+    assert finding.find_cut(log, Point(writer.time, is_time=True)) == log.end
+
+
+@pytest.mark.parametrize("is_elected", [True, False])
+def test_a_time_that_the_log_passes_twice_is_refused(tmp_path: Path, is_elected: bool) -> None:
+    writer = logs.Writer(tmp_path)
+    first = [writer.elect(), *(writer.write(b"order-1") for _count in range(99))]
+    writer.time -= 60 * SECOND
+    second = [writer.elect() if is_elected else writer.write(b"a"), *(writer.write(b"b") for _count in range(99))]
+    log = Log(writer.close())
+    with pytest.raises(ConfigError, match=f"first at position {first[70]}, last at {second[30]}") as raised:
+        finding.find_cut(log, Point(NOON + 70 * SECOND, is_time=True))
+    assert raised.value.codes == ("time-ambiguous",)
+    assert finding.find_cut(log, Point(NOON + 30 * SECOND, is_time=True)) == first[30]
+    assert finding.find_cut(log, Point(NOON + 110 * SECOND, is_time=True)) == second[70]
