@@ -23,7 +23,7 @@ from lab.node.log import FileBallotBox, FileLog
 from lab.node.membership import Membership
 from lab.node.modern import truncation
 from lab.node.peers import Connection, Peer
-from lab.node.raft import Kind, Raft, Request, Role, Timing, TruncationNeeded, Unsafe
+from lab.node.raft import BallotBox, Kind, Raft, Request, Role, Timing, TruncationNeeded, Unsafe
 from lab.node.streams import Streams
 
 if t.TYPE_CHECKING:
@@ -72,7 +72,7 @@ class Node:
             me=str(own.key),
             cluster_size=options.value("ClusterSize"),
             log=self.disk,
-            box=FileBallotBox(directory, self.disk.term_at(self.disk.last_index)),
+            box=self._make_ballot_box(self.disk.term_at(self.disk.last_index)),
             rng=self._rng,
             new_id=lambda: str(uuid.uuid4()),
             now=self._loop.time(),
@@ -93,6 +93,9 @@ class Node:
         self._reported: set[str] = set()
         if self.disk.cut_bytes:
             log(f"{self.disk.path}: cut off {self.disk.cut_bytes} bytes of a write that was interrupted")
+
+    def _make_ballot_box(self, last_term: int) -> BallotBox:
+        return FileBallotBox(self.disk.path, last_term)
 
     def _make_raft(self, **parts: t.Any) -> Raft:
         return Raft(**parts)

@@ -109,6 +109,7 @@ class Append:
 
     From 20.6 on only: ``is_full``: a node that has the whole log and is none of ``voters`` is one too many.
     ``successor``: the sender leads no longer, and this node is to ask for votes at once.
+    ``prev_epoch``: the id of the epoch at ``prev_index``, as two sites that were apart can have used one term.
     """
 
     term: int
@@ -122,6 +123,7 @@ class Append:
     entries: tuple[Entry, ...] = ()
     is_full: bool = False
     successor: str = ""
+    prev_epoch: str = ""
 
 
 @dataclass(frozen=True)
@@ -197,6 +199,7 @@ class Raft:
         self.matched = False
         self.caught_up = False
         self._lists: list[tuple[int, tuple[str, ...]]] = []
+        self._epochs: list[tuple[int, str]] = []
         self._cluster = ""
         for index, entry in self.log.lists_of_voters():
             self._note_voters(index, entry)
@@ -417,7 +420,8 @@ class Raft:
             self._follow(append.sender)
         if append.prev_index > last:
             return Answer(self.term, False, last_index=last)
-        if self.log.term_at(append.prev_index) != append.prev_term:
+        is_other_epoch = append.prev_epoch not in ("", self._find_epoch(append.prev_index))
+        if self.log.term_at(append.prev_index) != append.prev_term or is_other_epoch:
             return Answer(self.term, False, last_index=self._before_term(append.prev_index))
         self._store(append)
         match = append.prev_index + len(append.entries)
@@ -433,10 +437,16 @@ class Raft:
             index -= 1
         return index
 
+    def _find_epoch(self, index: int) -> str:
+        return next((epoch for at, epoch in reversed(self._epochs) if at <= index), "")
+
     def _store(self, append: Append) -> None:
         for offset, entry in enumerate(append.entries):
             index = append.prev_index + 1 + offset
-            if index <= self.log.last_index and self.log.term_at(index) == entry.term:
+            is_other_epoch = (
+                entry.kind is Kind.EPOCH and (index, json.loads(entry.payload)["epochId"]) not in self._epochs
+            )
+            if index <= self.log.last_index and self.log.term_at(index) == entry.term and not is_other_epoch:
                 continue
             if index <= self.log.last_index:
                 self._cut(index, append.sender)
@@ -449,6 +459,7 @@ class Raft:
             raise TruncationNeeded(index - 1, sender)
         self.log.truncate(index - 1)
         self._lists = [(at, voters) for at, voters in self._lists if at < index]
+        self._epochs = [(at, epoch) for at, epoch in self._epochs if at < index]
         self._cluster = self._cluster if self._lists else ""
 
     def _append(self, entries: t.Sequence[Entry]) -> None:
@@ -464,6 +475,8 @@ class Raft:
         data = json.loads(entry.payload)
         self._cluster = self._cluster or data["epochId"]
         self._lists.append((index, tuple(data["voters"])))
+        if entry.kind is Kind.EPOCH:
+            self._epochs.append((index, data["epochId"]))
 
     def _others(self) -> list[str]:
         return [peer for peer in self.voters if peer != self.me]
@@ -487,6 +500,7 @@ class Raft:
                 self.voters,
                 entries,
                 self._is_full(),
+                prev_epoch=self._find_epoch(prev),
             )
             progress.waiting = True
             progress.sent_at = self.now

@@ -11,16 +11,18 @@ import os
 import socket
 import ssl
 import typing as t
+from dataclasses import replace
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint, is_ip
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import discovery, members, membership
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import certificate
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.client import request
-from ansible_collections.eventstore.cluster.plugins.module_utils.server_traits import traits
 from lab.node.modern import gossip, tls, truncation
 from lab.node.modern.log import DEBUG, ERROR, FATAL, WARNING
+from lab.node.modern.proposals import ProposalBox
 from lab.node.modern.raft import ModernRaft, TruncationNeeded
 from lab.node.modern.series import series
 from lab.node.node import DNS_RETRY_S, FORWARD_TIMEOUT_S, Node, NotReady, WriteTimeout
@@ -31,12 +33,12 @@ from lab.node.version import VERSION
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
-    from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import Member
+    from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import ClusterInfo, Member
     from ansible_collections.eventstore.cluster.plugins.module_utils.http.client import Answer
     from lab.node.membership import Membership
     from lab.node.modern.log import Log
     from lab.node.peers import Connection
-    from lab.node.raft import Request
+    from lab.node.raft import BallotBox, Request
 
 # Servers open new connections for gossip after this time: so long may two nodes that trust each other no more go on.
 CONNECTION_LIFE_S = 600.0
@@ -54,6 +56,9 @@ COPYING = "LAB_COPYING_S"
 # Of 13 leaders of 23.10.6 that resigned with the priority of the others, 3 were elected again.
 RETURNS = 0.25
 RETURNING = "LAB_RESIGNS_IN_VAIN"
+# A replica whose leader is gone keeps its state for 7 s, and lists that leader as alive for 12 s. The lab is faster.
+LEADERLESS_S, UNCHANGED_SHARE = 3.0, 7 / 12
+LEADERLESS = "LAB_LEADERLESS_S"
 SHUT_DOWN = "Shutdown and exit from process was requested."
 
 _SAID = {
@@ -97,7 +102,7 @@ class ModernNode(Node):
         reread: t.Callable[[], dict[str, t.Any]],
     ) -> None:
         """``identity``: None for an insecure node. ``reread``: the options as the files have them now."""
-        self.series, self.traits = series(VERSION), traits(VERSION)
+        self.series, self.traits = series(VERSION), server_traits.traits(VERSION)
         self.log = log
         self.named = newest_names(options)
         self._reread = reread
@@ -107,6 +112,7 @@ class ModernNode(Node):
         self._resigns_in_vain = os.environ.get(RETURNING)
         self._gossips: dict[Endpoint, Peer] = {}
         self._elected = ""
+        self._led_at = float("-inf")
         self._began = asyncio.get_running_loop().time()
         super().__init__(options, nameservers, log)
         self.users = Users(self)
@@ -115,6 +121,11 @@ class ModernNode(Node):
         self.copying_s = float(os.environ.get(COPYING, "0"))
         self.raft.copies_slowly = self.copying_s > 0
         self.truncation = truncation.checkpoint(Path(options.value("Db")))
+
+    def _make_ballot_box(self, last_term: int) -> BallotBox:
+        if not server_traits.has(VERSION, "20.10.0"):
+            return super()._make_ballot_box(last_term)
+        return ProposalBox(self.disk.path, last_term, is_replica=self.named["ReadOnlyReplica"])
 
     def _make_raft(self, **parts: t.Any) -> ModernRaft:
         allows = self.named.get("UnsafeAllowSurplusNodes", False)
@@ -165,9 +176,23 @@ class ModernNode(Node):
         return "Follower" if raft.me in raft.voters else "Clone"
 
     def _state_of_replica(self) -> str:
-        if not self.raft.leader:
+        waited = self._measure_wait_for_leader()
+        if waited >= 1:
             return "ReadOnlyLeaderless"
-        return "ReadOnlyReplica" if self.raft.caught_up else "PreReadOnlyReplica"
+        return "ReadOnlyReplica" if self.raft.caught_up and waited < UNCHANGED_SHARE else "PreReadOnlyReplica"
+
+    def _measure_wait_for_leader(self) -> float:
+        """Return how much of its wait for a lost leader a replica has behind it; 1 is all."""
+        if self.raft.leader:
+            return 0.0
+        return (self._loop.time() - self._led_at) / float(os.environ.get(LEADERLESS, LEADERLESS_S))
+
+    def own_info(self) -> ClusterInfo:
+        info = super().own_info()
+        if not self.raft.is_replica or self.raft.leader or self._measure_wait_for_leader() >= 1:
+            return info
+        lost = self.master
+        return replace(info, members=tuple(replace(m, is_alive=True) if m == lost else m for m in info.members))
 
     @property
     def leads(self) -> bool:
@@ -262,6 +287,8 @@ class ModernNode(Node):
     def _drive(self, event: t.Callable[[], t.Any]) -> t.Any:
         if self._stopping:
             return None
+        if self.raft.leader:
+            self._led_at = self._loop.time()
         try:
             result = super()._drive(event)
         except TruncationNeeded as needed:
@@ -428,7 +455,7 @@ class ModernNode(Node):
         target = self.membership.target()
         if target is None:
             return
-        body = json.dumps(gossip.render_between_nodes(self.own_info())).encode()
+        body = json.dumps(gossip.render_between_nodes(super().own_info())).encode()
         try:
             answer = await self._gossip_peer(target).post("/lab/gossip", body, self.named["GossipTimeoutMs"] / 1000)
             self.receive_gossip(members.parse(answer, where=f"gossip of {target}"))
