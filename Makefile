@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # ARGS goes to ansible-playbook, T names single checks:  make lab ARGS=--check    make test T="unit types"
 .POSIX:
-.PHONY: help lab stop clean fuzz test test-plays test-slow test-matrix rolling molecule soak bench requirements
+.PHONY: help lab stop clean fuzz test test-all test-plays test-slow test-matrix rolling molecule soak bench requirements
 
 help: # This text
 	@sed -n 's/^\([a-z-]*\): # \(.*\)/\1|\2/p' Makefile | \
@@ -17,15 +17,19 @@ clean: # Stop the lab and remove everything that make has made
 	@scripts/stop
 	@git ls-files -oiz --directory --exclude-from=.gitignore | xargs -0 rm -rf
 
-test: # The checks, the cheapest first
+test: # The quick checks: linters, types, unit tests, one deployment and one roll
 	@scripts/venv dev
 	@.venv/bin/python scripts/test.py $(T)
 
-test-plays: # The other playbooks, each on a whole cluster
+test-all: # All other checks of CI
+	@scripts/venv dev
+	@.venv/bin/python scripts/test.py --rest
+
+test-plays: # Of those, the playbooks, each on a whole cluster
 	@scripts/venv dev
 	@.venv/bin/python scripts/test.py plays machines
 
-test-slow: # The tests that both leave out, as they take minutes and rarely break
+test-slow: # The tests that CI leaves out, as they take minutes and rarely break
 	@scripts/venv dev
 	@.venv/bin/python -m pytest -m slow -n 2 --dist loadfile --no-loadscope-reorder
 

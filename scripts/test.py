@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The checks, the cheapest first; stops where one fails. With names as arguments, those only."""
+"""Run the quick checks, or with --rest all others, or those that are named. Stop after the stage in which one fails."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ import shlex
 import subprocess
 import sys
 import time
+import typing as t
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -18,11 +19,16 @@ BIN = Path(sys.executable).parent
 # The exit status of a check that cannot be made on this computer.
 SKIPPED = 77
 
-# The main job, and the most usual one after it. Other plays take as long again: make test-plays.
-FIRST_PLAYS = "tests/plays/test_rolling.py tests/plays/test_site.py"
 PYTEST = "python -m pytest -m 'not slow'"
-# With the vendor's server, all of them are new, and each that is left out says why.
-OTHER_PLAYS = "-rs" if os.environ.get("ARCHIVE") else FIRST_PLAYS.replace("tests", "--ignore tests")
+IN_FILES = "--durations 10 --dist loadfile --no-loadscope-reorder"
+# One deployment and one roll.
+ROLL = "tests/plays/test_rolling.py::test_a_changed_option_is_rolled_out_under_appends_with_the_master_last"
+LIFE_CYCLE = "tests/plays/test_life_cycle.py"
+# The unit tests of what only tests use.
+TOOLS = "tests/unit/lab tests/unit/doubles tests/unit/soak tests/unit/scripts"
+# With the vendor's server all plays are new, and each that is left out says why.
+OTHER_PLAYS = "-rs" if os.environ.get("ARCHIVE") else f"--deselect {ROLL} --ignore {LIFE_CYCLE}"
+OLDEST_CORE, NEWEST_CORE = "2.16", "2.22"
 
 CHECKS = {
     "lint": "ruff check .",
@@ -32,40 +38,47 @@ CHECKS = {
     "shell": "python scripts/shell.py",
     "licences": "reuse lint --lines",
     "changelog": "python scripts/clean_tree.py antsibull-changelog lint",
-    "unit": f"{PYTEST} tests/unit -n 2 --dist worksteal",
-    "integration": f"{PYTEST} {FIRST_PLAYS} tests/integration --durations 10"
-    " -n 4 --dist loadfile --no-loadscope-reorder",
-    "plays": f"{PYTEST} tests/plays {OTHER_PLAYS} --durations 10 -n 3 --dist loadfile --no-loadscope-reorder",
-    "sanity": "python scripts/sanity.py",
-    # Where machines cannot be made it says why and is skipped, or fails with LAB_HOSTS_REQUIRED, as tests with them do.
-    "machines": "scripts/molecule --no-install default take-over",
     "types": "mypy",
+    "unit": f"{PYTEST} tests/unit {TOOLS.replace('tests', '--ignore tests')} -n 2 --dist worksteal",
+    "roll": f"{PYTEST} {ROLL}",
+    "tools": f"{PYTEST} {TOOLS}",
+    "sanity": "python scripts/sanity.py",
     "docs": "python scripts/clean_tree.py antsibull-docs lint-collection-docs --plugin-docs .",
     "ansible-lint": "ansible-lint -q",
     "galaxy": "python scripts/galaxy.py",
+    "oldest-core": f".cache/cores/{OLDEST_CORE}/bin/{PYTEST} {LIFE_CYCLE}",
+    "newest-core": f".cache/cores/{NEWEST_CORE}/bin/{PYTEST} {LIFE_CYCLE}",
+    # Where machines cannot be made it says why and is skipped, or fails with LAB_HOSTS_REQUIRED, as tests with them do.
+    "machines": "scripts/molecule --no-install default take-over",
+    "integration": f"{PYTEST} tests/integration {IN_FILES} -n 4",
+    "plays": f"{PYTEST} tests/plays {OTHER_PLAYS} {IN_FILES} -n 3",
 }
+# What a check needs first, and with the network.
+PREPARATIONS = {"oldest-core": f"scripts/core_venv {OLDEST_CORE}", "newest-core": f"scripts/core_venv {NEWEST_CORE}"}
+# Stages, the cheapest first. The checks of one run two at once, so that one computes while the other waits for nodes.
+QUICK = (("lint", "format"), ("types", "yaml", "complexity", "shell", "licences", "changelog"), ("unit", "roll"))
+REST = (
+    ("machines", "sanity", "ansible-lint", "docs", "galaxy", "oldest-core", "newest-core", "tools"),
+    ("integration",),
+    ("plays",),
+)
 # Where root can have them, tests get processes and a loopback network of their own: what runs on this computer, such as
 # the lab, is not in their way, nor they in its. The shell stays, to collect what a test leaves.
 APART = ["unshare", "--mount", "--pid", "--net", "--ipc", "--fork", "--kill-child", "--mount-proc"]
 APART += ["sh", "-c", 'ip link set lo up && "$@"; exit $?', "sh"]
-# Run only by name.
-EXTRA = ("plays", "machines")
-# Two of these run at once.
-PAIRED = ("sanity", "types", "docs", "ansible-lint", "galaxy")
 
 
 def main() -> int:
-    unknown = [name for name in sys.argv[1:] if name not in CHECKS]
+    names = [name for name in sys.argv[1:] if name != "--rest"]
+    unknown = [name for name in names if name not in CHECKS]
     if unknown:
         print(f"There is no check {', '.join(unknown)}. There are: {', '.join(CHECKS)}", file=sys.stderr)
         return 2
-    wanted = [name for name in CHECKS if (name in sys.argv[1:] if sys.argv[1:] else name not in EXTRA)]
+    stages = (*QUICK, *REST) if names else REST if "--rest" in sys.argv else QUICK
     summary: list[str] = []
-    while wanted:
-        at_once = [name for name in wanted if name in PAIRED] if wanted[0] in PAIRED else wanted[:1]
-        wanted = [name for name in wanted if name not in at_once]
-        failed = run_paired(at_once, summary) if len(at_once) > 1 else run(at_once[0], summary)
-        if failed:
+    for stage in stages:
+        at_once = [name for name in stage if name in names or not names]
+        if at_once and (run_paired(at_once, summary) if len(at_once) > 1 else run(at_once[0], summary)):
             return 1
     print("", "== all checks passed", *summary, sep="\n")
     return 0
@@ -93,10 +106,33 @@ def run(name: str, summary: list[str], *, at_its_end: bool = False) -> bool:
     began = time.monotonic()
     if not at_its_end:
         print(title, end="", flush=True)
-    lines = []
+    lines: list[str] = []
+    show = lines.append if at_its_end else functools.partial(print, end="", flush=True)
+    status, last_line = execute(shlex.split(PREPARATIONS[name]), show) if name in PREPARATIONS else (0, "")
+    if not status:
+        status, last_line = execute([*(apart() if "pytest" in CHECKS[name] else []), *shlex.split(CHECKS[name])], show)
+    if at_its_end:
+        print(title + "".join(lines), end="", flush=True)
+    if status == SKIPPED:
+        summary.append(f"{name:14}skipped")
+    elif status:
+        print(f"\nThe check {name} failed. Alone: make test T={name}", file=sys.stderr)
+        return True
+    else:
+        # pytest closes with what it has counted.
+        counted = last_line.strip("= \n") if "pytest" in CHECKS[name] else ""
+        summary.append(f"{name:14}{time.monotonic() - began:7.1f} s  {counted}".rstrip())
+    return False
+
+
+def execute(command: list[str], show: t.Callable[[str], None]) -> tuple[int, str]:
+    """Run a command and pass on each line that it prints; return its exit status and the last line."""
     environment = {**os.environ, "PATH": f"{BIN}{os.pathsep}{os.environ['PATH']}", "PYTHONUNBUFFERED": "1"}
+    # Some computers forbid compiled files. Without them each tool compiles itself at each start.
+    environment.pop("PYTHONDONTWRITEBYTECODE", None)
+    line = ""
     with subprocess.Popen(
-        [*(apart() if "pytest" in CHECKS[name] else []), *shlex.split(CHECKS[name])],
+        command,
         cwd=ROOT,
         env=environment,
         stdin=subprocess.DEVNULL,
@@ -105,21 +141,8 @@ def run(name: str, summary: list[str], *, at_its_end: bool = False) -> bool:
         text=True,
     ) as process:
         for line in process.stdout or ():
-            lines.append(line)
-            if not at_its_end:
-                print(line, end="", flush=True)
-    if at_its_end:
-        print(title + "".join(lines), end="", flush=True)
-    if process.returncode == SKIPPED:
-        summary.append(f"{name:14}skipped")
-    elif process.returncode:
-        print(f"\nThe check {name} failed. Alone: make test T={name}", file=sys.stderr)
-        return True
-    else:
-        # pytest closes with what it has counted.
-        counted = lines[-1].strip("= \n") if "pytest" in CHECKS[name] else ""
-        summary.append(f"{name:14}{time.monotonic() - began:7.1f} s  {counted}".rstrip())
-    return False
+            show(line)
+    return process.returncode, line
 
 
 if __name__ == "__main__":

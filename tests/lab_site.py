@@ -23,6 +23,8 @@ from scripts import vendor
 ROOT = pathlib.Path(__file__).parents[1]
 BIN = pathlib.Path(sys.executable).parent
 HOSTS = ("node1", "node2", "node3")
+# No play may make Ansible say this, whatever its result.
+ANSIBLE_COMPLAINS = re.compile(r"DEPRECATION WARNING|Callback dispatch|Failure using method|Traceback \(most recent")
 
 # A module comes to a machine as source text and is compiled there in each run, which takes longer than its work. This
 # Python takes the same code from the compiled files of the clone. So it cannot show that something is missing in what
@@ -157,6 +159,7 @@ class Site:
             except subprocess.TimeoutExpired:
                 process.kill()
                 raise
+        assert not ANSIBLE_COMPLAINS.search(stdout + stderr), stdout + stderr
         return subprocess.CompletedProcess(process.args, process.returncode, stdout, stderr)
 
     def start(
@@ -293,15 +296,15 @@ def as_needed(url: str, *arguments: str) -> tuple[int, str]:
     return curl(url, "--user", "admin:changeit", *arguments) if found[0] == 401 else found
 
 
-def append(address: str, event_id: str, *arguments: str) -> int:
+def append(address: str, event_id: str, *arguments: str, scheme: str = "http") -> int:
     events = json.dumps([{"eventId": event_id, "eventType": "test", "data": {"of": event_id}}])
     content = ("-H", "Content-Type: application/vnd.eventstore.events+json")
-    return as_needed(f"http://{address}/streams/test", "-d", events, *content, *arguments)[0]
+    return as_needed(f"{scheme}://{address}/streams/test", "-d", events, *content, *arguments)[0]
 
 
-def stored(address: str, *arguments: str) -> str:
+def stored(address: str, *arguments: str, scheme: str = "http") -> str:
     as_json = ("-H", "Accept: application/json")
-    return as_needed(f"http://{address}/streams/test/0/forward/1000?embed=body", *as_json, *arguments)[1]
+    return as_needed(f"{scheme}://{address}/streams/test/0/forward/1000?embed=body", *as_json, *arguments)[1]
 
 
 def wait_for(what: t.Callable[[], t.Any], timeout_s: float = 300.0) -> None:

@@ -9,6 +9,8 @@ from pathlib import Path
 
 import pytest
 
+from scripts import test as checks
+
 ROOT = Path(__file__).resolve().parents[2]
 HOSTS = "tests/doubles/hosts"
 
@@ -42,7 +44,7 @@ def run(clone: Path, *command: str) -> subprocess.CompletedProcess[str]:
 def test_root_on_debian_installs_and_then_requires_the_machines(clone: Path) -> None:
     write_program(clone / HOSTS / "box", "exit 0")
     done = run(clone, ".ci/run")
-    assert (done.returncode, done.stdout) == (0, "installed\nmake test test-plays required=1\n")
+    assert (done.returncode, done.stdout) == (0, "installed\nmake test test-all required=1\n")
 
 
 def test_root_on_debian_fails_at_once_without_machines(clone: Path) -> None:
@@ -58,5 +60,14 @@ def test_a_failed_installation_fails(clone: Path) -> None:
 
 def test_another_user_installs_nothing_and_may_skip(clone: Path) -> None:
     write_program(clone / "bin/id", "echo 1000")
-    assert run(clone, ".ci/run").stdout == "make test test-plays required=\n"
+    assert run(clone, ".ci/run").stdout == "make test test-all required=\n"
     assert run(clone, f"{HOSTS}/box", "true").returncode == 77
+
+
+def test_make_test_and_test_all_run_each_check_once() -> None:
+    staged = [name for stage in (*checks.QUICK, *checks.REST) for name in stage]
+    assert sorted(staged) == sorted(checks.CHECKS)
+
+
+def test_the_oldest_core_is_the_one_that_the_collection_requires() -> None:
+    assert f'requires_ansible: ">={checks.OLDEST_CORE}.0"' in (ROOT / "meta/runtime.yml").read_text("utf-8")
