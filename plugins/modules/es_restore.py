@@ -127,7 +127,7 @@ RULES: dict[str, t.Any] = {"required_if": [("state", "finished", ["config"])]}
 def main() -> None:
     module = DiscreetModule(argument_spec=ARGUMENTS, supports_check_mode=True, **RULES)
     require_yaml(module)
-    finish(module, lambda: restore.run(restore.Target(module.params), check=module.check_mode))
+    finish(module, lambda: restore.run(restore.open_target(module.params), check=module.check_mode))
 
 
 if __name__ == "__main__":

@@ -5,102 +5,77 @@
 from __future__ import annotations
 
 import contextlib
-import fcntl
 import os
 import stat
-import sys
 import typing as t
-import zlib
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import contents
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB, INDEX
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup.store import (
-    FAILED,
-    UNFINISHED,
-    Backup,
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import contents, move_aside
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.disk import (
+    LOCAL,
+    MIB,
+    Disk,
     File,
-    Store,
+    Keep,
+    Wanted,
+    copy_file,
+    is_sound,
+    lock_directory,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB, INDEX
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.store import FAILED, UNFINISHED, Backup, Store
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import CHUNK, EPOCH, INDEX_MAP, WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate
 
-BLOCK_BYTES = 256 * 1024  # stays in the processor's cache between its reading, its checksum and its writing
-MIB = 1024 * 1024
-# So much goes to the disk at once. A node's writes would wait behind all that the disk still has to write.
-SLICE_BYTES = MIB
 RESERVE_BYTES = 2 * 256 * MIB  # two new chunks
 
 # Completed chunks and tables of the index end with a checksum of their content (ChunkFooter.cs, PTable.cs).
 ENDS_BYTES = 128
 ATTEMPTS = 5
+NO_LINKS = "This file system makes no hard links, so each backup is a full copy"
 
 
 class Moved(Exception):
     """The node has replaced files, so that what was copied does not fit together."""
 
 
-def copy_file(source: Path, target: Path, used: int, keep: t.Callable[[], None] = lambda: None) -> File:
-    """Copy the first ``used`` bytes of a file, with its owner and mode; the rest of the new file is a hole."""
-    checksum, block = 0, memoryview(bytearray(BLOCK_BYTES))
-    with contents.open_without_links(source) as reader, open(target, "xb") as writer:
-        status = os.fstat(reader.fileno())
-        todo = used = min(used, status.st_size)
-        while todo and (length := reader.readinto(block[:todo])):
-            keep()
-            checksum = zlib.crc32(block[:length], checksum)
-            writer.write(block[:length])
-            todo -= length
-            if (used - todo) % SLICE_BYTES < length:
-                os.posix_fadvise(reader.fileno(), used - todo, SLICE_BYTES, os.POSIX_FADV_WILLNEED)  # read meanwhile
-                os.fdatasync(writer.fileno())
-        writer.flush()
-        os.ftruncate(writer.fileno(), status.st_size)
-        if os.geteuid() == 0:
-            with contextlib.suppress(PermissionError):  # NFS takes root for no one, unless it has no_root_squash
-                os.fchown(writer.fileno(), status.st_uid, status.st_gid)
-        os.fchmod(writer.fileno(), stat.S_IMODE(status.st_mode))
-        os.fsync(writer.fileno())
-        # The pages of the copy would take the place of those that the node needs.
-        os.posix_fadvise(writer.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
-    return File(status.st_size, used - todo, checksum)
-
-
-def fill(backups: Store, new: Backup, db: str, index: str, last: Backup | None, keep: t.Callable[[], None]) -> int:
+def fill(backups: Store, new: Backup, db: str, index: str, last: Backup | None, keep: Keep) -> int:
     """Copy the files of a node into the new backup, and return the number of bytes copied.
 
     Raise Moved if the files do not fit together. ``last``: a backup whose files may be linked. ``keep`` is called
     repeatedly until the end.
     """
-    return Copier(Path(db), Path(index), new, last, keep).fill(backups)
+    return Copier(backups, new, {DB: Path(db), INDEX: Path(index)}, last, keep).fill().size
 
 
-class Wanted(t.NamedTuple):
-    """A file for a backup, up to ``used``. ``is_final``: the node never changes it."""
+class Copied(t.NamedTuple):
+    """The bytes that were copied; ``unlinked``: those of them that the last backup has too."""
 
-    name: str
-    used: int = sys.maxsize
-    is_final: bool = False
+    size: int
+    unlinked: int
 
 
 class Copier:
-    """One attempt at a backup. For a Windows host, a subclass replaces ``_look`` and ``_take``."""
+    """One attempt at a backup."""
 
-    def __init__(self, db: Path, index: Path, new: Backup, last: Backup | None, keep: t.Callable[[], None]) -> None:
-        self._data_dirs = {DB: db, INDEX: index}
+    def __init__(
+        self, backups: Store, new: Backup, data_dirs: move_aside.DataDirectories, last: Backup | None, keep: Keep
+    ) -> None:
+        self._backups, self._disk, self._data_dirs = backups, backups.disk, data_dirs
         self._new, self._last, self._keep = new, last, keep
         self._is_doubtful = bool(last and has_failed(last))
-        self._copied_bytes = 0
+        self._copied_bytes = self._unlinked_bytes = 0
 
-    def fill(self, backups: Store) -> int:
+    def fill(self) -> Copied:
         """Do as the function ``fill``."""
         self._new.files = {}
-        with backups.begun(self._new):
+        if self._last:
+            look_at(self._last, self._disk)
+        with self._backups.begun(self._new):
             self._run()
             require_whole(self._new)
-            backups.finish(self._new)
-        return self._copied_bytes
+            self._backups.finish(self._new)
+        return Copied(self._copied_bytes, self._unlinked_bytes)
 
     def _run(self) -> None:
         """Copy the index, the checkpoints and the log. Raise Moved if the copy has to start over."""
@@ -140,31 +115,35 @@ class Copier:
 
     def _look(self, part: str) -> Path:
         """Return the directory with the present files of the node."""
+        move_aside.look({part: self._data_dirs[part]}, self._disk)
         return self._data_dirs[part]
 
     def _take(self, part: str, wanted: t.Sequence[Wanted]) -> None:
-        """Copy or link files, in their order."""
-        for name, used, is_final in wanted:
-            key = f"{part}/{name}"
-            target = self._new.path / key
-            self._new.files.pop(key, None)
-            gate.remove_file(target)
-            file = self._link(part, name) if is_final else None
-            if file is None:
-                file = copy_file(self._data_dirs[part] / name, target, used, self._keep)
-                self._copied_bytes += file.used
-            self._new.files[key] = file
+        """Link the files that have not changed, and copy the others in their order."""
+        target = self._new.path / part
+        linked = self._link(part, [file.name for file in wanted if file.is_final])
+        copies = [file for file in wanted if file.name not in linked]
+        for number, file in enumerate(self._disk.copy(self._data_dirs[part], target, copies, self._keep)):
+            self._new.files[f"{part}/{copies[number].name}"] = file
+            self._copied_bytes += file.used
+        move_aside.look({part: target}, self._disk)
 
-    def _link(self, part: str, name: str) -> File | None:
-        """Link the file from the last backup if it has not changed, and return it; None if it has to be copied."""
-        file = self._find_unchanged(part, name)
-        if file and self._last:
-            old = self._last.path / part / name
-            with contextlib.suppress(OSError):  # also where the file system has no links, or no more of them
-                if not self._is_doubtful or is_sound(old, file, self._keep):
-                    os.link(old, self._new.path / part / name)
-                    return file
-        return None
+    def _link(self, part: str, names: t.Sequence[str]) -> set[str]:
+        """Link those of the files from the last backup that have not changed, and return their names."""
+        if not self._last:
+            return set()
+        old, same = self._last.path / part, {}
+        for name in names:
+            file = self._find_unchanged(part, name)
+            if file and (not self._is_doubtful or self._disk.is_sound(old / name, file, self._keep)):
+                same[name] = file
+        linked = set(self._disk.link(old, self._new.path / part, list(same)))
+        self._new.files.update({f"{part}/{name}": file for name, file in same.items() if name in linked})
+        # The estimate before the backup has counted on links, which SMB and exFAT lack.
+        if unlinked := sum(file.used for name, file in same.items() if name not in linked):
+            self._unlinked_bytes += unlinked
+            require_space(self._backups.path, unlinked, self._disk, note=f"{NO_LINKS}. ")
+        return linked
 
     def _find_unchanged(self, part: str, name: str) -> File | None:
         """Return the file of the last backup if the node still has the same one."""
@@ -175,6 +154,11 @@ class Copier:
                 if file.used == file.size == source.stat().st_size and read_ends(source) == read_ends(old):
                     return file
         return None
+
+
+def look_at(backup: Backup, disk: Disk) -> None:
+    """Look at the log and at the index of a backup."""
+    move_aside.look({part: backup.path / part for part in (DB, INDEX)}, disk)
 
 
 def require_whole(backup: Backup) -> None:
@@ -209,54 +193,25 @@ def require_sound(backup: Backup) -> None:
         raise report_damage(names[0], backup.path)
 
 
-def is_sound(path: Path, file: File, keep: t.Callable[[], None] = lambda: None) -> bool:
-    """Return whether a file can be read and has its checksum."""
-    checksum, todo = 0, file.used
-    try:
-        with open(path, "rb") as stream:
-            while todo and (block := stream.read(min(BLOCK_BYTES, todo))):
-                keep()
-                checksum = zlib.crc32(block, checksum)
-                todo -= len(block)
-    except PermissionError:  # says nothing about the file
-        raise
-    except OSError:
-        return False
-    return checksum == file.crc32
-
-
 def has_failed(backup: Backup) -> bool:
     """Return whether a backup has failed a check. Its files are then read before they are linked."""
     return Store.around(backup.path).noted(backup.name, FAILED) is not None
 
 
-def note_failure(directory: Path, names: t.Collection[str] = ()) -> None:
+def note_failure(directory: Path, names: t.Collection[str] = (), disk: Disk = LOCAL) -> None:
     """Keep later backups from linking the damaged files of a finished one."""
     if not any(part.startswith(UNFINISHED) for part in directory.parts):
-        Store.around(directory).note_failure(directory.name, names)
+        Store.around(directory, disk).note_failure(directory.name, names)
 
 
-def report_damage(name: str, directory: Path) -> ServiceError:
+def report_damage(name: str, directory: Path, disk: Disk = LOCAL) -> ServiceError:
     """Note that a file of a backup has another checksum, and return the error for it."""
-    note_failure(directory, [name])
+    note_failure(directory, [name], disk)
     return ServiceError(
         f"{name} is damaged: its checksum has changed since it was copied",
         where=str(directory),
         hint="Use another backup, and check the disk. The next backup copies this file from the node again",
     )
-
-
-@contextlib.contextmanager
-def lock_directory(directory: Path, refused: str) -> t.Iterator[None]:
-    """Lock a directory; raise ServiceError with the text ``refused`` if another run holds the lock."""
-    descriptor = os.open(directory, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
-    try:
-        fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        yield
-    except BlockingIOError:
-        raise ServiceError(refused, where=str(directory), hint="Wait until the other run has finished") from None
-    finally:
-        os.close(descriptor)
 
 
 def estimate_bytes(db: str, index: str, last: Backup | None, *, has_holes: bool = True) -> int:
@@ -277,23 +232,15 @@ def estimate_bytes(db: str, index: str, last: Backup | None, *, has_holes: bool 
     return total
 
 
-def require_space(directory: Path, needed: int) -> None:
+def require_space(directory: Path, needed: int, disk: Disk = LOCAL, *, note: str = "") -> None:
     """Raise ServiceError unless ``needed`` bytes and a reserve are free: a node whose disk is full exits."""
-    there = directory
-    while not there.exists():
-        there = there.parent
-    space = os.statvfs(there)
-    require_free(directory, space.f_bavail * space.f_frsize, needed)
-
-
-def require_free(directory: Path, free: int, needed: int) -> None:
-    """Do as ``require_space``, with the free bytes given."""
+    free = disk.measure_space(directory).free
     if free < needed + RESERVE_BYTES:
         raise ServiceError(
             f"{free // MIB} MiB are free, and {needed // MIB} MiB for the copy and {RESERVE_BYTES // MIB} MiB for the "
             "node are needed",
             where=str(directory),
-            hint="Nothing was copied. Add space, or remove old backups and data",
+            hint=f"Nothing was copied. {note}Add space, or remove old backups and data",
         )
 
 
@@ -308,6 +255,9 @@ def read_ends(path: Path) -> bytes:
 __all__ = [
     "DB",
     "INDEX",
+    "MIB",
+    "NO_LINKS",
+    "Copied",
     "Copier",
     "Moved",
     "Wanted",
@@ -317,10 +267,10 @@ __all__ = [
     "has_failed",
     "is_sound",
     "lock_directory",
+    "look_at",
     "note_failure",
     "read_ends",
     "report_damage",
-    "require_free",
     "require_sound",
     "require_space",
     "require_whole",

@@ -7,6 +7,7 @@ from __future__ import annotations
 import contextlib
 import os
 import re
+import stat
 import time
 import typing as t
 from pathlib import Path
@@ -55,6 +56,17 @@ def remember(path: str, data: str) -> None:
     store.note(data, LAST_DISK, f"{path}\n{point}\n", time.time())
 
 
+def warn_of_modes(backup: Path) -> list[str]:
+    """Return a warning if the directory of a backup has not kept its mode, as on an SMB share."""
+    mode = stat.S_IMODE(backup.stat().st_mode)
+    if not mode & 0o077:
+        return []
+    return [
+        f"Other accounts can read the backups in {backup.parent}, with all events and the hashes of the passwords: the "
+        f"file system has given the mode {mode:04o} instead of 0700. Mount it with dir_mode=0700,file_mode=0600"
+    ]
+
+
 def _is_below(path: str, point: str) -> bool:
     return Path(os.path.realpath(path)).is_relative_to(point)
 
@@ -81,4 +93,4 @@ def _read(path: Path) -> str:
         return ""
 
 
-__all__ = ["LAST_DISK", "find_missing", "remember", "require_mounted"]
+__all__ = ["LAST_DISK", "find_missing", "remember", "require_mounted", "warn_of_modes"]

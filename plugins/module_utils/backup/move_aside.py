@@ -4,31 +4,39 @@
 
 from __future__ import annotations
 
-import contextlib
 import os
 import time
 import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import database
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.disk import LOCAL, Disk
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import ASIDE, COPY, WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic, directories, gate
 
 # Where a node has its database and its index.
 DB, INDEX = "db", "index"
 DataDirectories = dict[str, Path]
+# Tells by its part and its name whether a file of the node stays.
+Stays = t.Callable[[str, str], bool]
+# Next to the data, each with the name of a backup and the time of the file: the last one that was made, sent, verified,
+# and the one that has failed the last verification.
+LAST_SENT, LAST_PROOF, FAILED_PROOF = (f"{database.NOTES}{name}" for name in ("sent", "proof", "proof-failed"))
+BACKUP_NOTES = (database.LAST_BACKUP, LAST_SENT, LAST_PROOF, FAILED_PROOF)
+BUSY = "another restore of this node is in progress"
 
 
-def put_aside(db: str, index: str) -> str:
+def put_aside(db: str, index: str, disk: Disk = LOCAL) -> str:
     """Move the data of a stopped node aside, and return the directory that has them now."""
-    data_dirs = {part: path for part, path in locate_data_directories(db, index).items() if path.is_dir()}
+    planned = locate_data_directories(db, index)
+    look(planned, disk)
+    data_dirs = {part: path for part, path in planned.items() if path.is_dir()}
     name = f"{ASIDE}{now()}"
-    with open_subdirectories(data_dirs, name) as aside:
-        clear(data_dirs, aside, lambda _part, _name: False)
-    for path in data_dirs.values():  # a later restore would take the rest of a copy for a whole one
-        for copy in path.glob(f"{COPY}*"):
-            gate.remove_scratch(copy)
+    with disk.lock(data_dirs[DB], BUSY):
+        clear(data_dirs, name, lambda _part, _name: False, disk)
+        for path in data_dirs.values():  # a later restore would take the rest of a copy for a whole one
+            for copy in path.glob(f"{COPY}*"):
+                disk.remove_scratch(copy)
     return str(data_dirs[DB] / name)
 
 
@@ -36,52 +44,57 @@ def locate_data_directories(db: str, index: str) -> DataDirectories:
     return {DB: Path(db), INDEX: Path(db, index)}
 
 
+def locate_subdirectories(data_dirs: DataDirectories, name: str) -> DataDirectories:
+    return {part: path / name for part, path in data_dirs.items()}
+
+
+def look(data_dirs: DataDirectories, disk: Disk) -> None:
+    """Look at the log and at the index of a node or a backup."""
+    for part, path in data_dirs.items():
+        (disk.look_at_log if part == DB else disk.look_at_index)(path)
+
+
 def now() -> str:
     return time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
 
 
-def clear(data_dirs: DataDirectories, aside: DataDirectories, stays: t.Callable[[str, str], bool]) -> None:
-    """Move a node's files aside, first writer.chk, without which no node starts. Other files stay."""
+def clear(data_dirs: DataDirectories, subdirectory: str, stays: Stays, disk: Disk) -> None:
+    """Move a node's files to a subdirectory, writer.chk before the log: without it no node starts. Other files stay."""
     for path in data_dirs.values():
-        gate.require_unused(path, (name for name in gate.survey(path).known if not name.startswith((COPY, ASIDE))))
+        disk.require_unused(path)
+    with disk.open_directories(locate_subdirectories(data_dirs, subdirectory)) as asides:
+        for part, path in data_dirs.items():
+            aside = asides[part]
+            disk.look(aside)
+            leaving = _list_leaving(part, path, stays)
+            taken = [name for name in leaving if (aside / name).exists()]
+            for twice in taken:
+                disk.move(path / twice, _find_free_name(aside / twice))
+            disk.move_all(path, aside, [name for name in leaving if name not in taken])
+    look(data_dirs, disk)
     for part, path in data_dirs.items():
-        for name in list_leaving(part, path, stays):
-            gate.move(path / name, find_free_name(aside[part] / name))
-        atomic.sync(aside[part])
-        atomic.sync(path)
+        if left := _list_leaving(part, path, stays):
+            hint = "Check that no node runs with these data, and run the playbook again"
+            raise ServiceError(f"{', '.join(left)} could not be moved aside", where=str(path), hint=hint)
 
 
-def list_leaving(part: str, path: Path, stays: t.Callable[[str, str], bool]) -> list[str]:
-    """List the names that go aside, in the order in which they do."""
-    names = sorted(os.listdir(path), key=writer_last, reverse=True)
-    return [name for name in names if _belongs_to_node(part, name) and not stays(part, name)]
+def _list_leaving(part: str, path: Path, stays: Stays) -> list[str]:
+    """List the names that go aside, in the order in which they do.
+
+    The notes about backups are first: only while the log is there can the next run tell whether they belong to it.
+    """
+    names = [name for name in os.listdir(path) if _belongs_to_node(part, name) and not stays(part, name)]
+    return sorted(names, key=lambda name: (name not in BACKUP_NOTES, name != WRITER, name))
 
 
 def _belongs_to_node(part: str, name: str) -> bool:
     if part == INDEX:
         return bool(database.INDEX_FILE.fullmatch(name) or database.INDEX_DIRECTORY.fullmatch(name))
-    return name == database.MARK or bool(database.LOG_FILE.fullmatch(name))
+    is_note = name in (database.MARK, database.LAST_SCAVENGE, *BACKUP_NOTES)
+    return is_note or bool(database.LOG_FILE.fullmatch(name))
 
 
-@contextlib.contextmanager
-def open_subdirectories(data_dirs: DataDirectories, name: str) -> t.Iterator[DataDirectories]:
-    """Create and open a subdirectory in each of the node's directories, safe from links of the node's account."""
-    with contextlib.ExitStack() as held:
-        found = {}
-        for part, above in data_dirs.items():
-            path = str(above / name)
-            descriptor = held.enter_context(directories.opened(path, directories.Others(), make=0o700))
-            if descriptor is None or os.fstat(descriptor).st_uid != os.geteuid():
-                raise ServiceError("belongs to another account", where=path, hint="Move it away")
-            found[part] = Path(f"/proc/self/fd/{descriptor}")
-        yield found
-
-
-def writer_last(name: str) -> tuple[bool, str]:
-    return name == WRITER, name
-
-
-def find_free_name(path: Path) -> Path:
+def _find_free_name(path: Path) -> Path:
     """Return the path, with ``~`` appended while it exists: a node that was started meanwhile has left such files."""
     while path.exists():
         path = path.with_name(f"{path.name}~")
@@ -89,15 +102,18 @@ def find_free_name(path: Path) -> Path:
 
 
 __all__ = [
+    "BACKUP_NOTES",
+    "BUSY",
     "DB",
+    "FAILED_PROOF",
     "INDEX",
+    "LAST_PROOF",
+    "LAST_SENT",
     "DataDirectories",
     "clear",
-    "find_free_name",
-    "list_leaving",
     "locate_data_directories",
+    "locate_subdirectories",
+    "look",
     "now",
-    "open_subdirectories",
     "put_aside",
-    "writer_last",
 ]

@@ -13,35 +13,32 @@ import collections
 import os
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils import database
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, move_aside, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.copying import DB, INDEX
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.disk import LOCAL, Disk, Wanted
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import ASIDE, COPY, WRITER
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic, directories, gate
-
-if t.TYPE_CHECKING:
-    from pathlib import Path
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, ServiceError
 
 LAST = f"{DB}/{WRITER}"
 
 
-def make_arrival_test(copies: move_aside.DataDirectories) -> t.Callable[[str, str], bool]:
-    """Return a function that tells whether a file among the data has already come from the copy, and so stays."""
-    new = store.load(copies[DB]).files
-    return lambda part, name: f"{part}/{name}" in new and not (copies[part] / name).exists()
-
-
-def list_coming(copy: Path) -> list[str]:
-    """List the files of a copy in the order in which they come."""
-    return sorted(set(os.listdir(copy)) - {store.MANIFEST}, key=move_aside.writer_last)
-
-
 class Restorer:
-    """Restores a backup to the directories of one node. For Windows, a subclass replaces what changes files."""
+    """Restores a backup to the directories of one node."""
 
-    def __init__(self, db: str, index: str, backup: store.Backup) -> None:
+    def __init__(self, db: str, index: str, backup: store.Backup, disk: Disk = LOCAL) -> None:
         self._data_dirs = move_aside.locate_data_directories(db, index)
-        self._backup = backup
+        self._backup, self._disk = backup, disk
+        copying.look_at(backup, disk)
+        self.look()
+
+    def look(self) -> None:
+        """Look at the data, and at the copies among them."""
+        move_aside.look(self._data_dirs, self._disk)
+        for tag in self._list_tags():
+            copies = self._locate(COPY, tag)
+            self._disk.look(copies[DB], store.MANIFEST)
+            self._disk.look(copies[INDEX])
 
     @property
     def is_done(self) -> bool:
@@ -78,26 +75,31 @@ class Restorer:
 
     def _fill(self, tag: str) -> None:
         """Make the copy of this tag, writer.chk last."""
-        owner = store.read_owner(self._data_dirs[DB])
-        if not self._data_dirs[INDEX].exists():
-            directories.give(str(self._data_dirs[INDEX]), owner, ())
-        sizes: t.Counter[int] = collections.Counter()
-        for name, file in self._backup.files.items():
-            sizes[self._data_dirs[os.path.dirname(name)].stat().st_dev] += file.used
-        for directory in self._data_dirs.values():  # the index can have a disk of its own
-            if needed := sizes.pop(directory.stat().st_dev, 0):
-                copying.require_space(directory, needed)
-        with self._open_subdirectories(COPY, tag) as copies:
-            for name, file in self._backup.files.items():
-                target = copies[os.path.dirname(name)] / os.path.basename(name)
-                if name != LAST:
-                    if copying.copy_file(self._backup.path / name, target, file.used) != file:
-                        raise copying.report_damage(name, self._backup.path)
-                    os.chown(target, *owner)
-            atomic.write(copies[DB] / store.MANIFEST, (self._backup.path / store.MANIFEST).read_bytes(), mode=0o600)
-            atomic.sync(copies[INDEX])
-            position = (self._backup.path / LAST).read_bytes()
-            atomic.write(copies[DB] / WRITER, position, mode=0o644, owner=owner)
+        disk, db, files = self._disk, self._data_dirs[DB], self._backup.files
+        disk.make_directories(self._data_dirs[INDEX], like=db)
+        self._require_space()
+        with disk.open_directories(self._locate(COPY, tag)) as copies:
+            for part, target in copies.items():
+                keys = [key for key in files if os.path.dirname(key) == part and key != LAST]
+                wanted = [Wanted(os.path.basename(key), files[key].used) for key in keys]
+                for number, file in enumerate(
+                    disk.copy(self._backup.path / part, target, wanted, lambda: None, like=db)
+                ):
+                    if file != files[keys[number]]:
+                        raise copying.report_damage(keys[number], self._backup.path, disk)
+            disk.write(copies[DB] / store.MANIFEST, (self._backup.path / store.MANIFEST).read_bytes())
+            disk.write(copies[DB] / WRITER, (self._backup.path / LAST).read_bytes(), like=db)
+        self.look()
+
+    def _require_space(self) -> None:
+        """Raise ServiceError unless each disk has space for what comes to it: the index can have one of its own."""
+        devices = {part: self._disk.measure_space(path).device for part, path in self._data_dirs.items()}
+        sizes: t.Counter[str] = collections.Counter()
+        for key, file in self._backup.files.items():
+            sizes[devices[os.path.dirname(key)]] += file.used if self._disk.has_holes else file.size
+        for part, path in self._data_dirs.items():
+            if needed := sizes.pop(devices[part], 0):
+                copying.require_space(path, needed, self._disk)
 
     def put(self) -> str:
         """Replace the data by the copy, if there is one. Return the directory with the old data."""
@@ -119,25 +121,56 @@ class Restorer:
             return ""
 
     def _replace(self, tag: str) -> None:
-        with self._open_subdirectories(COPY, tag) as copies, self._open_subdirectories(ASIDE, tag) as old:
-            move_aside.clear(self._data_dirs, old, make_arrival_test(copies))
+        """Move the old files aside, and those of the copy into their place."""
+        disk, data_dirs = self._disk, self._data_dirs
+        # Until the old data begin to go, a file of the same name among them says nothing.
+        has_begun = self._locate(ASIDE, tag)[DB].exists()
+        with disk.open_directories(self._locate(COPY, tag)) as copies:
+            new = store.load(copies[DB])
+            self._require_all(new.files, tag, *([data_dirs] if has_begun else []), copies)
+            old = database.find(str(data_dirs[DB])) if (data_dirs[DB] / WRITER).exists() else None
+            # What is noted about the backups of another database would hide that this one has none.
+            keeps_notes = old is None or old.identity == (new.database or self._identify(new))
+
+            def stays(part: str, name: str) -> bool:
+                has_come = f"{part}/{name}" in new.files and not (copies[part] / name).exists()
+                return has_come or (keeps_notes and name in move_aside.BACKUP_NOTES)
+
+            move_aside.clear(data_dirs, f"{ASIDE}{tag}", stays, disk)
             for part in (INDEX, DB):
-                for name in list_coming(copies[part]):
-                    if name == WRITER:
-                        atomic.sync(self._data_dirs[part])
-                    gate.move(copies[part] / name, self._data_dirs[part] / name)
-                atomic.sync(self._data_dirs[part])
+                coming = [name for name in sorted(os.listdir(copies[part])) if f"{part}/{name}" in new.files]
+                disk.move_all(copies[part], data_dirs[part], [name for name in coming if name != WRITER])
+            move_aside.look(data_dirs, disk)
+            self._require_all(new.files.keys() - {LAST}, tag, data_dirs)
+            disk.move_all(copies[DB], data_dirs[DB], [WRITER])
         self._drop(tag)
+
+    def _identify(self, copied: store.Backup) -> str:
+        """Read the id of the database in a backup of release 2.0, which does not state it."""
+        return store.identify(self._backup.path, copied.position) if copied.name == self._backup.name else ""
+
+    def _require_all(self, keys: t.Iterable[str], tag: str, *places: move_aside.DataDirectories) -> None:
+        """Raise ServiceError unless each file is in one of the places: a virus scanner can take one away."""
+        for key in keys:
+            part, _slash, name = key.partition("/")
+            if not any((place[part] / name).is_file() for place in places):
+                raise ServiceError(
+                    "is missing in the copy of the backup",
+                    where=str(self._locate(COPY, tag)[part] / name),
+                    hint=f"The old data were not removed. Move the directories {COPY}{tag} away, and restore again",
+                )
 
     def _drop(self, tag: str) -> None:
         """Remove a copy, the mark of a complete one first."""
-        with self._open_subdirectories(COPY, tag) as copies:
-            gate.remove_file(copies[DB] / WRITER)
+        copies = self._locate(COPY, tag)
+        with self._disk.open_directories(copies) as opened:
+            self._disk.remove_notes(opened[DB], [WRITER])
         for part in (INDEX, DB):
-            gate.remove_scratch(self._data_dirs[part] / f"{COPY}{tag}")
+            self._disk.remove_scratch(copies[part])
+        self.look()
 
-    def _open_subdirectories(self, prefix: str, tag: str) -> t.ContextManager[move_aside.DataDirectories]:
-        return move_aside.open_subdirectories(self._data_dirs, f"{prefix}{tag}")
+    def _locate(self, prefix: str, tag: str) -> move_aside.DataDirectories:
+        return move_aside.locate_subdirectories(self._data_dirs, f"{prefix}{tag}")
 
 
-__all__ = ["LAST", "Restorer", "list_coming", "make_arrival_test"]
+__all__ = ["Restorer"]

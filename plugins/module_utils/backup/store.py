@@ -9,6 +9,7 @@ has a name that begins with a dot. A finished one never changes: what happens to
 from __future__ import annotations
 
 import contextlib
+import errno
 import fcntl
 import json
 import os
@@ -18,9 +19,14 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.disk import LOCAL, Disk, File, read_owner
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB, INDEX, now
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic, gate
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    EventStoreError,
+    FormatError,
+    ServiceError,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.files.directories import Others, opened
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json
 
@@ -37,17 +43,6 @@ DUE, SENT, VERIFIED, FAILED = KINDS = "due", "sent", "verified", "failed"
 # backup.json begins with the fields that a list of backups needs. The files come after them, and can be thousands.
 _HEAD_BYTES = 4096
 _FILES = re.compile(rb',\s*"files"\s*:')
-
-
-class File(t.NamedTuple):
-    """A file of a backup. ``used``: its first bytes; after them it is empty.
-
-    ``crc32`` of these bytes shows damage. SHA-256 takes longer than the copy, and only root can change a backup.
-    """
-
-    size: int
-    used: int
-    crc32: int
 
 
 @dataclass
@@ -209,12 +204,6 @@ def _lock(directory: Path, how: int) -> t.Iterator[None]:
         os.close(descriptor)
 
 
-def read_owner(db: Path) -> tuple[int, int]:
-    """Return the user and the group that own a node's database; -1 if this process may not change owners."""
-    status = db.stat()
-    return (status.st_uid, status.st_gid) if os.geteuid() == 0 else (-1, -1)
-
-
 def note(db: str, name: str, text: str, when: float) -> None:
     """Write a small file next to a node's data, with ``when`` as its time, such as that of the last backup."""
     with atomic.staged(Path(db, name), text.encode(), mode=0o644, owner=read_owner(Path(db))) as path:
@@ -225,13 +214,13 @@ def note(db: str, name: str, text: str, when: float) -> None:
 class Store:
     """The backups of a cluster. Only root, or the user who makes them, can change or read them."""
 
-    def __init__(self, path: str, cluster: str) -> None:
-        self.path = Path(path, cluster)
+    def __init__(self, path: str, cluster: str, disk: Disk = LOCAL) -> None:
+        self.path, self.disk = Path(path, cluster), disk
 
     @classmethod
-    def around(cls, directory: Path) -> Store:
+    def around(cls, directory: Path, disk: Disk = LOCAL) -> Store:
         """Return the store in which a backup lies."""
-        return cls(str(directory.parent.parent), directory.parent.name)
+        return cls(str(directory.parent.parent), directory.parent.name, disk)
 
     def create(self) -> None:
         """Create the store's directory; raise ServiceError if another account could replace it."""
@@ -270,8 +259,8 @@ class Store:
 
     def note(self, name: str, kind: str, text: str = "") -> None:
         """Note what has happened to a backup; the time of the file says when."""
-        (self.path / NOTES).mkdir(0o700, exist_ok=True)
-        atomic.write(self._locate_note(name, kind), text.encode(), mode=0o600)
+        self.disk.make_directories(self.path / NOTES)
+        self.disk.write(self._locate_note(name, kind), text.encode())
 
     def noted(self, name: str, kind: str) -> float | None:
         """Return the time of a note, None if the backup has none of this kind."""
@@ -282,8 +271,8 @@ class Store:
 
     def forget(self, name: str, *kinds: str) -> None:
         """Remove notes of a backup, by default all."""
-        for kind in kinds or KINDS:
-            self._locate_note(name, kind).unlink(missing_ok=True)
+        notes = [self._locate_note(name, kind) for kind in kinds or KINDS]
+        self.disk.remove_notes(self.path / NOTES, [path.name for path in notes if path.exists()])
 
     def _locate_note(self, name: str, kind: str) -> Path:
         return self.path / NOTES / f"{name}.{kind}"
@@ -307,10 +296,11 @@ class Store:
 
     def _is_shared(self, one: Path, other: Path, file: str) -> bool:
         """Tell whether two backups have links to the same file."""
-        try:
-            return (one / file).samefile(other / file)
-        except OSError:
-            return False
+        with contextlib.suppress(OSError, FormatError, KeyError):  # then the file is not known to be a part of both
+            return (
+                self.disk.may_be_linked(one / file, other / file) and load(one).files[file] == load(other).files[file]
+            )
+        return False
 
     @contextlib.contextmanager
     def unfinished(self, name: str) -> t.Iterator[Path]:
@@ -319,33 +309,33 @@ class Store:
         path = self.path / f"{UNFINISHED}{name}"
         if path.exists():
             raise ServiceError("another run is writing this backup", where=str(path), hint="Wait until it has finished")
-        path.mkdir(0o700)
+        self.disk.make_directories(path)
         try:
             with keep_in_use(path):
                 yield path
         finally:
-            self.clear()
+            with contextlib.suppress(EventStoreError, OSError):  # the next run removes it, and fails if it cannot
+                self.clear()
 
     @contextlib.contextmanager
     def begun(self, backup: Backup) -> t.Iterator[None]:
         """Give a new backup its directory, which is removed unless it is finished."""
         with self.unfinished(backup.name) as backup.path:
-            for part in (DB, INDEX):
-                (backup.path / part).mkdir(0o700)
+            self.disk.make_directories(backup.path / DB, backup.path / INDEX)
             yield
 
     def clear(self) -> None:
         """Remove the unfinished backups that no run is writing, and finish the removals that were interrupted."""
         for path in self.path.glob(f"{UNFINISHED}*"):
             with contextlib.suppress(BlockingIOError, FileNotFoundError), _lock(path, fcntl.LOCK_EX | fcntl.LOCK_NB):
-                gate.remove_scratch(path)
+                self.disk.remove_scratch(path)
         for path in self.path.glob(f"{REMOVED}*"):
             with contextlib.suppress(BlockingIOError, FileNotFoundError), _lock(path, fcntl.LOCK_EX | fcntl.LOCK_NB):
                 self._finish_removal(path)
 
     def _finish_removal(self, hidden: Path) -> None:
-        if gate.remove_backup(hidden):
-            gate.move(hidden, self._locate_other_files(hidden))
+        if self.disk.remove_backup(hidden):
+            self.disk.move(hidden, self._locate_other_files(hidden))
 
     def _locate_other_files(self, hidden: Path) -> Path:
         """Return a free path for what an operator has put into a removed backup."""
@@ -359,7 +349,7 @@ class Store:
         last = max((entry.sequence for entry in self.all()), default=0)
         backup.sequence = max(backup.sequence, last + 1)  # a fetched one keeps its number if that is later
         backup.database = identify(backup.path, backup.position)
-        atomic.write(backup.path / MANIFEST, backup.to_text().encode(), mode=0o600)
+        self.disk.write(backup.path / MANIFEST, backup.to_text().encode())
         self.publish(backup)
 
     def publish(self, backup: Backup) -> None:
@@ -370,18 +360,23 @@ class Store:
         if not (final / MANIFEST).exists():
             self.forget(backup.name)  # the notes of an earlier copy that was removed by hand
         try:
-            backup.path = backup.path.rename(final)
+            if os.path.lexists(final):
+                raise FileExistsError(errno.EEXIST, "that directory exists")
+            self.disk.move(backup.path, final)
         except OSError as error:
             raise ServiceError(
                 f"the backup cannot get its name: {error.strerror}", where=str(final), hint="Move that directory away"
             ) from None
+        backup.path = final
         atomic.sync(self.path)
 
     def remove(self, backup: Entry | Backup) -> bool:
         """Remove a backup unless it is being sent or verified; return whether it was removed."""
+        hidden = self.path / f"{REMOVED}{backup.name}"
         try:
             with _lock(backup.path, fcntl.LOCK_EX | fcntl.LOCK_NB):
-                self._finish_removal(gate.move(backup.path, self.path / f"{REMOVED}{backup.name}"))
+                self.disk.move(backup.path, hidden)
+                self._finish_removal(hidden)
         except BlockingIOError:
             return False
         self.forget(backup.name)

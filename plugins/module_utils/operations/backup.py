@@ -7,20 +7,24 @@ from __future__ import annotations
 import os
 import time
 import typing as t
+from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import (
     contents,
     copying,
     mounts,
+    move_aside,
     retention,
     store,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB, INDEX
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import LAST_BACKUP
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import locations
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, history
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import data
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import exclusive
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.matrix import find_edge
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import Version, is_release
@@ -29,40 +33,59 @@ ATTEMPTS = 5
 REFUSED = "no backup was made"
 
 
-class Source:
-    """The node to back up, and the store on its machine. Windows has a subclass."""
+class Machine(t.Protocol):
+    """What a backup has to know of the machine of a node, besides its files."""
 
-    def __init__(self, params: t.Mapping[str, t.Any]) -> None:
-        db = params["data"]
-        self.place = data.Place("", db, params["index"] or os.path.join(db, copying.INDEX), in_memory=False, option="")
-        self.backups = store.Store(params["path"], params["cluster"]["name"])
-        self.stops = exclusive.Exclusive(params["cluster"], REFUSED)
+    def overlaps(self, backups: Path, data_dirs: move_aside.DataDirectories) -> bool:
+        """Tell whether the store is a data directory, or lies in one."""
 
-    def overlaps_backups(self) -> bool:
-        """Tell whether the store is a data directory, or lies in one. On Windows it may not contain one either."""
-        return any(locations.is_inside(self.backups.path, other) for other in (self.place.db, self.place.index))
-
-    def find_activity(self) -> tuple[bool, bool]:
+    def find_activity(self, data_dirs: move_aside.DataDirectories) -> tuple[bool, bool]:
         """Tell whether a process has the database open, and whether it scavenges."""
-        pids = procfs.find_writers(self.place.db, procfs.all_pids())
-        return bool(pids), data.is_scavenged(self.place, pids)
 
-    def require_mounted(self) -> None:
-        mounts.require_mounted(str(self.backups.path), self.place.db)
+    def require_mounted(self, backups: Path, db: Path) -> None:
+        """Raise ServiceError if the disk of the store is away."""
 
-    def estimate_bytes(self, last: store.Backup | None) -> int:
-        return copying.estimate_bytes(self.place.db, self.place.index, last)
+    def note(self, backup: store.Backup, db: Path, began: float) -> list[str]:
+        """Note a finished backup next to the data, and return warnings about its place."""
 
-    def require_space(self, needed: int) -> None:
-        copying.require_space(self.backups.path, needed)
 
-    def fill(self, new: store.Backup, last: store.Backup | None, keep: t.Callable[[], None]) -> int:
-        return copying.fill(self.backups, new, self.place.db, self.place.index, last, keep)
+class LocalMachine:
+    """The ``Machine`` that runs this code."""
 
-    def note(self, name: str, began: float) -> None:
-        """Note the last backup next to the data."""
-        store.note(self.place.db, LAST_BACKUP, f"{name}\n", began)
-        mounts.remember(str(self.backups.path), self.place.db)
+    def overlaps(self, backups: Path, data_dirs: move_aside.DataDirectories) -> bool:
+        return any(locations.is_inside(backups, other) for other in data_dirs.values())
+
+    def find_activity(self, data_dirs: move_aside.DataDirectories) -> tuple[bool, bool]:
+        place = data.Place("", str(data_dirs[DB]), str(data_dirs[INDEX]), in_memory=False, option="")
+        pids = procfs.find_writers(place.db, procfs.all_pids())
+        return bool(pids), data.is_scavenged(place, pids)
+
+    def require_mounted(self, backups: Path, db: Path) -> None:
+        mounts.require_mounted(str(backups), str(db))
+
+    def note(self, backup: store.Backup, db: Path, began: float) -> list[str]:
+        store.note(str(db), LAST_BACKUP, f"{backup.name}\n", began)
+        mounts.remember(str(backup.path.parent), str(db))
+        return mounts.warn_of_modes(backup.path)
+
+
+class Source(t.NamedTuple):
+    """The node to back up: its directories, the store on its machine, and what keeps stops away meanwhile."""
+
+    data_dirs: move_aside.DataDirectories
+    backups: store.Store
+    stops: exclusive.Exclusive
+    machine: Machine
+
+
+def open_source(params: t.Mapping[str, t.Any]) -> Source:
+    """Return the node of this machine that the arguments of es_backup name."""
+    return Source(
+        move_aside.locate_data_directories(params["data"], params["index"] or INDEX),
+        store.Store(params["path"], params["cluster"]["name"]),
+        exclusive.Exclusive(params["cluster"], REFUSED),
+        LocalMachine(),
+    )
 
 
 def run(
@@ -73,15 +96,17 @@ def run(
     source: Source | None = None,
 ) -> dict[str, t.Any]:
     """Make a backup, and return the result of es_backup. ``alive`` is called as long as the copy advances."""
-    source = source or Source(params)
-    stops, backups = source.stops, source.backups
+    source = source or open_source(params)
+    data_dirs, backups, stops, machine = source
+    db, disk = data_dirs[DB], backups.disk
     node = stops.target(params["name"])
     version = stops.version(node)
-    if source.overlaps_backups():
+    if machine.overlaps(backups.path, data_dirs):
         raise explain_overlap(str(backups.path))
     require_quiet(node.name, source)
-    require_local(node.name, source.place.db)
-    source.require_mounted()
+    move_aside.look(data_dirs, disk)
+    require_local(node.name, str(db))
+    machine.require_mounted(backups.path, db)
     began = time.time()
     new = store.Backup(
         cluster=params["cluster"]["name"],
@@ -89,13 +114,13 @@ def run(
         version=version,
         time=time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(began)),
         event=params["event"],
-        history=read_history(source.place.db),
+        history=read_history(str(db)),
     )
     last = backups.last_of(node.name)
-    needed = source.estimate_bytes(last)
+    needed = copying.estimate_bytes(str(db), str(data_dirs[INDEX]), last, has_holes=disk.has_holes)
     directory = str(backups.path / new.name)
     if check:
-        source.require_space(needed)
+        copying.require_space(backups.path, needed, disk)
         return {"changed": True, "directory": directory, "size": needed}
     with stops.held(node) as renew:
 
@@ -105,17 +130,17 @@ def run(
 
         backups.create()
         backups.clear()  # what a killed run has left takes space
-        source.require_space(needed)
+        copying.require_space(backups.path, needed, disk)
         copied = make(source, new, last, keep)
-        source.note(new.name, began)
+        warnings = machine.note(new, db, began)
         outcome = retention.apply(backups, params["keep"], new.name)
-    warnings = [*stops.warnings, *_warn(backups, new, outcome)]
+    warnings += [*stops.warnings, *_warn(backups, new, copied, outcome)]
     return {
         "changed": True,
         "directory": directory,
         "position": new.position,
         "size": new.size,
-        "copied": copied,
+        "copied": copied.size,
         "seconds": round(time.time() - began, 1),
         "removed": outcome.removed,
         **({"warnings": warnings} if warnings else {}),
@@ -124,7 +149,7 @@ def run(
 
 def read_history(db: str) -> str:
     """Read the history of a node's data for its backup; empty if the node does not know it."""
-    mark = history.read_mark(db)
+    mark = last_data.read_mark(db)
     if mark is None:
         return identity.ORIGINAL
     return "" if mark.history == identity.ANY_HISTORY else mark.history
@@ -136,7 +161,11 @@ def explain_overlap(path: str) -> ServiceError:
     return ServiceError("is in a directory of the node's data, or contains one", where=path, hint=hint)
 
 
-def _warn(backups: store.Store, new: store.Backup, outcome: retention.Outcome) -> t.Iterator[str]:
+def _warn(
+    backups: store.Store, new: store.Backup, copied: copying.Copied, outcome: retention.Outcome
+) -> t.Iterator[str]:
+    if copied.unlinked:
+        yield f"{backups.path}: {copying.NO_LINKS}. It needs space for eventstore_backup_keep of them, and one more"
     if outcome.spared:
         yield (
             f"Retention keeps {', '.join(outcome.spared)} in {backups.path}: no later backup has the same database "
@@ -147,12 +176,12 @@ def _warn(backups: store.Store, new: store.Backup, outcome: retention.Outcome) -
         yield f"{new.name} is the newest backup, but {ahead[-1]} has a later date. Check the clock of this machine"
 
 
-def make(source: Source, new: store.Backup, last: store.Backup | None, keep: t.Callable[[], None]) -> int:
-    """Fill and finish the new backup, and return the number of bytes copied."""
+def make(source: Source, new: store.Backup, last: store.Backup | None, keep: t.Callable[[], None]) -> copying.Copied:
+    """Fill and finish the new backup."""
     for attempt in range(1, ATTEMPTS + 1):
         require_quiet(new.node, source)
         try:
-            return source.fill(new, last, keep)
+            return copying.Copier(source.backups, new, source.data_dirs, last, keep).fill()
         except copying.Moved as moved:
             if attempt == ATTEMPTS:
                 raise ServiceError(
@@ -177,10 +206,10 @@ def require_local(name: str, db: str) -> None:
 
 def require_quiet(name: str, source: Source) -> None:
     """Raise ServiceError unless the node runs with these data and does not replace them."""
-    is_open, is_scavenged = source.find_activity()
+    is_open, is_scavenged = source.machine.find_activity(source.data_dirs)
     if not is_open:
         raise ServiceError(
-            f"no process has the database in {source.place.db} open",
+            f"no process has the database in {source.data_dirs[DB]} open",
             where=name,
             hint="Run the task on the machine of the node, as root, with its Db. After a change of Db restart the node",
         )
@@ -202,4 +231,4 @@ def require_readable(backup: store.Backup, version: str) -> None:
         )
 
 
-__all__ = ["REFUSED", "Source", "explain_overlap", "make", "require_readable", "run"]
+__all__ = ["REFUSED", "Machine", "Source", "explain_overlap", "make", "open_source", "require_readable", "run"]

@@ -9,61 +9,62 @@ import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import choice, copying, restoring, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import (
+    choice,
+    copying,
+    move_aside,
+    restoring,
+    store,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.disk import Disk
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election, query, view
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations.backup import require_readable
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, history
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import data
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data, unfinished
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.policy import SWEEP_TIMEOUT_S
 
 REFUSED = "Nothing was restored"
-BUSY = "another restore of this node is in progress"
 
 
-class Target:
-    """The node to restore, on this machine. Windows has a subclass. ``params``: the arguments of es_restore."""
+class Target(t.NamedTuple):
+    """The node to restore. ``params``: the arguments of es_restore, with the paths of ``backups.disk``.
 
-    def __init__(self, params: t.Mapping[str, t.Any]) -> None:
-        self.params = params
-        self.db: str = params["data"]
-        self.index: str = params["index"] or os.path.join(self.db, copying.INDEX)
+    ``require_fit`` raises an error unless the directories are those of the node, and a restore would last in them.
+    """
 
-    def require_own(self) -> None:
-        """Raise ServiceError unless the directories are those of the node."""
-        data.require_own(self.params["config"], self.db, self.index, refused=REFUSED)
+    params: t.Mapping[str, t.Any]
+    backups: store.Store
+    require_fit: t.Callable[[], None]
 
-    def open_store(self) -> store.Store:
-        return store.Store(self.params["path"], self.params["cluster"]["name"])
 
-    def make_restorer(self, backup: store.Backup) -> restoring.Restorer:
-        return restoring.Restorer(self.db, self.index, backup)
+def open_target(given: t.Mapping[str, t.Any]) -> Target:
+    """Return the node of this machine that the arguments of es_restore name."""
+    params = {**given, "index": given["index"] or os.path.join(given["data"], copying.INDEX)}
 
-    def lock(self) -> t.ContextManager[None]:
-        return copying.lock_directory(Path(self.db), BUSY)
+    def require_fit() -> None:
+        if params["config"]:
+            data.require_own(params["config"], params["data"], params["index"], refused=REFUSED)
 
-    def name_writers(self) -> str:
-        """Name the processes that have the database open; empty if none has."""
-        pids = procfs.find_writers(self.db, procfs.all_pids())
-        return f"process {', '.join(map(str, pids))}" if pids else ""
+    return Target(params, store.Store(params["path"], params["cluster"]["name"]), require_fit)
 
 
 def run(target: Target, *, check: bool) -> dict[str, t.Any]:
     """Bring the data of the node to ``state``, and return the result of the module."""
-    params, db = target.params, target.db
+    params, db, disk = target.params, target.params["data"], target.backups.disk
     config, name = params["config"], params["history"]
     if params["state"] == "finished":
-        is_unfinished = bool(history.read_unfinished(config))
+        has_begun = bool(unfinished.read_restore(config))
         if not check:
-            history.note_unfinished(config, "")
-        return {"changed": is_unfinished}
+            unfinished.note_restore(config, "")
+            disk.flush()
+        return {"changed": has_begun}
     if name and name.split() != [name]:
         raise ServiceError(f"expected a name without spaces, found {name!r}", where="history")
-    if config:
-        target.require_own()
-    backup = choice.require_backup(target.open_store(), params["backup"])
+    target.require_fit()
+    backup = choice.require_backup(target.backups, params["backup"])
     require_readable(backup, params["version"])
-    restorer = target.make_restorer(backup)
+    restorer = restoring.Restorer(db, params["index"], backup, disk)
     result: dict[str, t.Any] = {"position": backup.position, "size": backup.size}
     if backup.cluster != params["cluster"]["name"]:
         result["warnings"] = [
@@ -71,46 +72,50 @@ def run(target: Target, *, check: bool) -> dict[str, t.Any]:
             "their targets. Playbook eventstore.cluster.clone restores it without them"
         ]
     is_copied = params["state"] == "copied"
-    mark = history.read_mark(db)
+    mark = last_data.read_mark(db)
     is_done = bool(mark and mark.history == name) if name else restorer.is_done
     if is_done or (is_copied and restorer.is_copied):
         return {**result, "changed": False, **({} if is_copied or check else {"previous": ""})}
     if check:
         copying.require_whole(backup)
         return {**result, "changed": True}
-    with target.lock():
+    with disk.lock(Path(db), move_aside.BUSY):
+        restorer.look()  # another run may have ended just now
         if is_copied:
             restorer.copy()
             return {**result, "changed": True}
         require_stopped(target, backup)
         restorer.copy()
         require_stopped(target, backup)
-        return {**result, "changed": True, "previous": put(restorer, params)}
+        return {**result, "changed": True, "previous": put(restorer, params, disk)}
 
 
-def put(restorer: restoring.Restorer, params: t.Mapping[str, t.Any]) -> str:
+def put(restorer: restoring.Restorer, params: t.Mapping[str, t.Any], disk: Disk) -> str:
     """Replace the data with the copy and record its history; return the directory of the old data."""
     db, config, name = params["data"], params["config"], params["history"]
-    mark = history.read_mark(db)
+    mark = last_data.read_mark(db)
     if not name:  # the node gets its log from the others, so its history stays
-        kept = mark or next(iter(history.read_noted(config) if config else ()), None)
+        kept = mark or next(iter(last_data.read_noted(config) if config else ()), None)
         previous = restorer.put()
         if kept:
-            history.record(config, db, kept)
+            last_data.record(config, db, kept)
+            disk.flush()
         return previous
     if config:
-        history.note_unfinished(config, name)
+        unfinished.note_restore(config, name)
     if data.find(db) and (not mark or mark.history == identity.ANY_HISTORY):
         # If the operator copies the old data back, this mark replaces the new one.
-        history.record(config, db, history.make_mark(identity.ORIGINAL, params["version"]))
+        last_data.record(config, db, last_data.make_mark(identity.ORIGINAL, params["version"]))
+    disk.flush()
     previous = restorer.put()
-    history.record(config, db, history.make_mark(name, params["version"]))
+    last_data.record(config, db, last_data.make_mark(name, params["version"]))
+    disk.flush()
     return previous
 
 
 def require_stopped(node: Target, backup: store.Backup) -> None:
     """Raise ServiceError if a running server would use or replace the data."""
-    params, writers = node.params, node.name_writers()
+    params, writers = node.params, node.backups.disk.name_writers(Path(node.params["data"]))
     if writers:
         raise ServiceError(
             f"nothing was restored: {writers} has the database in {params['data']} open",
@@ -125,4 +130,4 @@ def require_stopped(node: Target, backup: store.Backup) -> None:
     choice.require_restorable(cluster, host, backup.position)
 
 
-__all__ = ["BUSY", "REFUSED", "Target", "run"]
+__all__ = ["REFUSED", "Target", "open_target", "run"]

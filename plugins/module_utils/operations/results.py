@@ -13,6 +13,11 @@ import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import contents, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import (
+    FAILED_PROOF,
+    LAST_PROOF,
+    LAST_SENT,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import LAST_BACKUP, NOTES
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
@@ -20,12 +25,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.operations.unit
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable, parse_json
 
 RESULT = f"{NOTES}run-"
-# The name of the backup that was last sent; the file has the time at which that was done.
-LAST_SENT = f"{NOTES}sent"
-# The name of the backup that was last verified.
-LAST_PROOF = f"{NOTES}proof"
-# The name of the backup that has failed the last verification; a verification that succeeds removes it.
-FAILED_PROOF = f"{NOTES}proof-failed"
 MAX_TEXT = 500
 INTERRUPTED = "interrupted"
 _FAILED = re.compile(rb'^eventstore_machine_job_failed\{[^}]*\bjob="([a-z]+)",reason="([a-z0-9-]+)"\} 1$', re.MULTILINE)
@@ -92,6 +91,7 @@ def find_failed_jobs(metrics: bytes, host: str, prefix: str) -> list[Problem]:
 
 
 __all__ = [
+    "FAILED_PROOF",
     "LAST_PROOF",
     "LAST_SENT",
     "find_failed_jobs",

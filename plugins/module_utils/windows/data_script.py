@@ -94,13 +94,13 @@ def query_link(path: str) -> str:
     return f"if ({is_link}) {{ 'ES1:LINK' }} else {{ 'ES1:DIRECTORY' }}"
 
 
-def read_ends(directory: str, patterns: t.Sequence[str]) -> str:
+def read_ends(directory: str, patterns: t.Sequence[str], head_bytes: int = HEAD_BYTES) -> str:
     """Read the ``ENDS`` of the files that match these wildcards. Their node can write and delete them meanwhile."""
     read = "[Convert]::ToBase64String((New-Object IO.BinaryReader($file)).ReadBytes({}))".format
     body = (
         "$file = [IO.FileStream]::new($_.FullName, 'Open', 'Read', 'ReadWrite, Delete'); "
-        f"try {{ $head = {read(HEAD_BYTES)}; "
-        f"if ($file.Length -gt {HEAD_BYTES}) {{ $null = $file.Seek('-{TAIL_BYTES}', 'End') }}; "
+        f"try {{ $head = {read(head_bytes)}; "
+        f"if ($file.Length -gt {head_bytes}) {{ $null = $file.Seek('-{TAIL_BYTES}', 'End') }}; "
         f"'' + $file.Length + ':' + $head + ':' + {read(TAIL_BYTES)} + ':' + $_.Name }} finally {{ $file.Close() }}"
     )
     files = f"[IO.DirectoryInfo]::new({_quote(directory)}).GetFiles($_.Value) | ForEach-Object {{ {body} }}"

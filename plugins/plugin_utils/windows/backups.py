@@ -1,9 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Backups on a Windows host, in the format of Linux: made, listed, fetched and sent.
-
-The code for Linux decides on a mirror; these subclasses replace what changes a file.
-"""
+"""Backups on a Windows host, in the format of Linux: made, listed, fetched and sent."""
 
 from __future__ import annotations
 
@@ -12,23 +9,20 @@ import ntpath
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, listing, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, listing, move_aside, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.copying import DB, INDEX
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import LAST_BACKUP, MARK, WRITER
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
-    EventStoreError,
-    FormatError,
-    ServiceError,
-)
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import LAST_BACKUP, WRITER
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import backup, results
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import is_within, normalize_path
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import acl, answers, script
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows.data_script import Copy
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.fetching import Fetcher
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.disk import WindowsDisk
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import FILE, Host
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.logs import PART_BYTES
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import LOG, Mirror, open_mirror
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import Mirror, open_mirror
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.work import HostExclusive, lock_directory
 
 Params = t.Mapping[str, t.Any]
@@ -65,9 +59,13 @@ def make_backup(host: Host, params: Params) -> dict[str, t.Any]:
     """Do the work of es_backup."""
     with open_mirror(host) as mirror:
         db, index = mount_data(mirror, params)
-        path = mirror.mount(locate_backups(params["path"]))
-        mirrored = {**params, "data": str(db), "index": str(index), "path": str(path)}
-        result = backup.run(mirrored, check=host.check_mode, source=HostSource(mirror, mirrored))
+        source = backup.Source(
+            {DB: db, INDEX: index},
+            WindowsStore.open(mirror, params["path"], params["cluster"]["name"]),
+            HostExclusive(mirror, db, params["cluster"], backup.REFUSED),
+            WindowsMachine(mirror),
+        )
+        result = backup.run(params, check=host.check_mode, source=source)
         warnings = [mirror.translate(text) for text in result.get("warnings", ())]
         return {**result, "directory": mirror.locate(Path(result["directory"])), "warnings": warnings}
 
@@ -81,20 +79,20 @@ def describe_backups(host: Host, params: Params) -> dict[str, t.Any]:
             mirror.look(db, ["last-*"])
             found["last"] = results.read_last(str(db))
         if not params["brief"]:
-            found["backups"] = listing.describe(HostStore.open(mirror, params["path"], params["cluster"]))
+            found["backups"] = listing.describe(WindowsStore.open(mirror, params["path"], params["cluster"]))
     return found
 
 
-class HostStore(store.Store):
+class WindowsStore(store.Store):
     """The backups of a cluster on a Windows host. Only administrators can read or change them."""
 
     def __init__(self, mirror: Mirror, path: Path, cluster: str) -> None:
-        super().__init__(str(path), cluster)
+        super().__init__(str(path), cluster, WindowsDisk(mirror))
         self._mirror = mirror
         self._look()
 
     @classmethod
-    def open(cls, mirror: Mirror, path: str, cluster: str) -> HostStore:
+    def open(cls, mirror: Mirror, path: str, cluster: str) -> WindowsStore:
         """Return the store in the directory of the option ``path``."""
         return cls(mirror, mirror.mount(locate_backups(path)), cluster)
 
@@ -129,62 +127,9 @@ class HostStore(store.Store):
             hint = "Nothing was changed. Set eventstore_backup_dir to a directory that is only for backups"
             raise ServiceError(problem, where=str(self.path), hint=hint)
 
-    def note(self, name: str, kind: str, text: str = "") -> None:
+    def note_failure(self, name: str, files: t.Collection[str] = ()) -> None:
         if not self._mirror.host.check_mode:
-            self._mirror.make_directories(self.path / store.NOTES)
-            self._mirror.write(self._locate_note(name, kind), text.encode())
-
-    def forget(self, name: str, *kinds: str) -> None:
-        notes = [self._locate_note(name, kind) for kind in kinds or store.KINDS]
-        self._mirror.remove_notes(self.path / store.NOTES, [path.name for path in notes if path.exists()])
-
-    def _is_shared(self, one: Path, other: Path, file: str) -> bool:
-        """Take two files with one checksum for links to the same file, which the mirror does not show."""
-        with contextlib.suppress(FormatError, KeyError):
-            return store.load(one).files[file] == store.load(other).files[file]
-        return False
-
-    @contextlib.contextmanager
-    def begun(self, backup: store.Backup) -> t.Iterator[None]:
-        self.clear()
-        backup.path = self.path / f"{store.UNFINISHED}{backup.name}"
-        self._mirror.make_directories(backup.path / DB, backup.path / INDEX)
-        try:
-            yield
-        except (EventStoreError, OSError, copying.Moved):
-            with contextlib.suppress(EventStoreError, OSError):  # the next run removes it
-                self.clear()
-            raise
-
-    def clear(self) -> None:
-        """Remove the unfinished and the half removed backups; the lock says that no run is writing one."""
-        for path in self.path.glob(f"{store.UNFINISHED}*"):
-            if not path.is_symlink():
-                self._mirror.remove_scratch(path)
-        for path in self.path.glob(f"{store.REMOVED}*"):
-            if not path.is_symlink():
-                self._finish_removal(path)
-
-    def _finish_removal(self, hidden: Path) -> None:
-        if self._mirror.remove_backup(hidden):
-            self._mirror.rename(hidden, self._locate_other_files(hidden))
-
-    def publish(self, backup: store.Backup) -> None:
-        final = self.path / backup.name
-        if final.exists():
-            problem = "the backup cannot get its name: that directory exists"
-            raise ServiceError(problem, where=str(final), hint="Move that directory away")
-        self._mirror.write(backup.path / store.MANIFEST, (backup.path / store.MANIFEST).read_bytes())
-        self.forget(backup.name)  # the notes of an earlier copy that was removed by hand
-        self._mirror.rename(backup.path, final)
-        backup.path = final
-
-    def remove(self, backup: store.Entry | store.Backup) -> bool:
-        hidden = self.path / f"{store.REMOVED}{backup.name}"
-        self._mirror.rename(backup.path, hidden)
-        self._finish_removal(hidden)
-        self.forget(backup.name)
-        return True
+            super().note_failure(name, files)
 
     def receive(self, source: Path) -> None:
         """Copy a backup of the controller to the host, where it is seen when it is whole."""
@@ -194,7 +139,7 @@ class HostStore(store.Store):
         self.create()
         self.clear()  # what a killed run has left takes space
         sizes = [file.size for file in new.files.values()]
-        copying.require_free(self.path, mirror.measure_free_bytes(self.path), sum(sizes) + max(sizes))
+        copying.require_space(self.path, sum(sizes) + max(sizes), self.disk)
         with self.begun(new):
             scratch = new.path / "sent"
             mirror.make_directories(scratch)
@@ -206,22 +151,19 @@ class HostStore(store.Store):
                     raise ServiceError("was damaged in transfer", where=str(new.path / key), hint=hint)
                 mirror.remove_notes(scratch, [name])
             mirror.remove_scratch(scratch)
-            (new.path / store.MANIFEST).write_bytes((source / store.MANIFEST).read_bytes())
+            mirror.write(new.path / store.MANIFEST, (source / store.MANIFEST).read_bytes())
             self.publish(new)
 
 
-class HostSource(backup.Source):
-    """A node of a Windows host. ``params``: the arguments of es_backup, with the paths of the mirror."""
+class WindowsMachine:
+    """The ``Machine`` of a node on a Windows host."""
 
-    def __init__(self, mirror: Mirror, params: Params) -> None:
-        super().__init__(params)
-        self._mirror, self._db, self._index = mirror, Path(self.place.db), Path(self.place.index)
-        self.backups = HostStore(mirror, Path(params["path"]), params["cluster"]["name"])
-        self.stops = HostExclusive(mirror, self._db, params["cluster"], backup.REFUSED)
+    def __init__(self, mirror: Mirror) -> None:
+        self._mirror = mirror
 
-    def overlaps_backups(self) -> bool:
+    def overlaps(self, backups: Path, data_dirs: move_aside.DataDirectories) -> bool:
         """Compare the paths, and look for a database above the store: a junction gives the data another path."""
-        path, *inner = map(self._mirror.locate, (self.backups.path, self._db, self._index))
+        path, *inner = map(self._mirror.locate, (backups, *data_dirs.values()))
         if any(_overlap(path, data) for data in inner):
             return True
         while not self._mirror.has_database(path):
@@ -230,68 +172,25 @@ class HostSource(backup.Source):
             path = ntpath.dirname(path)
         return True
 
-    def find_activity(self) -> tuple[bool, bool]:
-        mirror, listed = self._mirror, self._index / "scavenging"
-        mirror.look(self._db, [MARK])
-        is_scavenged = any(self._db.glob("*.scavenge.tmp"))
+    def find_activity(self, data_dirs: move_aside.DataDirectories) -> tuple[bool, bool]:
+        mirror, db, listed = self._mirror, data_dirs[DB], data_dirs[INDEX] / "scavenging"
+        mirror.look(db)
+        is_scavenged = any(db.glob("*.scavenge.tmp"))
         # SQLite has these only while the list is open, or after a crash. A probe of the list could fail its opening.
         for entry in mirror.look(listed):
             if entry.name.endswith(("-wal", "-journal")) and mirror.is_written(listed / entry.name):
                 is_scavenged = True
-        return mirror.is_written(self._db / WRITER), is_scavenged
+        return mirror.is_written(db / WRITER), is_scavenged
 
-    def require_mounted(self) -> None:
+    def require_mounted(self, backups: Path, db: Path) -> None:
         """Do nothing: the path of a drive that is away leads nowhere."""
 
-    def estimate_bytes(self, last: store.Backup | None) -> int:
-        self._mirror.look(self._index)
-        return copying.estimate_bytes(self.place.db, self.place.index, last, has_holes=False)
-
-    def require_space(self, needed: int) -> None:
-        copying.require_free(self.backups.path, self._mirror.measure_free_bytes(self.backups.path), needed)
-
-    def fill(self, new: store.Backup, last: store.Backup | None, _keep: t.Callable[[], None]) -> int:
-        # After a failed check nothing is linked: only a copy reads a file.
-        linked = None if last is None or copying.has_failed(last) else last
-        return HostCopier(self._mirror, self._db, self._index, new, linked).fill(self.backups)
-
-    def note(self, name: str, _began: float) -> None:
-        self._mirror.write(self._db / LAST_BACKUP, f"{name}\n".encode())
+    def note(self, backup: store.Backup, db: Path, began: float) -> list[str]:  # noqa: ARG002 -- as in Machine
+        self._mirror.write(db / LAST_BACKUP, f"{backup.name}\n".encode())
+        return []
 
 
-class HostCopier(copying.Copier):
-    """Copies on the host. The mirror renews locks and claims."""
-
-    def __init__(self, mirror: Mirror, db: Path, index: Path, new: store.Backup, last: store.Backup | None) -> None:
-        super().__init__(db, index, new, last, lambda: None)
-        self._mirror = mirror
-        if last:
-            mirror.look_at_backup(last.path)
-
-    def _look(self, part: str) -> Path:
-        return self._look_at(part, self._data_dirs[part])
-
-    def _look_at(self, part: str, directory: Path) -> Path:
-        if part == DB:
-            self._mirror.look(directory, LOG)
-        else:
-            self._mirror.look_at_index(directory)
-        return directory
-
-    def _take(self, part: str, wanted: t.Sequence[copying.Wanted]) -> None:
-        files, target = self._new.files, self._new.path / part
-        if self._last:
-            same = [name for name, _used, is_final in wanted if is_final and self._find_unchanged(part, name)]
-            for name in self._mirror.link(self._last.path / part, target, same):
-                files[f"{part}/{name}"] = self._last.files[f"{part}/{name}"]
-        copies = [Copy(name, used) for name, used, is_final in wanted if not (is_final and f"{part}/{name}" in files)]
-        for copy, file in zip(copies, self._mirror.copy(self._data_dirs[part], target, copies)):
-            files[f"{part}/{copy.name}"] = file
-            self._copied_bytes += file.used
-        self._look_at(part, target)
-
-
-class HostFetcher(Fetcher):
+class WindowsFetcher(Fetcher):
     """Copies a backup of a Windows host to the controller."""
 
     def __init__(self, mirror: Mirror) -> None:
@@ -311,13 +210,13 @@ class HostFetcher(Fetcher):
     def _note_damage(self, directory: str, name: str) -> None:
         parent, backup_name = ntpath.split(ntpath.normpath(directory))
         with contextlib.suppress(EventStoreError):
-            HostStore.open(self._mirror, *ntpath.split(parent)).note_failure(backup_name, [name])
+            WindowsStore.open(self._mirror, *ntpath.split(parent)).note_failure(backup_name, [name])
 
 
 def fetch_backup(host: Host, directory: str, path: str, keep: int) -> Path:
     """Do as ``Fetcher.fetch``."""
     with open_mirror(host) as mirror:
-        return HostFetcher(mirror).fetch(directory, path, keep)
+        return WindowsFetcher(mirror).fetch(directory, path, keep)
 
 
 def send_backup(host: Host, source: Path, path: str, cluster: str, data: t.Iterable[str | None] = ()) -> None:
@@ -326,11 +225,11 @@ def send_backup(host: Host, source: Path, path: str, cluster: str, data: t.Itera
     if any(_overlap(there, directory) for directory in data if directory):
         raise backup.explain_overlap(there)
     with open_mirror(host) as mirror:
-        HostStore.open(mirror, path, cluster).receive(source)
+        WindowsStore.open(mirror, path, cluster).receive(source)
 
 
 __all__ = [
-    "HostStore",
+    "WindowsStore",
     "describe_backups",
     "fetch_backup",
     "has_backup",

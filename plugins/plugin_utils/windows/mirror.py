@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Directories of a Windows host, mirrored on the controller, so that the code for Linux can decide about them.
+"""Directories of a Windows host, mirrored on the controller, so that ordinary calls can read them.
 
 A file of the mirror has the name, the size and the time of the real one, and its two ends; the rest is a hole. That is
 all that the rules for backups, restores and starts read. Whatever changes a file on the host is a method of ``Mirror``,
@@ -20,17 +20,18 @@ import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import database
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import contents, copying, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, HostError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate
+from ansible_collections.eventstore.cluster.plugins.module_utils.identity import HEAD_BYTES
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import answers, data_script, script
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows.data_script import Copy, Entry
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.fetching import suppress_logging
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import FILE, Host
 
-# The files whose ends are read: those of a node's log, and of its index.
+# The files of a node's log whose ends are read.
 LOG = ("chunk-??????.??????", "*.chk", database.MARK, f"{database.NOTES}*")
-INDEX = ("????????-????-????-????-????????????", "????????-????-????-????-????????????.bloomfilter")
+_MAP_BYTES = copying.MIB  # the map of an index has 45 bytes for each table
 # winerror.h: the file, or the directory, was not found; a sharing or lock violation.
 _MISSING, _OPEN = (2, 3), (32, 33)
 # One script copies about so much, so that locks and claims are renewed in between.
@@ -151,14 +152,28 @@ class Mirror:
         self._watched.update((path, _read(path)) for path in list(self._watched) if path.parent == directory)
 
     def look_at_index(self, index: Path) -> None:
-        """Mirror an index, with its whole map."""
-        if any(entry.name == database.INDEX_MAP for entry in self.look(index, INDEX)):
-            self.pull(index / database.INDEX_MAP)
+        """Mirror an index: its whole map, and the ends of the tables that the map names.
 
-    def look_at_backup(self, directory: Path) -> None:
-        """Mirror the log and the index of a backup."""
-        self.look(directory / copying.DB, LOG)
-        self.look_at_index(directory / copying.INDEX)
+        A node locks a table while it writes it (PTableConstruction.cs), and names it in the map afterwards.
+        """
+        sizes = {entry.name: entry.size for entry in self.look(index) if not entry.is_directory}
+        if database.INDEX_MAP in sizes:
+            self._read_ends(index, [database.INDEX_MAP], _MAP_BYTES)
+            tables = contents.read_index_tables(index)
+            named = [name for name in sizes if name.removesuffix(".bloomfilter") in tables]
+            for batch in data_script.split_names(named):
+                self._read_ends(index, batch, HEAD_BYTES)
+
+    def _read_ends(self, directory: Path, names: t.Sequence[str], head_bytes: int) -> None:
+        """Mirror the ends of files, which their node can delete meanwhile; none is mirrored then."""
+        remote = self.locate(directory)
+        said = self.host.say(data_script.read_ends(remote, names, head_bytes), where=remote)
+        found = {} if said.number in _MISSING else data_script.parse_ends(self._require(said, "ENDS", remote))
+        for name in names:
+            if name in found:
+                _write_ends(directory / name, found[name])
+            else:
+                (directory / name).unlink()
 
     def pull(self, *paths: Path) -> None:
         """Mirror whole files, with their times."""
@@ -381,4 +396,4 @@ def _split_copies(copies: t.Sequence[Copy]) -> t.Iterator[list[Copy]]:
         yield batch
 
 
-__all__ = ["INDEX", "LOG", "Mirror", "open_mirror"]
+__all__ = ["LOG", "Mirror", "open_mirror"]

@@ -237,7 +237,8 @@ def test_data_that_a_node_has_open_are_not_replaced(windows: Direct, node: Datab
     ("given", "text"),
     [
         ({"data": "d:\\other"}, "but the node has them in d:"),
-        ({"index": "d:\\other"}, "but the node has it in d:"),
+        ({"index": "d:\\other"}, "but has another database"),
+        ({"index": "d:\\empty"}, "but the node has it in d:"),
         ({"index": DATA}, "an Index that differs from Db"),
         ({"config": "c:\\config\\absent.yaml"}, "no node of this cluster is known to have used it"),
         ({"backup": "mistyped"}, "there is no backup mistyped. This machine has: 0-es2-database"),

@@ -74,7 +74,7 @@ def restore(data: Path, made: Backup) -> None:
 
 def test_each_disk_needs_space_for_what_comes_to_it(tmp_path: Path, made: Backup, monkeypatch) -> None:
     asked: dict[Path, int] = {}
-    monkeypatch.setattr(copying, "require_space", asked.__setitem__)
+    monkeypatch.setattr(copying, "require_space", lambda directory, needed, _disk: asked.update({directory: needed}))
     data = tmp_path / "data"
     data.mkdir()
     index = sum(file.used for name, file in made.files.items() if name.startswith("index/"))
@@ -159,11 +159,53 @@ def test_what_is_noted_of_the_work_with_the_data_stays(tmp_path: Path, made: Bac
     """Else the metrics forget it, and the next backup is sent away as if it were the first."""
     data = tmp_path / "data"
     old_data(data)
-    notes = {"last-backup", "last-scavenge", "last-sent", "last-proof", "last-run-send"}
+    notes = {"last-backup", "last-sent", "last-proof", "last-run-send"}
     for name in notes:
         (data / name).touch()
     restore(data, made)
     assert set(restored(data)) - set(expected(made.path)) == notes
+
+
+def test_the_time_of_the_last_scavenge_goes_aside_with_the_data(tmp_path: Path, made: Backup) -> None:
+    old_data(tmp_path / "data")
+    (tmp_path / "data/last-scavenge").touch()
+    restore(tmp_path / "data", made)
+    assert "last-scavenge" in set(aside(tmp_path / "data")) - set(restored(tmp_path / "data"))
+
+
+def test_what_is_noted_of_the_backups_of_another_database_goes_aside_at_any_kill(tmp_path: Path, made: Backup) -> None:
+    template, data = tmp_path / "template", tmp_path / "data"
+    other = Database(template)
+    other.write(900)
+    other.begin_epoch("empty cluster")
+    for name in ("last-backup", "last-sent", "last-proof", "last-proof-failed"):
+        (template / name).touch()
+    shutil.copytree(template, data)
+    for kills in each_kill(lambda: restore(data, made)):
+        restore(data, made)
+        assert restored(data) == expected(made.path), kills
+        shutil.rmtree(data)
+        shutil.copytree(template, data)
+    assert "last-backup" in aside(data)
+
+
+def test_the_modes_of_a_share_do_not_reach_the_data(tmp_path: Path, made: Backup) -> None:
+    for name in made.files:
+        (made.path / name).chmod(0o777)
+    (tmp_path / "data").mkdir()
+    restore(tmp_path / "data", made)
+    assert {(tmp_path / "data" / name).stat().st_mode & 0o777 for name in expected(made.path)} == {0o640}
+
+
+def test_a_copy_that_has_lost_a_file_replaces_nothing(tmp_path: Path, made: Backup) -> None:
+    data = tmp_path / "data"
+    before = old_data(data)
+    restorer = restoring.Restorer(str(data), str(data / "index"), made)
+    restorer.copy()
+    next(data.glob(f"{restoring.COPY}*/chunk-000001.*")).unlink()
+    with pytest.raises(ServiceError, match="is missing in the copy"):
+        restorer.put()
+    assert before.items() <= content(data).items()
 
 
 def test_an_index_on_another_disk_keeps_its_old_files_there(tmp_path: Path, made: Backup) -> None:

@@ -20,7 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup import (
     store,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.files import locations
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate, locations
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import backup as operation
 from tests.doubles.database import Database
 
@@ -225,7 +225,7 @@ def test_a_removal_that_has_failed_is_finished_without_foreign_files(tmp_path: P
     (first.path / "notes.txt").write_text("mine")
     (backups.path / "1-n.other-files").mkdir()
     with monkeypatch.context() as failing:
-        failing.setattr(store.gate, "remove_backup", fail)
+        failing.setattr(gate, "remove_backup", fail)
         with pytest.raises(OSError, match=r"^$"):
             backups.remove(first)
     take(database, backups, "2")

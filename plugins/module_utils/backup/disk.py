@@ -1,0 +1,317 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""The files of one machine, as backups and restores use them. The order of their steps is written over ``Disk``.
+
+``LocalDisk`` is the Linux machine that runs this code. ``plugin_utils/windows/disk.py`` is a Windows host.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import fcntl
+import os
+import stat
+import sys
+import typing as t
+import zlib
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import contents
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import ASIDE, COPY
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic, directories, gate
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+
+BLOCK_BYTES = 256 * 1024  # stays in the processor's cache between its reading, its checksum and its writing
+MIB = 1024 * 1024
+# So much goes to the disk at once. A node's writes would wait behind all that the disk still has to write.
+SLICE_BYTES = MIB
+# Of the files that a node gets. Those of a backup on an SMB share have the mode of the mount.
+NODE_MODE = 0o640
+
+# Is called again and again during long work.
+Keep = t.Callable[[], None]
+
+
+class File(t.NamedTuple):
+    """A file of a backup. ``used``: its first bytes; after them it is empty.
+
+    ``crc32`` of these bytes shows damage. SHA-256 takes longer than the copy, and only root can change a backup.
+    """
+
+    size: int
+    used: int
+    crc32: int
+
+
+class Wanted(t.NamedTuple):
+    """A file to copy, up to ``used``. ``is_final``: the node never changes it."""
+
+    name: str
+    used: int = sys.maxsize
+    is_final: bool = False
+
+
+class Space(t.NamedTuple):
+    """A file system, and its free bytes."""
+
+    device: str
+    free: int
+
+
+class Disk(t.Protocol):
+    """The files of a machine. After a look at a directory, ordinary calls can read what that look names.
+
+    ``has_holes``: the part of a file that was never written takes no space. ``like``: a node's directory; what is made
+    then belongs to that node, and otherwise only to the administrator.
+    """
+
+    has_holes: bool
+
+    def look(self, directory: Path, *whole: str) -> None:
+        """Look at the names and sizes in a directory, and at the content of the files ``whole``."""
+
+    def look_at_log(self, db: Path) -> None:
+        """Look at the names, and at both ends of the files of a log and of the notes beside them."""
+
+    def look_at_index(self, index: Path) -> None:
+        """Look at the names, at the map, and at both ends of the tables that the map names."""
+
+    def measure_space(self, directory: Path) -> Space:
+        """Measure the file system on which a directory is, or would be."""
+
+    def is_sound(self, path: Path, file: File, keep: Keep) -> bool:
+        """Tell whether a file is known to have its checksum."""
+
+    def may_be_linked(self, one: Path, other: Path) -> bool:
+        """Tell whether two paths can be links to one file."""
+
+    def name_writers(self, db: Path) -> str:
+        """Name the processes that have a database open; empty if none has."""
+
+    def require_unused(self, directory: Path) -> None:
+        """Raise an error if the files of a node must not be moved now."""
+
+    def lock(self, directory: Path, refused: str) -> t.ContextManager[None]:
+        """Lock a directory; raise ServiceError with the text ``refused`` if another run holds the lock."""
+
+    def make_directories(self, *paths: Path, like: Path | None = None) -> None:
+        """Create the directories that are missing."""
+
+    def open_directories(self, paths: t.Mapping[str, Path]) -> t.ContextManager[dict[str, Path]]:
+        """Create directories among a node's data, and yield paths to them that its account cannot lead elsewhere."""
+
+    def write(self, path: Path, content: bytes, *, like: Path | None = None) -> None:
+        """Replace a small file in one step, when its content is on the disk."""
+
+    def flush(self) -> None:
+        """Bring to the machine what ordinary calls have written to the notes about a node's data."""
+
+    def copy(
+        self, source: Path, target: Path, wanted: t.Sequence[Wanted], keep: Keep, *, like: Path | None = None
+    ) -> t.Iterator[File]:
+        """Copy files in their order, and yield what each new one has. FileNotFoundError if one is missing."""
+
+    def link(self, source: Path, target: Path, names: t.Sequence[str]) -> list[str]:
+        """Make hard links where the file system has them, and return the names that got one."""
+
+    def move(self, source: Path, target: Path) -> None:
+        """Give a file or a directory another name, and replace nothing."""
+
+    def move_all(self, source: Path, target: Path, names: t.Sequence[str]) -> None:
+        """Move entries of a directory in their order, and replace nothing. Afterwards the names are on the disk."""
+
+    def remove_notes(self, directory: Path, names: t.Sequence[str]) -> None:
+        """Remove files that this collection has made for its own use."""
+
+    def remove_scratch(self, directory: Path) -> None:
+        """Remove a directory that this collection has made for one job."""
+
+    def remove_backup(self, directory: Path) -> bool:
+        """Remove the files of a backup; return whether the directory stays, as it has others."""
+
+
+class LocalDisk:
+    """The ``Disk`` of this machine."""
+
+    has_holes = True
+
+    def look(self, directory: Path, *whole: str) -> None:
+        """Do nothing: all files can be read."""
+
+    def look_at_log(self, db: Path) -> None:
+        """Do nothing: all files can be read."""
+
+    def look_at_index(self, index: Path) -> None:
+        """Do nothing: all files can be read."""
+
+    def flush(self) -> None:
+        """Do nothing: the notes were written in their place."""
+
+    def measure_space(self, directory: Path) -> Space:
+        while not directory.exists():
+            directory = directory.parent
+        space = os.statvfs(directory)
+        return Space(str(directory.stat().st_dev), space.f_bavail * space.f_frsize)
+
+    def is_sound(self, path: Path, file: File, keep: Keep) -> bool:
+        return is_sound(path, file, keep)
+
+    def may_be_linked(self, one: Path, other: Path) -> bool:
+        try:
+            return one.samefile(other)
+        except OSError:
+            return False
+
+    def name_writers(self, db: Path) -> str:
+        pids = procfs.find_writers(str(db), procfs.all_pids())
+        return f"process {', '.join(map(str, pids))}" if pids else ""
+
+    def require_unused(self, directory: Path) -> None:
+        names = gate.survey(directory).known
+        gate.require_unused(directory, (name for name in names if not name.startswith((COPY, ASIDE))))
+
+    def lock(self, directory: Path, refused: str) -> t.ContextManager[None]:
+        return lock_directory(directory, refused)
+
+    def make_directories(self, *paths: Path, like: Path | None = None) -> None:
+        for path in paths:
+            if like is None:
+                path.mkdir(0o700, exist_ok=True)
+            elif not path.exists():
+                directories.give(str(path), read_owner(like), ())
+
+    @contextlib.contextmanager
+    def open_directories(self, paths: t.Mapping[str, Path]) -> t.Iterator[dict[str, Path]]:
+        with contextlib.ExitStack() as held:
+            found = {}
+            for part, path in paths.items():
+                descriptor = held.enter_context(directories.opened(str(path), directories.Others(), make=0o700))
+                if descriptor is None or os.fstat(descriptor).st_uid != os.geteuid():
+                    raise ServiceError("belongs to another account", where=str(path), hint="Move it away")
+                found[part] = Path(f"/proc/self/fd/{descriptor}")
+            yield found
+
+    def write(self, path: Path, content: bytes, *, like: Path | None = None) -> None:
+        atomic.write(path, content, mode=NODE_MODE if like else 0o600, owner=read_owner(like) if like else (-1, -1))
+
+    def copy(
+        self, source: Path, target: Path, wanted: t.Sequence[Wanted], keep: Keep, *, like: Path | None = None
+    ) -> t.Iterator[File]:
+        for name, used, _is_final in wanted:
+            if os.path.lexists(target / name):  # the map of an index is copied again after a merge
+                gate.remove_file(target / name)
+            yield copy_file(source / name, target / name, used, keep, like=like)
+        atomic.sync(target)
+
+    def link(self, source: Path, target: Path, names: t.Sequence[str]) -> list[str]:
+        linked = []
+        for name in names:
+            with contextlib.suppress(OSError):  # the file system has no links, or no more of them
+                os.link(source / name, target / name)
+                linked.append(name)
+        return linked
+
+    def move(self, source: Path, target: Path) -> None:
+        gate.move(source, target)
+
+    def move_all(self, source: Path, target: Path, names: t.Sequence[str]) -> None:
+        for name in names:
+            gate.move(source / name, target / name)
+        atomic.sync(target)
+        atomic.sync(source)
+
+    def remove_notes(self, directory: Path, names: t.Sequence[str]) -> None:
+        for name in names:
+            (directory / name).unlink(missing_ok=True)
+
+    def remove_scratch(self, directory: Path) -> None:
+        gate.remove_scratch(directory)
+
+    def remove_backup(self, directory: Path) -> bool:
+        return bool(gate.remove_backup(directory))
+
+
+LOCAL: Disk = LocalDisk()
+
+
+def read_owner(db: Path) -> tuple[int, int]:
+    """Return the user and the group that own a node's database; -1 if this process may not change owners."""
+    status = db.stat()
+    return (status.st_uid, status.st_gid) if os.geteuid() == 0 else (-1, -1)
+
+
+def copy_file(source: Path, target: Path, used: int, keep: Keep = lambda: None, *, like: Path | None = None) -> File:
+    """Copy the first ``used`` bytes of a file; the rest of the new file is a hole.
+
+    It gets the owner and the mode of the old one, or with ``like`` those of a file of the node in that directory.
+    """
+    checksum, block = 0, memoryview(bytearray(BLOCK_BYTES))
+    with contents.open_without_links(source) as reader, open(target, "xb") as writer:
+        status = os.fstat(reader.fileno())
+        todo = used = min(used, status.st_size)
+        while todo and (length := reader.readinto(block[:todo])):
+            keep()
+            checksum = zlib.crc32(block[:length], checksum)
+            writer.write(block[:length])
+            todo -= length
+            if (used - todo) % SLICE_BYTES < length:
+                os.posix_fadvise(reader.fileno(), used - todo, SLICE_BYTES, os.POSIX_FADV_WILLNEED)  # read meanwhile
+                os.fdatasync(writer.fileno())
+        writer.flush()
+        os.ftruncate(writer.fileno(), status.st_size)
+        if like:
+            os.fchown(writer.fileno(), *read_owner(like))
+        elif os.geteuid() == 0:
+            with contextlib.suppress(PermissionError):  # NFS takes root for no one, unless it has no_root_squash
+                os.fchown(writer.fileno(), status.st_uid, status.st_gid)
+        os.fchmod(writer.fileno(), NODE_MODE if like else stat.S_IMODE(status.st_mode))
+        os.fsync(writer.fileno())
+        # The pages of the copy would take the place of those that the node needs.
+        os.posix_fadvise(writer.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+    return File(status.st_size, used - todo, checksum)
+
+
+def is_sound(path: Path, file: File, keep: Keep = lambda: None) -> bool:
+    """Return whether a file can be read and has its checksum."""
+    checksum, todo = 0, file.used
+    try:
+        with open(path, "rb") as stream:
+            while todo and (block := stream.read(min(BLOCK_BYTES, todo))):
+                keep()
+                checksum = zlib.crc32(block, checksum)
+                todo -= len(block)
+    except PermissionError:  # says nothing about the file
+        raise
+    except OSError:
+        return False
+    return checksum == file.crc32
+
+
+@contextlib.contextmanager
+def lock_directory(directory: Path, refused: str) -> t.Iterator[None]:
+    """Lock a directory; raise ServiceError with the text ``refused`` if another run holds the lock."""
+    descriptor = os.open(directory, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
+    try:
+        fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        yield
+    except BlockingIOError:
+        raise ServiceError(refused, where=str(directory), hint="Wait until the other run has finished") from None
+    finally:
+        os.close(descriptor)
+
+
+__all__ = [
+    "LOCAL",
+    "MIB",
+    "Disk",
+    "File",
+    "Keep",
+    "LocalDisk",
+    "Space",
+    "Wanted",
+    "copy_file",
+    "is_sound",
+    "lock_directory",
+    "read_owner",
+]

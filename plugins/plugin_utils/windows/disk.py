@@ -1,0 +1,97 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""The files of a Windows host for backups and restores: read in a mirror, and changed by scripts."""
+
+from __future__ import annotations
+
+import contextlib
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.disk import File, Keep, Space, Wanted
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import WRITER
+from ansible_collections.eventstore.cluster.plugins.module_utils.windows.data_script import Copy
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import LOG, Mirror
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.work import lock_directory
+
+if t.TYPE_CHECKING:
+    from pathlib import Path
+
+
+# ruff: noqa: ARG002 -- the arguments are those of Disk
+class WindowsDisk:
+    """The ``Disk`` of a Windows host. Files inherit their permissions, and the mirror renews locks and claims."""
+
+    has_holes = False
+
+    def __init__(self, mirror: Mirror) -> None:
+        self.mirror = mirror
+
+    def look(self, directory: Path, *whole: str) -> None:
+        self.mirror.look(directory)
+        self.mirror.pull(*(directory / name for name in whole))
+
+    def look_at_log(self, db: Path) -> None:
+        self.mirror.look(db, LOG)
+
+    def look_at_index(self, index: Path) -> None:
+        self.mirror.look_at_index(index)
+
+    def flush(self) -> None:
+        self.mirror.push()
+
+    def measure_space(self, directory: Path) -> Space:
+        return Space(self.mirror.get_drive(directory), self.mirror.measure_free_bytes(directory))
+
+    def is_sound(self, path: Path, file: File, keep: Keep) -> bool:
+        """Say no: only a copy reads a whole file."""
+        return False
+
+    def may_be_linked(self, one: Path, other: Path) -> bool:
+        """Say yes: the mirror does not show links."""
+        return True
+
+    def name_writers(self, db: Path) -> str:
+        return "a process" if self.mirror.is_written(db / WRITER) else ""
+
+    def require_unused(self, directory: Path) -> None:
+        """Do nothing: Windows itself moves no file that a node has open."""
+
+    def lock(self, directory: Path, refused: str) -> t.ContextManager[None]:
+        return lock_directory(self.mirror, directory, refused)
+
+    def make_directories(self, *paths: Path, like: Path | None = None) -> None:
+        self.mirror.make_directories(*paths)
+
+    @contextlib.contextmanager
+    def open_directories(self, paths: t.Mapping[str, Path]) -> t.Iterator[dict[str, Path]]:
+        self.mirror.make_directories(*paths.values())
+        yield dict(paths)
+
+    def write(self, path: Path, content: bytes, *, like: Path | None = None) -> None:
+        self.mirror.write(path, content)
+
+    def copy(
+        self, source: Path, target: Path, wanted: t.Sequence[Wanted], keep: Keep, *, like: Path | None = None
+    ) -> t.Iterator[File]:
+        yield from self.mirror.copy(source, target, [Copy(file.name, file.used) for file in wanted])
+
+    def link(self, source: Path, target: Path, names: t.Sequence[str]) -> list[str]:
+        return self.mirror.link(source, target, names)
+
+    def move(self, source: Path, target: Path) -> None:
+        self.mirror.rename(source, target)
+
+    def move_all(self, source: Path, target: Path, names: t.Sequence[str]) -> None:
+        self.mirror.move(source, target, names)
+
+    def remove_notes(self, directory: Path, names: t.Sequence[str]) -> None:
+        self.mirror.remove_notes(directory, names)
+
+    def remove_scratch(self, directory: Path) -> None:
+        self.mirror.remove_scratch(directory)
+
+    def remove_backup(self, directory: Path) -> bool:
+        return self.mirror.remove_backup(directory)
+
+
+__all__ = ["WindowsDisk"]
