@@ -24,8 +24,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.certificates.se
     extract_intermediates,
     join_certificates,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import build_settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic
+from ansible_collections.eventstore.cluster.plugins.module_utils.server_traits import RELEASES
 from ansible_collections.eventstore.cluster.plugins.plugin_utils import certificates
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.certificates import Given, Pair
 
@@ -66,13 +68,15 @@ class Folder:
     def _describe_node(self, host: str, where: str) -> checks.Node:
         machine = self._machines[host]
         options, planned = machine["nodes"][0]["options"], machine["certificates"]
+        # The name of the option is the same in all versions that have it, and the newest reads both prefixes.
+        settings = build_settings(RELEASES[-1], options, machine["nodes"][0].get("environment", {}))
         client_names = (str(node["options"].get("AdvertiseHostToClientAs") or "") for node in machine["nodes"])
         return checks.Node(
             where=where,
             names=tuple(planned["names"]) if planned else (),
             client_names=tuple(dict.fromkeys(filter(None, client_names))),
             reserved_name=str(options.get("CertificateReservedNodeCommonName") or ""),
-            server_only=bool(options.get("DisableClientAuthEkuValidation")),
+            server_only=bool(settings.is_on(checks.SERVER_ONLY)),
             cluster_dns=self._cluster_dns.get(host, ""),
         )
 
