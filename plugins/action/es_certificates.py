@@ -65,7 +65,7 @@ class ActionModule(HostAction):
             source = self._find_folder(plan)
             refuse_second_authority(os.path.join(source, sets.FOLDER), plan)
             return make_authority(source, plan["cluster_name"], check_mode=self._task.check_mode)
-        folder = Folder(self._find_folder(plan), plan, self._read)
+        folder = Folder(self._find_folder(plan), plan, self.read_file)
         advice = _require_valid(folder.problems())
         if params["state"] == "checked":
             return {"changed": False, "warnings": advice, "keyless": folder.keyless}
@@ -83,11 +83,6 @@ class ActionModule(HostAction):
             return self._find_needle("files", source)
         except AnsibleError:
             return os.path.abspath(os.path.expanduser(source))
-
-    def _read(self, path: str) -> bytes:
-        """Read a file of the controller; a vaulted one is decrypted in memory only."""
-        content, _is_shown = self._loader._get_file_contents(path)
-        return bytes(content)
 
     def _replace(self, folder: Folder, arguments: Result, days: int) -> Result:
         host = self.host

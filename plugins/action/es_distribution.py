@@ -50,10 +50,10 @@ class ActionModule(HostAction):
             return result
         args["remote_src"] = True
         if "archive" in needs:
-            args["src"] = self._transfer(args["src"], "archive")
+            args["src"] = self.put_file(args["src"], "archive")
         for number, program in enumerate(args["programs"]):
             if program["dest"] in needs:
-                program["src"] = self._transfer(program["src"], f"program-{number}")
+                program["src"] = self.put_file(program["src"], f"program-{number}")
         # Report the arguments as the user wrote them, not the temporary files.
         invocation = result.get("invocation")
         return {**self.run_module(args), "invocation": invocation}
@@ -72,15 +72,6 @@ class ActionModule(HostAction):
             return str(self._find_needle("files", path))
         except AnsibleError as error:
             raise TaskFailure(f"Put the file there, or fix the path: {error}") from None
-
-    def _transfer(self, path: str, name: str) -> str:
-        """Transfer a file of the controller to the task's temporary directory on the host; return its path there."""
-        if not self._connection._shell.tmpdir:
-            self._make_tmp_path()
-        remote: str = self._connection._shell.join_path(self._connection._shell.tmpdir, name)
-        self._transfer_file(path, remote)
-        self._fixup_perms2((self._connection._shell.tmpdir, remote))
-        return remote
 
     def on_windows(self, host: Host) -> Result:
         from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import distribution

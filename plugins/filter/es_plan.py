@@ -3,11 +3,11 @@
 
 from __future__ import annotations
 
+import contextlib
 import re
 import typing as t
 
 from ansible.errors import AnsibleFilterError
-from ansible.release import __version__ as ANSIBLE_VERSION
 from ansible.utils.display import Display
 from jinja2 import Undefined
 
@@ -21,11 +21,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.variables 
     PREFIX,
     SECRETS,
 )
+from ansible_collections.eventstore.cluster.plugins.plugin_utils import internals
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import addresses
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.logins import HostVars
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.vaulted import decrypt, is_vaulted
 
 # Before 2.19, a template with an undefined variable stays as it is. From 2.19 on, remaining braces are literal.
-UNDEFINED_STAY = tuple(int(part) for part in ANSIBLE_VERSION.split(".")[:2]) < (2, 19)
+UNDEFINED_STAY = not internals.HAS_TAGS
 
 DEFINITIONS = frozenset(f"{PREFIX}{name}" for name in ("default_acl", "projections", "subscriptions"))
 
@@ -114,12 +116,14 @@ def _read_variables(host: str, hostvars: t.Mapping[str, t.Mapping[str, t.Any]]) 
     wanted = [
         name for name in variables if (name.startswith(PREFIX) and name not in unread) or name in ANSIBLE_VARIABLES
     ]
-    return {str(name): _read_value(host, name, variables) for name in wanted}
+    return {str(name): _read_value(host, name, variables, hostvars) for name in wanted}
 
 
-def _read_value(host: str, name: str, variables: t.Mapping[str, t.Any]) -> t.Any:
-    try:
+def _read_value(host: str, name: str, variables: t.Mapping[str, t.Any], hostvars: HostVars) -> t.Any:
+    with contextlib.suppress(Exception):  # it may need hostvars. Otherwise it fails again
         return _to_plain(variables[name])
+    try:
+        return _to_plain(internals.resolve_with_hostvars(hostvars, host, name))
     except Exception as error:  # a template can raise anything, and the operator has to know which one did
         problem, where = str(error.__cause__ or error), f"{host}: {name}"
         hint = "Fix the variable in the inventory"
@@ -139,7 +143,7 @@ def _to_plain(value: t.Any) -> t.Any:
         return {str(key): _to_plain(item) for key, item in value.items()}
     if isinstance(value, (list, tuple)):
         return [_to_plain(item) for item in value]
-    is_template = UNDEFINED_STAY and isinstance(value, str) and not getattr(value, "__UNSAFE__", False)
+    is_template = UNDEFINED_STAY and isinstance(value, str) and not internals.is_unsafe(value)
     template = re.search("{{.*?}}|{%.*?%}", value, re.DOTALL) if is_template else None
     if template:
         raise AnsibleFilterError(f"the template {template[0]} cannot be resolved")

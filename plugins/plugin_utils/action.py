@@ -11,12 +11,11 @@ import typing as t
 
 from ansible import constants
 from ansible.errors import AnsibleActionFail, AnsibleError
-from ansible.executor import module_common
-from ansible.plugins.action import ActionBase
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, HostError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, HostError, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import tls
+from ansible_collections.eventstore.cluster.plugins.plugin_utils import internals
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import router
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.task import Inventory, route_requests
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
@@ -24,6 +23,8 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.vaulted import 
 
 if t.TYPE_CHECKING:
     import ssl
+
+    from ansible.plugins.action import ActionBase
 
     from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
 
@@ -38,12 +39,15 @@ PYTHON = "INTERPRETER_PYTHON"  # Ansible's setting
 class TaskFailure(AnsibleActionFail):
     """An error for the operator. Up to ansible-core 2.18, its base class has a traceback, shown before the text."""
 
-    def __init__(self, message: str, codes: t.Sequence[str] | None = None) -> None:
-        super().__init__(message, result={} if codes is None else {"codes": list(codes)})
+    def __init__(self, message: str, codes: t.Sequence[str] | None = None, remedies: t.Sequence[Remedy] = ()) -> None:
+        result: Result = {} if codes is None else {"codes": list(codes)}
+        if remedies:
+            result["remedies"] = [remedy.facts() for remedy in remedies]
+        super().__init__(message, result=result)
         self.result.pop("exception", None)
 
 
-class Action(ActionBase):
+class Action(internals.Base):
     """Finds the operator's files, and says in one sentence what is wrong with the arguments of a task.
 
     ``variables``: those of the task. An action warns by adding sentences to the list ``warnings`` of its result, and
@@ -58,11 +62,11 @@ class Action(ActionBase):
         result: Result = super().run(tmp, task_vars)
         try:
             with route_requests(
-                Inventory(self._target, self.variables.get("hostvars", {}), self._list_endpoints), self.query_from
+                Inventory(self.target, self.variables.get("hostvars", {}), self._list_endpoints), self.query_from
             ):
                 result.update(self.act())
         except EventStoreError as error:
-            raise TaskFailure(str(error), codes=error.codes) from None
+            raise TaskFailure(str(error), codes=error.codes, remedies=error.remedies) from None
         if not self._task.diff:  # with --diff, Ansible shows one also where the task has diff: false
             result.pop("diff", None)
         return result
@@ -76,14 +80,17 @@ class Action(ActionBase):
         return str(self.variables.get("inventory_hostname", "this host"))
 
     @property
-    def _target(self) -> str:
+    def target(self) -> str:
         """The host to which the task connects."""
         return str(self._task.delegate_to or self.host)
 
     def query_from(self) -> object:
         """Return the value of eventstore_query_from, which says who sends the requests to the nodes; None if unset."""
-        name = router.VARIABLE
-        return self._templar.template(self.variables[name]) if name in self.variables else None
+        return self.resolve(self.variables.get(router.VARIABLE))
+
+    def resolve(self, value: object) -> t.Any:
+        """Return the value of a variable with its templates resolved."""
+        return None if value is None else self._templar.template(value)
 
     def _list_endpoints(self) -> list[t.Any]:
         """Return the servers that this task may ask, in the form of the option endpoints."""
@@ -101,7 +108,7 @@ class Action(ActionBase):
 
     def run_module(self, arguments: Result | None = None, **how: t.Any) -> Result:
         """Run the module on the host and return its result; by default with the arguments of the task."""
-        return _copy_warnings(self._execute_module(module_args=arguments, task_vars=self.variables, **how))
+        return self.execute_module(arguments, self.variables, **how)
 
     def validate_argument_spec(self, *given: t.Any, **rules: t.Any) -> tuple[t.Any, dict[str, t.Any]]:
         try:
@@ -141,38 +148,22 @@ class Action(ActionBase):
         task = self._task.copy(exclude_tasks=True)
         task.action, task.check_mode = name, check or task.check_mode
         task.args = self.apply_defaults(name, arguments)
-        actions = self._shared_loader_obj.action_loader
-        found = name if actions.has_plugin(name) else "ansible.builtin.normal"  # which runs the module
-        action = (make or functools.partial(actions.get, found))(
-            task=task,
-            connection=self._connection,
-            play_context=self._play_context,
-            loader=self._loader,
-            templar=self._templar,
-            shared_loader_obj=self._shared_loader_obj,
-        )
-        if isinstance(action, Action) and "plan" in vars(self):
-            action.plan = self.plan  # a template would be planned again
-        return _copy_warnings(action.run(task_vars=self.variables))
+
+        def prepare(**given: t.Any) -> ActionBase:
+            action = make(**given) if make else self.load_action(name, **given)
+            if isinstance(action, Action) and "plan" in vars(self):
+                action.plan = self.plan  # a template would be planned again
+            return action
+
+        return self.execute_action(task, self.variables, prepare)
 
     def apply_defaults(self, name: str, arguments: Result) -> Result:
         """Add the module_defaults of the play to the arguments of a module, as for a task of its own."""
         if not any(self._task.module_defaults or ()):
             return arguments
-        given = self._apply_all_defaults(name, arguments)
+        given = self.add_module_defaults(name, arguments, self.variables)
         parts = query.PARTS if "cluster" in arguments else ()  # a default for one of them is for tasks without it
         return {option: value for option, value in given.items() if option in arguments or option not in parts}
-
-    def _apply_all_defaults(self, name: str, arguments: Result) -> Result:
-        apply = getattr(module_common, "_apply_action_arg_defaults", None)  # from ansible-core 2.19 on
-        if apply is not None:
-            return t.cast("Result", apply(name, self._task, arguments, self._templar))
-        groups = self._task.get_play()._action_groups
-        given = vars(module_common)["get_action_args_with_defaults"](
-            name, arguments, self._task.module_defaults, self._templar, action_groups=groups
-        )
-        omit = self.variables.get("omit")
-        return {option: value for option, value in given.items() if omit is None or value != omit}
 
     def load_trust(self, trust: t.Mapping[str, t.Any] | None) -> ssl.SSLContext | None:
         """Load the CAs of the option ``tls``; return None for plain HTTP."""
@@ -195,8 +186,7 @@ class HostAction(Action):
     _supports_async = True
 
     def act(self) -> Result:
-        # The connection knows; facts may not be gathered, and inventory variables may be wrong.
-        if getattr(self._connection._shell, "_IS_WINDOWS", False):
+        if self.is_on_windows:
             return self.run_on_windows()
         if constants.config.get_config_value(PYTHON, variables=self.variables) == "auto":
             # Ansible would warn of each machine that another Python may be found later, which changes nothing here.
@@ -214,7 +204,7 @@ class HostAction(Action):
 
     def run_on_posix(self) -> Result:
         """Run the module with the arguments of the task, and print the lines that describe its result."""
-        result = self.run_module(wrap_async=self._task.async_val and not self._connection.has_native_async)
+        result = self.run_module(wrap_async=self._task.async_val and not self.connection.has_native_async)
         if not result.get("failed") and not self._task.async_val:
             for line in self.describe(result):
                 show(f"{self.subject}: {line}")
@@ -267,11 +257,6 @@ class ControllerAction(Action):
     def work(self, params: Result) -> Result:
         """Do the module's work and return its result."""
         raise NotImplementedError
-
-
-def _copy_warnings(result: Result) -> Result:
-    """Give a result its own list of warnings. From ansible-core 2.21 on it has Ansible's, which takes no strings."""
-    return {**result, "warnings": list(result["warnings"])} if "warnings" in result else result
 
 
 def _keep_paths(option: Result) -> Result:

@@ -7,7 +7,6 @@ from __future__ import annotations
 import codecs
 import os
 import typing as t
-from pathlib import Path
 
 from ansible.errors import AnsibleError
 
@@ -32,7 +31,7 @@ def _read_query(action: Action, entry: Result) -> Result:
         raise ConfigError("both query and file are set", where=where, hint="Nothing was changed. Remove one of them")
     path = _find(action, file, where)
     try:
-        content = Path(action._loader.get_real_file(path)).read_bytes()  # decrypted, if it is in a vault
+        content = action.read_file(path)
         is_wide = content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))  # as Windows PowerShell writes
         return {**entry, "query": content.decode("utf-16" if is_wide else "utf-8")}
     except (AnsibleError, OSError, UnicodeDecodeError) as error:

@@ -6,10 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
-
-def is_vaulted(value: object) -> bool:
-    """Tell whether a value is an encrypted object; later versions of ansible-core give a string."""
-    return bool(getattr(value, "__ENCRYPTED__", False))
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.internals import is_vaulted
 
 
 def decrypt(value: t.Any) -> t.Any:

@@ -53,7 +53,7 @@ def finish(module: AnsibleModule, work: t.Callable[[], dict[str, t.Any]]) -> Non
     try:
         result = work()
     except EventStoreError as error:
-        module.fail_json(msg=str(error), codes=list(error.codes))
+        module.fail_json(**error.facts())
     except OSError as error:
         module.fail_json(msg=": ".join(filter(None, (str(error.filename or ""), error.strerror or str(error)))))
     for warning in result.pop("warnings", ()):  # as a part of the result they are deprecated

@@ -25,11 +25,12 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import relay
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.relay import Message
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable
+from ansible_collections.eventstore.cluster.plugins.plugin_utils import internals
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.limits import Job, TimeIsUp, measure_patience
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.logins import Login
 
-LOGIN_S = 10.0  # as Ansible's own time for a connection
+LOGIN_S = 10.0  # as the default of Ansible's timeout. What an operator adds to that is added to all limits here
 # For a machine that is probably down: it was slow before, or its node is silent.
 SHORT_LOGIN_S = 3.0
 # In addition to the time of the requests: for the way there and back, and for a busy machine.
@@ -62,7 +63,7 @@ for name, source in SOURCES:
     exec(compile(source, name, "exec"), vars(module(name)))
 module(name).serve()
 """
-_START = shlex.quote("import json,sys;exec(json.loads(sys.stdin.buffer.readline()))")
+_START = "import json,sys;exec(json.loads(sys.stdin.buffer.readline()))"
 # python3 is 3.6 on Red Hat 8, and so comes last.
 _PYTHONS = " ".join([*(f"python3.{minor}" for minor in range(15, 8, -1)), "python3"])
 
@@ -79,18 +80,17 @@ def program() -> bytes:
     return json.dumps(f"SOURCES = {sources!r}\n{_LOADER}").encode() + b"\n"
 
 
-def command(python: str) -> str:
-    """Return the command that starts the relay, in a form that any login shell accepts."""
+def command(python: str, start: str = _START) -> str:
+    """Return the command that runs ``start`` in Python, in a form that any login shell accepts."""
     search = f'for p in {_PYTHONS}; do command -v "$p" >/dev/null && break; done; exec "$p"'
-    return "/bin/sh -c " + shlex.quote(f"{f'exec {python}' if python else search} -I -c {_START}")
+    return "/bin/sh -c " + shlex.quote(f"{f'exec {python}' if python else search} -I -c {shlex.quote(start)}")
 
 
 class _Stream:
     """One ssh that stays for the task, over Ansible's shared connection if there is one."""
 
     def __init__(self, connection: t.Any, python: str) -> None:
-        connection.host = connection.get_option("host") or connection._play_context.remote_addr
-        argv = connection._build_command(connection.get_option("ssh_executable"), "ssh", "-T", connection.host)
+        argv = internals.build_ssh(connection, "-T")
         self._errors = tempfile.TemporaryFile()  # noqa: SIM115 (until close)
         # Without the terminal: a question about a host key would be asked by several at once, and cut short.
         self._process = subprocess.Popen(
@@ -149,11 +149,11 @@ class _Commands:
     """One command of the connection plugin for each exchange."""
 
     def __init__(self, connection: t.Any, python: str) -> None:
-        self._connection, self._command = connection, command(python)
+        self._plugin, self._command = connection, command(python)
         self._job: Job[tuple[int, bytes, bytes]] | None = None
 
     def exchange(self, line: bytes, seconds: float) -> bytes:
-        self._job = Job(lambda: self._connection.exec_command(self._command, program() + line, sudoable=False))
+        self._job = Job(lambda: self._plugin.exec_command(self._command, program() + line, sudoable=False))
         _status, stdout, stderr = self._job.result(seconds)
         if relay.MARK not in stdout:
             raise Down(find_last_reason(stderr))
@@ -164,6 +164,12 @@ class _Commands:
             self._job.abandon()
 
     close = end
+
+
+def allow_slow_login(connection: t.Any) -> float:
+    """Return the seconds by which Ansible's timeout for this connection is longer than usual."""
+    timeout = connection.get_option("timeout") if connection.has_option("timeout") else None
+    return max(0.0, float(timeout or 0) - LOGIN_S)
 
 
 def find_last_reason(errors: bytes | str) -> str:
@@ -194,11 +200,17 @@ class Relay:
     def prepare(self) -> None:
         """Make the connection plugin. Templates and Ansible's loaders are not made for threads that run at once."""
         with contextlib.suppress(Exception):  # the first question reports it
-            self._connection  # noqa: B018
+            self._route  # noqa: B018
 
     @functools.cached_property
-    def _connection(self) -> tuple[t.Any, str]:
+    def _route(self) -> tuple[t.Any, str]:
         return self._login.connection(), self._login.python
+
+    @property
+    def _extra_s(self) -> float:
+        with self._lock, contextlib.suppress(Exception):  # the first question reports it
+            return allow_slow_login(self._route[0])
+        return 0.0
 
     def _take_channel(self) -> _Stream | _Commands:
         with self._lock:
@@ -207,11 +219,10 @@ class Relay:
             if self._idle:
                 channel = self._idle.pop()
             else:
-                plugin, python = self._connection
-                has_password = plugin.transport == "ssh" and any(
-                    plugin.get_option(name) for name in ("password", "pkcs11_provider")
-                )
-                kind = _Stream if plugin.transport == "ssh" and not has_password else _Commands
+                plugin, python = self._route
+                is_ssh = internals.is_openssh(plugin)
+                has_password = is_ssh and any(plugin.get_option(name) for name in ("password", "pkcs11_provider"))
+                kind = _Stream if is_ssh and not has_password else _Commands
                 channel = kind(copy.copy(plugin), python)
             self._busy.add(channel)
             return channel
@@ -220,12 +231,12 @@ class Relay:
         """Log in, unless that was done; raise Down if it fails."""
         if not self.is_up:
             usual_s = SHORT_LOGIN_S if notes.is_slow(self.host) else LOGIN_S
-            self._exchange({"work": "hello"}, seconds or usual_s * measure_patience())
+            self._exchange({"work": "hello"}, (seconds or usual_s * measure_patience()) + self._extra_s)
 
     def ask(self, work: str, timeout_s: float, **asked: object) -> t.Any:
         """Have the machine do ``work``, and return the result of ``relay.answer``; raise Down if none comes in time."""
         self.hello()
-        seconds = timeout_s + GRACE_S * measure_patience()
+        seconds = timeout_s + GRACE_S * measure_patience() + self._extra_s  # it may need another login
         not_after = time.time() + (self._ahead_s or 0.0) + seconds
         answer = self._exchange({"work": work, "timeout_s": timeout_s, "not_after": not_after, **asked}, seconds)
         if answer.get("late"):
@@ -248,7 +259,7 @@ class Relay:
             if channel:
                 self._busy.discard(channel)
                 channel.close()
-            is_first_doubt = seconds <= SHORT_LOGIN_S and not notes.is_slow(self.host)
+            is_first_doubt = seconds <= SHORT_LOGIN_S + self._extra_s and not notes.is_slow(self.host)
             if isinstance(error, TimeIsUp) and is_first_doubt:
                 notes.mark_slow(self.host)
             elif not self._is_closed:
@@ -270,4 +281,15 @@ class Relay:
                 self._idle.pop().close()
 
 
-__all__ = ["GRACE_S", "LOGIN_S", "MODULES", "SHORT_LOGIN_S", "Down", "Relay", "command", "find_last_reason", "program"]
+__all__ = [
+    "GRACE_S",
+    "LOGIN_S",
+    "MODULES",
+    "SHORT_LOGIN_S",
+    "Down",
+    "Relay",
+    "allow_slow_login",
+    "command",
+    "find_last_reason",
+    "program",
+]

@@ -18,32 +18,44 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import l
 
 
 class Connection:
-    """Runs commands here, after ``before``; as ssh or as any other plugin."""
+    """Runs commands here, after ``before``."""
 
-    def __init__(self, transport: str, before: str) -> None:
-        self.transport, self.before = transport, before
+    transport = "ssh"  # as Mitogen's has it, too
 
-    def get_option(self, name: str) -> str:
-        return {"host": "es1"}.get(name, "")
+    def __init__(self, before: str, timeout: int) -> None:
+        self.before, self._options = before, {"host": "es1", "timeout": timeout}
+        self._play_context = SimpleNamespace()
 
-    def _build_command(self, *_arguments: str) -> list[str]:
+    def has_option(self, name: str) -> bool:
+        return name in self._options
+
+    def get_option(self, name: str) -> object:
+        return self._options.get(name, "")
+
+    def shell(self, *_arguments: str) -> list[str]:
         return ["sh", "-c", f'{self.before}; eval "$0"']
 
     def exec_command(self, command: str, in_data: bytes, *, sudoable: bool) -> tuple[int, bytes, bytes]:
         assert not sudoable
-        done = subprocess.run([*self._build_command(), command], input=in_data, capture_output=True, check=False)
+        done = subprocess.run([*self.shell(), command], input=in_data, capture_output=True, check=False)
         return done.returncode, done.stdout, done.stderr
 
 
-@pytest.fixture(params=["ssh", "another"])
+class OpenSSH(Connection):
+    __module__ = "ansible.plugins.connection.ssh"
+    _build_command = Connection.shell
+    exec_command = None
+
+
+@pytest.fixture(params=[OpenSSH, Connection])
 def machine(request, monkeypatch, tmp_path):
     """``machine(before)``: its Python has the standard library only, and does not know this collection."""
     monkeypatch.setattr(notes.constants, "DEFAULT_LOCAL_TMP", str(tmp_path))
     made = []
 
-    def make(before: str = ":") -> relays.Relay:
+    def make(before: str = ":", timeout: int = 0) -> relays.Relay:
         login = SimpleNamespace(host="es1", python=f"{sys.executable} -S")
-        login.connection = lambda: Connection(request.param, before)
+        login.connection = lambda: request.param(before, timeout)
         made.append(relays.Relay(login))
         return made[-1]
 
@@ -82,6 +94,15 @@ def test_a_login_that_hangs_is_ended(machine):
     with pytest.raises(relays.Down, match="no answer within 1 s"):
         machine("exec sleep 600").hello(1)
     assert all(has_ended(child.pid) for child in set(psutil.Process().children()) - before)
+
+
+def test_a_login_may_take_as_long_as_the_timeout_of_ansible_allows(machine, monkeypatch):
+    monkeypatch.setattr(relays, "LOGIN_S", 0.01)
+    monkeypatch.setattr(relays, "SHORT_LOGIN_S", 0.01)
+    notes.mark_slow("es1")
+    slow = machine("sleep 0.3", timeout=60)
+    slow.hello()
+    assert slow.is_up
 
 
 def test_what_comes_too_late_is_not_sent():

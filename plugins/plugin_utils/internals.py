@@ -1,0 +1,245 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""All use of Ansible's private names on the controller; ``module_utils/host/module.py`` has that of modules.
+
+No name has a default: one that is gone raises an error, and ``tests/unit/plugin_utils/test_internals.py`` names it.
+Other files use only the names that Ansible's guide gives to the authors of plugins, such as ``self._task``.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import copy
+import multiprocessing
+import os
+import typing as t
+
+from ansible import constants, errors
+from ansible.executor import module_common
+from ansible.executor.process.worker import WorkerProcess
+from ansible.playbook.play_context import PlayContext
+from ansible.plugins.action import ActionBase
+from ansible.plugins.loader import connection_loader
+from ansible.release import __version__
+from ansible.template import Templar
+from ansible.vars.hostvars import HostVars, HostVarsVars
+
+Result = dict[str, t.Any]
+
+# With 2.19, ansible-core got new templates, and strings with tags in place of its own types.
+HAS_TAGS = tuple(int(part) for part in __version__.split(".")[:2]) >= (2, 19)
+_OMITTED = (vars(errors)["AnsibleValueOmittedError"],) if HAS_TAGS else ()
+_WINDOWS_SHELLS = ("powershell", "cmd")
+
+
+class Base(ActionBase):
+    """An action, with what it needs of its connection and of Ansible's loaders."""
+
+    @property
+    def connection(self) -> t.Any:
+        return self._connection
+
+    @property
+    def play_context(self) -> t.Any:
+        return self._play_context
+
+    @property
+    def is_on_windows(self) -> bool:
+        """The connection knows; facts may not be gathered, and inventory variables may be wrong."""
+        return find_shell(self._connection).SHELL_FAMILY in _WINDOWS_SHELLS
+
+    def execute_module(self, arguments: Result | None, variables: Result, **how: t.Any) -> Result:
+        return _copy_warnings(self._execute_module(module_args=arguments, task_vars=variables, **how))
+
+    def execute_action(self, task: t.Any, variables: Result, prepare: t.Callable[..., ActionBase]) -> Result:
+        """Run another task on this connection. ``prepare`` takes the arguments of an action, and returns one."""
+        action = prepare(
+            task=task,
+            connection=self._connection,
+            play_context=self._play_context,
+            loader=self._loader,
+            templar=self._templar,
+            shared_loader_obj=self._shared_loader_obj,
+        )
+        return _copy_warnings(action.run(task_vars=variables))
+
+    def load_action(self, name: str, **given: t.Any) -> ActionBase:
+        """Make the action plugin of this name, or the one that runs the module of this name."""
+        actions = self._shared_loader_obj.action_loader
+        return t.cast(
+            "ActionBase", actions.get(name if actions.has_plugin(name) else "ansible.builtin.normal", **given)
+        )
+
+    def add_module_defaults(self, name: str, arguments: Result, variables: Result) -> Result:
+        if HAS_TAGS:
+            apply = vars(module_common)["_apply_action_arg_defaults"]
+            return t.cast("Result", apply(name, self._task, arguments, self._templar))
+        groups = self._task.get_play()._action_groups
+        given = vars(module_common)["get_action_args_with_defaults"](
+            name, arguments, self._task.module_defaults, self._templar, action_groups=groups
+        )
+        omit = variables.get("omit")
+        return {option: value for option, value in given.items() if omit is None or value != omit}
+
+    def run_command(self, command: str, *, sudoable: bool = True, quiet: bool = False) -> Result:
+        """Run a command of the host's shell, and return ``rc``, ``stdout`` and ``stderr``."""
+        with self.suppress_logging() if quiet else contextlib.nullcontext():
+            return t.cast("Result", self._low_level_execute_command(command, sudoable=sudoable))
+
+    @contextlib.contextmanager
+    def suppress_logging(self) -> t.Iterator[None]:
+        """Set no_log meanwhile: with -vvv a connection prints the output of a command, which may be the database."""
+        contexts = (self._play_context, self._connection._play_context)
+        before = [context.no_log for context in contexts]
+        for context in contexts:
+            context.no_log = True
+        try:
+            yield
+        finally:
+            for context, value in zip(contexts, before):
+                context.no_log = value
+
+    def transfer_file(self, path: str, target: str) -> None:
+        self._transfer_file(path, target)
+
+    def transfer_data(self, target: str, content: str | bytes) -> None:
+        self._transfer_data(target, content)
+
+    def put_file(self, path: str, name: str) -> str:
+        """Transfer a file to the task's temporary directory on the host, for the task's user; return its path there."""
+        shell = find_shell(self._connection)
+        if not shell.tmpdir:
+            self._make_tmp_path()
+        there: str = shell.join_path(shell.tmpdir, name)
+        self._transfer_file(path, there)
+        self._fixup_perms2((shell.tmpdir, there))
+        return there
+
+    def forget_temporary_directory(self) -> None:
+        """Keep Ansible from logging in again to remove it."""
+        find_shell(self._connection).tmpdir = None
+
+    def read_file(self, path: str) -> bytes:
+        """Read a file of the controller; a vaulted one is decrypted in memory only."""
+        content, _is_shown = self._loader._get_file_contents(path)
+        return bytes(content)
+
+
+def _copy_warnings(result: Result) -> Result:
+    """Give a result its own list of warnings. From ansible-core 2.21 on it has Ansible's, which takes no strings."""
+    return {**result, "warnings": list(result["warnings"])} if "warnings" in result else result
+
+
+class Scope:
+    """The variables and keywords that the running task would have on ``host``.
+
+    Outside of a task, as in the name of a play, they are those of the inventory and the configuration.
+    """
+
+    def __init__(self, host: str, hostvars: t.Mapping[str, t.Mapping[str, t.Any]]) -> None:
+        worker: t.Any = multiprocessing.current_process()
+        is_task = isinstance(worker, WorkerProcess)
+        # The worker has the play's own context, with the password of --ask-pass. That of an action has the port, the
+        # user and the password of another host in it, and a filter has none.
+        self.context = (worker._play_context if is_task else PlayContext()).copy()
+        self._task = worker._task if is_task else None
+        self._values: t.Mapping[str, t.Any]
+        if isinstance(hostvars, HostVars):
+            play = self._task.get_play() if self._task else None
+            machine = hostvars._inventory.get_host(host)
+            if machine is None:
+                raise KeyError(host)
+            self._values = hostvars._variable_manager.get_vars(play=play, host=machine, task=self._task)
+            self._templar = Templar(hostvars._loader, self._values)
+        else:
+            self._values, self._templar = hostvars[host], None
+
+    def variable(self, name: str) -> t.Any:
+        """Return the value of a variable; None if it has none."""
+        return self._resolve(self._values.get(name))
+
+    def keyword(self, name: str) -> t.Any:
+        """Return the value of a keyword of the task, or else that of the command line or the configuration."""
+        written = self._task and (self._read_connection() if name == "connection" else getattr(self._task, name))
+        return self._resolve(written or getattr(self.context, name))
+
+    def _resolve(self, value: t.Any) -> t.Any:
+        if self._templar is None or value is None:
+            return value
+        try:
+            value = self._templar.template(value)
+        except _OMITTED:
+            return None
+        return None if not HAS_TAGS and value == self._values["omit"] else value
+
+    def _read_connection(self) -> t.Any:
+        """Return the keyword as the play has it: ansible-core 2.22 replaces it with the plugin of the task's host."""
+        task_or_block: t.Any = self._task
+        play = task_or_block.get_play()
+        while task_or_block is not None:
+            written = task_or_block.get_ds()
+            if isinstance(written, dict) and written.get("connection"):
+                return written["connection"]
+            task_or_block = task_or_block._parent
+        return play.connection
+
+    def load_connection(self, name: str) -> t.Any:
+        """Make a connection plugin with ``context``; None if there is none of this name."""
+        task = self._task._uuid if self._task else ""
+        return connection_loader.get(name, self.context, None, task_uuid=task, ansible_playbook_pid=os.getppid())
+
+
+def resolve_with_hostvars(hostvars: t.Mapping[str, t.Mapping[str, t.Any]], host: str, name: str) -> t.Any:
+    """Return ``hostvars[host][name]`` for a template that uses ``hostvars``, which Ansible does not offer there."""
+    variables = hostvars[host]
+    if not (isinstance(hostvars, HostVars) and isinstance(variables, HostVarsVars)):
+        return variables[name]
+    return Templar(hostvars._loader, {**variables._vars, "hostvars": hostvars}).template(variables._vars[name])
+
+
+def list_plugin_variables(kind: str, plugin: t.Any) -> list[str]:
+    """Return the names of the variables that set the options of a plugin."""
+    return list(constants.config.get_plugin_vars(kind, plugin._load_name))
+
+
+def find_shell(connection: t.Any) -> t.Any:
+    return connection._shell
+
+
+def is_openssh(connection: t.Any) -> bool:
+    """Tell whether a connection is Ansible's plugin for OpenSSH. Mitogen's has the same name and transport."""
+    return any(kind.__module__.endswith("plugins.connection.ssh") for kind in type(connection).__mro__)
+
+
+def build_ssh(connection: t.Any, *flags: str) -> list[bytes]:
+    """Return Ansible's ssh up to the command. A login with a password needs Ansible's shared connection."""
+    plain = copy.copy(connection)
+    plain._play_context = copy.copy(connection._play_context)
+    plain._play_context.password = None
+    plain.get_option = lambda name: None if name in ("password", "pkcs11_provider") else connection.get_option(name)
+    plain.host = connection.get_option("host") or connection._play_context.remote_addr
+    return list(plain._build_command(connection.get_option("ssh_executable"), "ssh", *flags, plain.host))
+
+
+def is_vaulted(value: object) -> bool:
+    """Tell whether a value is an encrypted object; from ansible-core 2.19 on it comes as a string."""
+    return hasattr(value, "__ENCRYPTED__")
+
+
+def is_unsafe(value: object) -> bool:
+    """Tell whether a string is marked as no template, up to ansible-core 2.18."""
+    return hasattr(value, "__UNSAFE__")
+
+
+__all__ = [
+    "HAS_TAGS",
+    "Base",
+    "Scope",
+    "build_ssh",
+    "find_shell",
+    "is_openssh",
+    "is_unsafe",
+    "is_vaulted",
+    "list_plugin_variables",
+    "resolve_with_hostvars",
+]
