@@ -1,0 +1,359 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""The work at both ends of the transfer of a backup. A machine gets this file alone, as a program.
+
+A backup arrives in a directory of its own, which an interrupted transfer leaves for the next one. A file there has its
+name only when it is whole, has its checksum and is on the disk. Each work takes a request and the bytes that follow it,
+and yields bytes and messages.
+"""
+
+from __future__ import annotations
+
+import base64
+import contextlib
+import fcntl
+import glob
+import itertools
+import json
+import os
+import shutil
+import stat
+import sys
+import typing as t
+import zlib
+from pathlib import Path
+
+Message = dict[str, t.Any]
+Output = t.Iterator[t.Union[Message, bytes]]
+
+MARK = b"es-transfer>"
+BLOCK_BYTES = 256 * 1024
+# So much waits for the disk at most. A node's writes would wait behind all that the disk still has to write.
+SLICE_BYTES = 8 * 1024 * 1024
+# Before 24.6 each node writes its own header and footer around the same records of a chunk.
+END_BYTES = 128
+# A smaller file is sent, wherever else it may be.
+REUSED_BYTES = 4096
+_TRIED_FILES = 2
+_WANTED, _PART, _COPY = ".wanted", ".part", ".copy"
+
+
+class File(t.NamedTuple):
+    """A file as ``backup.json`` has it."""
+
+    size: int
+    used: int
+    crc32: int
+
+
+class Feed:
+    """Bytes that come in blocks of any size."""
+
+    def __init__(self, blocks: t.Iterable[bytes]) -> None:
+        self._blocks, self._rest = iter(blocks), b""
+
+    def take(self, length: int) -> t.Iterator[bytes]:
+        """Yield the next ``length`` bytes; raise EOFError if they end before."""
+        while length:
+            block = self._rest or next(self._blocks, b"")
+            if not block:
+                raise EOFError
+            block, self._rest = block[:length], block[length:]
+            length -= len(block)
+            yield block
+
+
+def locate_samples(used: int) -> list[tuple[int, int]]:
+    """Return start and length of the bytes that ``reuse`` needs of a file: its ends, and some of its middle."""
+    return [(start, END_BYTES) for start in (0, used // 2, used - END_BYTES)]
+
+
+def read(request: Message, _feed: Feed) -> Output:
+    """Yield the ``parts``, each a path, a start and a length. A length of None stands for the whole file."""
+    for path, start, length in request["parts"]:
+        with open(path, "rb", buffering=0) as stream:
+            size = os.fstat(stream.fileno()).st_size
+            if length and start + length > size:
+                yield {"short": path}
+                return
+            yield from _read_range(stream, start, size if length is None else length)
+
+
+def begin(request: Message, _feed: Feed) -> Output:
+    """Prepare ``directory`` for the ``files``, and link those that the backups beside it have.
+
+    The last message says from where on each file is ``missing``, and which of them have ``similar`` ones here.
+    """
+    directory = Path(request["directory"])
+    files = {name: File(*file) for name, file in request["files"].items()}
+    os.makedirs(directory.parent, 0o711, exist_ok=True)
+    directory.mkdir(0o700, exist_ok=True)
+    with _keep(directory):
+        _drop_others(directory, files)
+        for room in request["rooms"]:
+            (directory / room).mkdir(0o700, exist_ok=True)
+        (directory / _WANTED).write_text(json.dumps(files))
+        for manifest in _list_backups(directory, request["manifest"]):
+            for name, file in _read_files(manifest, "files").items():
+                if files.get(name) == file and not (directory / name).exists():
+                    is_trusted = name in request["trusted"].get(manifest.parent.name, ())
+                    yield from _link(manifest.parent / name, directory / name, file, is_trusted=is_trusted)
+        missing = {name: _measure(directory / f"{name}{_PART}") for name in files if not (directory / name).exists()}
+        others = _index_similar(request)
+        fresh = (name for name, start in missing.items() if not start and files[name].used >= REUSED_BYTES)
+        similar = [name for name in fresh if _strip_version(name) in others]
+        yield {"missing": missing, "similar": similar, "free": shutil.disk_usage(directory).free}
+
+
+def reuse(request: Message, feed: Feed) -> Output:
+    """Make the files ``names`` from similar ones here, where the checksum is right then. The feed has their samples."""
+    directory = Path(request["directory"])
+    files, others = _read_files(directory / _WANTED), _index_similar(request)
+    with _keep(directory):
+        for name in request["names"]:
+            file, copy = files[name], directory / f"{name}{_COPY}"
+            head, middle, tail = (b"".join(feed.take(length)) for _start, length in locate_samples(file.used))
+            alike = _open_alike(others.get(_strip_version(name), ()), file.used, middle)
+            for stream in itertools.islice(alike, _TRIED_FILES):
+                blocks = itertools.chain([head], _read_range(stream, END_BYTES, file.used - 2 * END_BYTES), [tail])
+                yield from _append(copy, blocks, file)
+                if (directory / name).exists():
+                    yield {"reused": name}
+                    break
+                copy.unlink(missing_ok=True)
+
+
+def write(request: Message, feed: Feed) -> Output:
+    """Append the ``parts`` of the feed, each a name, a start and a length, to their files."""
+    directory = Path(request["directory"])
+    files = _read_files(directory / _WANTED)
+    with _keep(directory):
+        for name, start, length in request["parts"]:
+            for _message in _append(directory / f"{name}{_PART}", feed.take(length), files[name], start):
+                pass  # the sender counts for itself
+            if start + length == files[name].used and not (directory / name).exists():
+                yield {"damaged": name}
+                return
+
+
+def publish(request: Message, feed: Feed) -> Output:
+    """Give the whole backup the manifest in the feed, the owner of ``data``, and its ``name``."""
+    directory = Path(request["directory"])
+    final = directory.with_name(request["name"])
+    with _keep(directory):
+        for name in _read_files(directory / _WANTED):
+            (directory / name).stat()
+        with open(directory / request["manifest"], "wb", opener=_open_private) as stream:
+            stream.writelines(feed.take(request["length"]))
+            stream.flush()
+            os.fsync(stream.fileno())
+        for room in request["rooms"]:
+            # There may be no data yet, only root gives files away, and NFS takes root for no one.
+            with contextlib.suppress(OSError):
+                owner = os.stat(request["data"])
+                for path in (directory / room, *(directory / room).iterdir()):
+                    os.chown(path, owner.st_uid, owner.st_gid, follow_symlinks=False)
+            _sync(directory / room)
+        if not final.exists():
+            for note in glob.glob(f"{glob.escape(request['notes'])}.*"):  # of an earlier copy, removed by hand
+                os.unlink(note)
+        seal(directory)
+        try:
+            directory.rename(final)
+        except OSError:
+            if not (final / request["manifest"]).exists():  # machines can have one directory in common
+                raise
+            shutil.rmtree(directory)
+        _sync(final.parent)
+    yield {}
+
+
+def discard(request: Message, _feed: Feed) -> Output:
+    """Remove the unfinished ``directory``."""
+    shutil.rmtree(request["directory"])
+    yield {}
+
+
+def note(request: Message, _feed: Feed) -> Output:
+    """Add a ``line`` to the file ``path``."""
+    Path(request["path"]).parent.mkdir(0o700, exist_ok=True)
+    with open(request["path"], "a", encoding="utf-8", opener=_open_private) as stream:
+        stream.write(f"{request['line']}\n")
+    yield {}
+
+
+WORKS = {work.__name__: work for work in (read, begin, reuse, write, publish, discard, note)}
+
+
+def seal(directory: Path) -> None:
+    """Remove what only an unfinished backup has."""
+    (directory / _WANTED).unlink()
+    _sync(directory)
+
+
+def serve() -> None:
+    """Do the request on stdin. Bytes go out after a message with their ``length``, or as ``text`` in one."""
+    stdin, stdout = sys.stdin.buffer, sys.stdout.buffer
+    request = json.loads(stdin.readline())
+
+    def say(message: Message, data: bytes = b"") -> None:
+        stdout.write(MARK + json.dumps(message).encode() + b"\n")
+        stdout.write(data)
+        stdout.flush()
+
+    blocks = iter(lambda: stdin.read1(BLOCK_BYTES), b"")  # type: ignore[attr-defined] # it is a BufferedReader
+    try:
+        for item in WORKS[request["work"]](request, Feed(blocks)):
+            if not isinstance(item, bytes):
+                say(item)
+            elif request.get("as_text"):
+                say({"text": base64.b64encode(item).decode()})
+            else:
+                say({"length": len(item)}, item)
+    except OSError as error:
+        say({"error": error.strerror or str(error), "where": str(error.filename or request.get("directory", ""))})
+    say({"end": True})
+
+
+@contextlib.contextmanager
+def _keep(directory: Path) -> t.Iterator[None]:
+    """Hold the lock that keeps a backup on this machine from removing the directory as a leftover."""
+    descriptor = os.open(directory, os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW)
+    try:
+        fcntl.flock(descriptor, fcntl.LOCK_SH)
+        yield
+    finally:
+        os.close(descriptor)
+
+
+def _read_files(path: Path, key: str = "") -> dict[str, File]:
+    """Return the list of files in a file of JSON; none if that is missing or damaged."""
+    try:
+        content = json.loads(path.read_bytes())
+        return {name: File(*file) for name, file in (content[key] if key else content).items()}
+    except (OSError, ValueError, LookupError, TypeError, AttributeError):
+        return {}
+
+
+def _drop_others(directory: Path, files: dict[str, File]) -> None:
+    """Remove what an earlier transfer has left, but for the same files and their beginnings."""
+    same = {name for name, file in _read_files(directory / _WANTED).items() if files.get(name) == file}
+    for folder, _folders, names in os.walk(directory):
+        for path in (Path(folder, name) for name in names):
+            name = str(path.relative_to(directory))
+            whole = name.removesuffix(_PART)
+            is_begun = whole in same and not (directory / whole).exists() and _measure(path) <= files[whole].used
+            if not (name in same or is_begun or name == _WANTED):
+                path.unlink()
+
+
+def _list_backups(directory: Path, manifest: str) -> list[Path]:
+    """Return the manifests of the finished backups beside a directory, the newest first."""
+    return sorted(directory.parent.glob(f"[!.]*/{manifest}"), reverse=True)
+
+
+def _link(source: Path, target: Path, file: File, *, is_trusted: bool) -> Output:
+    with contextlib.suppress(OSError), open(source, "rb", buffering=0) as stream:  # then it is copied or sent
+        checksum = 0
+        for number, block in enumerate(() if is_trusted else _read_range(stream, 0, file.used)):
+            checksum = zlib.crc32(block, checksum)
+            if not number % (SLICE_BYTES // BLOCK_BYTES):
+                yield {"checked": min(SLICE_BYTES, file.used - number * BLOCK_BYTES)}
+        if (is_trusted or checksum == file.crc32) and _measure(source) == file.size:
+            os.link(source, target)
+            Path(f"{target}{_PART}").unlink(missing_ok=True)
+
+
+def _strip_version(name: str) -> str:
+    """Return what the names of the same chunk have in common on all nodes: the end counts its scavenges."""
+    return name.rstrip("0123456789") if "/chunk-" in name else name
+
+
+def _index_similar(request: Message) -> dict[str, list[str]]:
+    """Map names without version to the files of the node, whose directories ``rooms`` has, and of other backups."""
+    backups = _list_backups(Path(request["directory"]), request["manifest"])
+    found: dict[str, list[str]] = {}
+    for room, of_node in request["rooms"].items():
+        for folder in filter(None, (of_node, *(backup.with_name(room) for backup in backups))):
+            with contextlib.suppress(OSError):  # a new machine has no data
+                for name in os.listdir(folder):
+                    found.setdefault(_strip_version(f"{room}/{name}"), []).append(f"{folder}/{name}")
+    return found
+
+
+def _open_alike(paths: t.Iterable[str], used: int, middle: bytes) -> t.Iterator[t.BinaryIO]:
+    """Yield the plain files that have these bytes in the middle, each once. A node's account can put anything there."""
+    seen = set()
+    for path in paths:
+        with contextlib.suppress(OSError), open(path, "rb", buffering=0, opener=_open_plain) as stream:
+            status = os.fstat(stream.fileno())
+            is_new = (status.st_dev, status.st_ino) not in seen
+            seen.add((status.st_dev, status.st_ino))
+            is_plain = stat.S_ISREG(status.st_mode)
+            if is_new and is_plain and os.pread(stream.fileno(), END_BYTES, used // 2) == middle:
+                yield stream
+
+
+def _append(path: Path, blocks: t.Iterable[bytes], file: File, start: int = 0) -> Output:
+    """Write at ``start`` of an unfinished file. When it is whole, give it its name, or remove it if it is damaged."""
+    with open(path, "r+b" if start else "w+b", opener=_open_private) as stream:
+        checksum, position, unreported = 0, start, 0
+        stream.seek(start)
+        for block in blocks:
+            checksum = checksum if start else zlib.crc32(block, checksum)
+            position += stream.write(block)
+            unreported += len(block)
+            if unreported >= SLICE_BYTES:
+                _write_behind(stream)
+                yield {"checked": unreported}
+                unreported = 0
+        yield {"checked": unreported}
+        if position < file.used:
+            return
+        stream.flush()
+        for block in _read_range(stream, 0, file.used) if start else ():
+            checksum = zlib.crc32(block, checksum)
+        if checksum != file.crc32:
+            path.unlink()
+            return
+        stream.truncate(file.size)  # the rest of the last chunk is a hole
+        os.fsync(stream.fileno())
+        _write_behind(stream)
+    path.rename(path.with_suffix(""))
+
+
+def _write_behind(stream: t.IO[bytes]) -> None:
+    """Let the disk begin to write, and free the written pages: they would take the place of those of the node."""
+    if hasattr(os, "posix_fadvise"):  # not on macOS
+        os.posix_fadvise(stream.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
+
+def _read_range(stream: t.IO[bytes], start: int, length: int) -> t.Iterator[bytes]:
+    end = start + length
+    while start < end and (block := os.pread(stream.fileno(), min(BLOCK_BYTES, end - start), start)):
+        start += len(block)
+        yield block
+
+
+def _measure(path: Path) -> int:
+    return path.stat().st_size if path.exists() else 0
+
+
+def _open_private(path: str, flags: int) -> int:
+    return os.open(path, flags, 0o600)
+
+
+def _open_plain(path: str, flags: int) -> int:
+    return os.open(path, flags | os.O_NOFOLLOW | os.O_NONBLOCK)
+
+
+def _sync(directory: Path) -> None:
+    descriptor = os.open(directory, os.O_RDONLY)
+    try:
+        with contextlib.suppress(OSError):  # SMB cannot sync a directory
+            os.fsync(descriptor)
+    finally:
+        os.close(descriptor)
+
+
+__all__ = ["MARK", "WORKS", "Feed", "Message", "Output", "locate_samples", "seal", "serve"]

@@ -1,0 +1,352 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Copies a backup between the controller and the machines, in constant memory. ``remote/arrival`` works at both ends.
+
+The receiver takes what it has from its other backups and from its node. Only the rest travels, and an interrupted
+transfer goes on where it was.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import os
+import shlex
+import sys
+import time
+import typing as t
+from pathlib import Path
+
+from ansible.errors import AnsibleError
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, retention, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import format_byte_size
+from ansible_collections.eventstore.cluster.plugins.plugin_utils import internals
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import arrival, channels
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.arrival import Message, Output
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.channels import Channel, Interrupted
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.logins import Login, choose_python
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import Action
+
+# So many attempts in a row may bring nothing, with a pause after each.
+ATTEMPTS, PAUSE_S = 3, 5.0
+# The time until the first line of progress. It doubles, up to the second.
+FIRST_LINE_S, LINE_S = 5.0, 60.0
+
+
+class Part(t.NamedTuple):
+    """Some bytes of a file."""
+
+    path: str
+    start: int
+    length: int
+
+
+class Source(t.Protocol):
+    """Has backups."""
+
+    def read_manifest(self, directory: str) -> bytes:
+        """Return the content of ``backup.json``."""
+
+    def read(self, parts: t.Sequence[Part]) -> t.Iterator[bytes]:
+        """Yield the bytes of the parts, one after the other; raise Damaged for a file that is too short."""
+
+    def note_damage(self, directory: str, name: str) -> None:
+        """Keep the next backup from linking this file."""
+
+
+class Damaged(Exception):
+    """The file with this path is not as the manifest says."""
+
+
+class End:
+    """A ``Source``, and the receiver of a backup, at the other end of a channel. ``name``: for messages."""
+
+    def __init__(self, name: str, connect: t.Callable[[], Channel]) -> None:
+        self.name, self._connect = name, connect
+
+    @functools.cached_property
+    def channel(self) -> Channel:
+        return self._connect()
+
+    def run(self, work: str, payload: t.Iterable[bytes] = (), **request: t.Any) -> Output:
+        """Yield the output of a work of ``arrival``; raise ServiceError if it fails."""
+        try:
+            for item in self.channel.run({"work": work, **request}, payload):
+                if isinstance(item, dict) and "error" in item:
+                    raise ServiceError(item["error"], where=f"{self.name}: {item['where']}")
+                yield item
+        except Interrupted as error:
+            raise Interrupted(error.problem, where=error.where or self.name) from None
+
+    def read_manifest(self, directory: str) -> bytes:
+        output = self.run("read", parts=[(f"{directory}/{store.MANIFEST}", 0, None)])
+        return b"".join(item for item in output if isinstance(item, bytes))
+
+    def read(self, parts: t.Sequence[Part]) -> t.Iterator[bytes]:
+        for batch in _split(parts, self.channel.read_bytes):
+            for item in self.run("read", parts=batch):
+                if isinstance(item, dict):
+                    raise Damaged(item["short"])
+                yield item
+
+    def note_damage(self, directory: str, name: str) -> None:
+        parent, backup = os.path.split(directory)
+        with contextlib.suppress(ServiceError, OSError):  # the damage matters more than this error
+            list(self.run("note", path=f"{parent}/{store.NOTES}/{backup}.{store.FAILED}", line=name))
+
+    def receive(self, source: Source, directory: str, path: str, data: str, index: str | None = None) -> None:
+        """Copy the backup in ``directory`` of the source to ``path``, where it is seen when it is whole.
+
+        ``data`` and ``index``: the directories of a node. The files get the owner of the first, as with ``es_backup``.
+        """
+        manifest = source.read_manifest(directory)
+        backup = store.read(manifest)
+        rooms = {copying.DB: data, copying.INDEX: index or f"{data}/index"}
+        # Machines can have one directory in common.
+        copy = _Copy(source, directory, backup, self, f"{path}/{store.UNFINISHED}{self.name}", rooms)
+        copy.run(self.name)
+        notes = f"{path}/{store.NOTES}/{backup.name}"
+        copy.ask("publish", [manifest], length=len(manifest), name=backup.name, data=data, notes=notes)
+
+
+class Controller(End):
+    """The computer on which Ansible runs."""
+
+    def __init__(self) -> None:
+        super().__init__("the controller", channels.Here)
+
+
+class Machine(End):
+    """The POSIX host of a task."""
+
+    def __init__(self, action: Action) -> None:
+        super().__init__(action.target, self._open)
+        self._action = action
+
+    def has(self, path: str) -> bool:
+        done = self._action.run_command(f"test -e {shlex.quote(path)} && echo there || echo missing")
+        if done["rc"]:
+            raise ServiceError(done["stderr"].strip() or f"a command exited with {done['rc']}", where=self.name)
+        return str(done["stdout"]).rstrip().endswith("there")
+
+    def _open(self) -> Channel:
+        action = self._action
+        # For a delegated task, Ansible takes the variables of the other host.
+        variables = action.variables.get("ansible_delegated_vars", {}).get(self.name, action.variables)
+        python = choose_python(action.resolve(variables.get("ansible_python_interpreter")))
+        if internals.is_openssh(action.connection):
+            try:
+                return channels.open_stream(action.connection, action.connection.become, python)
+            except ServiceError as error:
+                show(f"{self.name}: the backup travels in pieces, which is slow. A stream failed: {error}")
+        return channels.Commands(action, python)
+
+
+def reach(action: Action, host: str) -> End | None:
+    """Return another machine of the inventory as a source; None unless OpenSSH gives a stream from it."""
+    try:
+        login = Login(host, action.variables["hostvars"])
+        connection = login.connection() if login.is_remote_posix else None
+        if not internals.is_openssh(connection):
+            return None
+        stream = channels.open_stream(connection, login.become(), login.python)
+    except (ServiceError, AnsibleError, LookupError) as error:
+        show(f"{action.host}: the backup comes by way of the controller's disk. A stream from {host} failed: {error}")
+        return None
+    return End(host, lambda: stream)
+
+
+def fetch(source: Source, directory: str, path: str, keep: int, subject: str) -> Path:
+    """Copy the backup in ``directory`` to ``path`` of the controller, and keep ``keep`` there.
+
+    ``subject`` begins the lines of progress.
+    """
+    new = store.read(source.read_manifest(directory))
+    backups = store.Store(path, new.cluster)
+    backups.create()
+    with copying.lock_directory(backups.path, "another backup is being fetched"):
+        new.path = backups.path / f"{store.UNFINISHED}fetch"  # whichever backup comes next can use what it has
+        new.path.mkdir(0o700, exist_ok=True)
+        with store.keep_in_use(new.path):
+            backups.clear()
+            copy = _Copy(source, directory, new, Controller(), str(new.path), {copying.DB: "", copying.INDEX: ""})
+            last = backups.last_of(new.node)
+            # Reading all of the last backup each night would take longer than fetching what is new.
+            copy.trusted = {last.name: list(last.files)} if last and not copying.has_failed(last) else {}
+            copy.reserve_bytes = 0
+            copy.run(subject)
+            copying.require_whole(new)
+            arrival.seal(new.path)
+            backups.finish(new)
+        retention.apply(backups, keep, new.name)
+    return new.path
+
+
+class _Copy:
+    """Brings the files of ``backup``, in ``directory`` of the source, into ``unfinished`` of the receiver.
+
+    ``rooms``: the directories of a backup, each with that of the receiver's node. ``trusted``: for the name of a backup
+    there, its files that are linked without being read. ``reserve_bytes``: the space that has to stay free.
+    """
+
+    def __init__(
+        self,
+        source: Source,
+        directory: str,
+        backup: store.Backup,
+        receiver: End,
+        unfinished: str,
+        rooms: dict[str, str],
+    ) -> None:
+        self._source, self._directory, self._backup, self._receiver = source, directory, backup, receiver
+        self._request = {"directory": unfinished, "rooms": rooms, "manifest": store.MANIFEST}
+        self.trusted: dict[str, list[str]] = {}
+        self.reserve_bytes = copying.RESERVE_BYTES
+        self._missing: dict[str, int] = {}  # name -> the first byte that the receiver lacks
+        self._least_bytes = backup.size  # that were missing at the beginning of any attempt
+        self._sent_bytes = 0
+
+    def run(self, subject: str) -> None:
+        began, failures = time.monotonic(), 0
+        repeated = set()
+        while True:
+            least = self._least_bytes
+            try:
+                self._attempt(subject)
+                break
+            except Damaged as damage:
+                name = str(damage).removeprefix(f"{self._directory}/")
+                if name in repeated or not self._missing.get(name):
+                    self._refuse_damage(name)
+                repeated.add(name)  # the receiver had its beginning, and the damage may have been there
+            except Interrupted as error:
+                failures = 1 if self._least_bytes < least else failures + 1
+                if failures >= ATTEMPTS:
+                    where = f"{self._request['directory']} of {self._receiver.name}"
+                    hint = f"Run the playbook again: the transfer goes on with what is in {where}"
+                    raise ServiceError(error.problem, where=error.where, hint=hint) from None
+                show(f"{subject}: the transfer goes on in {PAUSE_S:.0f} s. It was interrupted: {error}")
+                time.sleep(PAUSE_S)
+        size, sent = format_byte_size(self._backup.size), format_byte_size(self._sent_bytes)
+        seconds = time.monotonic() - began
+        show(f"{subject}: {sent} of the backup's {size} had to travel to {self._receiver.name}, in {seconds:.1f} s")
+
+    def ask(
+        self, work: str, payload: t.Iterable[bytes] = (), meter: Meter | None = None, **more: t.Any
+    ) -> list[Message]:
+        """Have the receiver do a work, and return its messages but for those of progress."""
+        messages = []
+        for message in t.cast("t.Iterator[Message]", self._receiver.run(work, payload, **self._request, **more)):
+            if "checked" not in message:
+                messages.append(message)
+            elif meter:
+                meter.add(message["checked"])
+        return messages
+
+    def _attempt(self, subject: str) -> None:
+        meter = Meter(f"{subject}: checking the files that {self._receiver.name} has", self._backup.size)
+        found = self.ask("begin", meter=meter, files=self._backup.files, trusted=self.trusted)[-1]
+        self._missing = found["missing"]
+        needed = sum(part.length for part in self._list_missing())
+        self._least_bytes = min(self._least_bytes, needed)
+        if found["free"] < needed + self.reserve_bytes:
+            self._refuse_space(found["free"], needed)
+        if found["similar"]:
+            self._reuse(found["similar"], meter)
+        parts = self._list_missing()
+        meter = Meter(f"{subject}: copying the backup to {self._receiver.name}", sum(part.length for part in parts))
+        feed = arrival.Feed(self._count(self._read(parts), meter))
+        for batch in _split(parts, self._receiver.channel.write_bytes):
+            for message in self.ask("write", feed.take(sum(part.length for part in batch)), parts=batch):
+                raise Damaged(message["damaged"])
+
+    def _list_missing(self) -> list[Part]:
+        return [Part(name, start, self._backup.files[name].used - start) for name, start in self._missing.items()]
+
+    def _reuse(self, names: list[str], meter: Meter) -> None:
+        parts = []
+        for name in names:
+            parts += [Part(name, *sample) for sample in arrival.locate_samples(self._backup.files[name].used)]
+        for message in self.ask("reuse", [b"".join(self._read(parts))], meter, names=names):
+            del self._missing[message["reused"]]
+
+    def _read(self, parts: t.Iterable[Part]) -> t.Iterator[bytes]:
+        return self._source.read(
+            [part._replace(path=f"{self._directory}/{part.path}") for part in parts if part.length]
+        )
+
+    def _count(self, blocks: t.Iterable[bytes], meter: Meter) -> t.Iterator[bytes]:
+        for block in blocks:
+            self._sent_bytes += len(block)
+            meter.add(len(block))
+            yield block
+        raise Interrupted("a file has become shorter", where=self._directory)  # more is wanted than has come
+
+    def _refuse_space(self, free: int, needed: int) -> t.NoReturn:
+        if needed == self._backup.size:
+            self.ask("discard")
+        reserve = f", and the node {format_byte_size(self.reserve_bytes)}" if self.reserve_bytes else ""
+        variable = "eventstore_backup_dir" if self.reserve_bytes else "eventstore_backup_fetch"
+        raise ServiceError(
+            f"{format_byte_size(free)} are free, and the backup needs {format_byte_size(needed)}{reserve}",
+            where=f"{self._receiver.name}: {os.path.dirname(str(self._request['directory']))}",
+            hint=f"Nothing was copied. Add space, or set {variable} to another disk",
+        )
+
+    def _refuse_damage(self, name: str) -> t.NoReturn:
+        self._source.note_damage(self._directory, name)
+        self.ask("discard")
+        raise ServiceError(
+            f"{name} is damaged: its checksum has changed since it was copied",
+            where=self._directory,
+            hint="Use another backup, and check the disk. The next backup copies this file from the node again",
+        )
+
+
+class Meter:
+    """Prints from time to time how far a work on ``total`` bytes is."""
+
+    def __init__(self, title: str, total: int) -> None:
+        self._title, self._total, self._done = title, total, 0
+        self._began, self._interval_s = time.monotonic(), FIRST_LINE_S
+        self._next = self._began + self._interval_s
+
+    def add(self, length: int) -> None:
+        self._done += length
+        now = time.monotonic()
+        if now >= self._next and 0 < self._done < self._total:
+            self._interval_s = min(2 * self._interval_s, LINE_S)
+            self._next = now + self._interval_s
+            rate = self._done / (now - self._began)
+            done, total, speed = map(format_byte_size, (self._done, self._total, rate))
+            show(f"{self._title}: {done} of {total}, {speed}/s, {_format_time((self._total - self._done) / rate)} left")
+
+
+def _format_time(seconds: float) -> str:
+    minutes = round(seconds / 60)
+    if seconds < 90:
+        return f"{seconds:.0f} s"
+    return f"{minutes} min" if minutes < 90 else f"{minutes // 60} h {minutes % 60} min"
+
+
+def _split(parts: t.Iterable[Part], limit: int | None) -> t.Iterator[list[Part]]:
+    """Yield the parts in batches of at most ``limit`` bytes."""
+    batch: list[Part] = []
+    room = most = limit or sys.maxsize
+    for path, first, length in parts:
+        start, end = first, first + length
+        while end - start > room:
+            yield [*batch, Part(path, start, room)] if room else batch
+            batch, start, room = [], start + room, most
+        batch.append(Part(path, start, end - start))
+        room -= end - start
+    if batch:
+        yield batch
+
+
+__all__ = ["Controller", "Damaged", "End", "Machine", "Meter", "Part", "Source", "fetch", "reach"]
