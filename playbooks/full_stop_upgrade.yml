@@ -20,7 +20,14 @@
   max_fail_percentage: 0
   vars: &full_stop
     upgrade_stop_all: true
+    preflight_playbook: full_stop_upgrade
     services_hold: full_stop_upgrade
+    services_hold_arguments:
+      stop_cluster: "{{ preflight_plan.cluster_name }}"
+      upgrade_accept: "{{ upgrade_accept | default('') }}"
+      upgrade_from: "{{ upgrade_from | default('') }}"
+      upgrade_shortest: "{{ 'true' if upgrade_shortest | default(false) | bool else '' }}"
+      lost: "{{ preflight_plan.lost | default([]) | join(',') }}"
   tasks:
     - name: Plan the hop
       ansible.builtin.import_role:

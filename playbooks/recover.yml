@@ -12,6 +12,8 @@
   hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_without_lost(hostvars | default({})) }}"
   strategy: ansible.builtin.linear
   gather_facts: false
+  vars:
+    preflight_playbook: recover
   tasks:
     - name: Check that a start does not change the version of a node
       ansible.builtin.import_role:

@@ -17,6 +17,8 @@
   strategy: ansible.builtin.linear
   gather_facts: false
   max_fail_percentage: 0
+  vars:
+    preflight_playbook: rolling_upgrade
   tasks:
     - name: Check the machines
       ansible.builtin.import_role:

@@ -1556,6 +1556,13 @@ codes:
       If you only meant to finish the earlier restore, do nothing. To discard the newer events and restore again, add
       `-e restore_again=<cluster name>`.
 
+  scale-unfinished:
+    severity: [warning]
+    meaning: >-
+      Running nodes have different values of `ClusterSize`, because `scale` was interrupted.
+    remedy: >-
+      Run `scale` again. To abandon the change, first set `eventstore_leaving` for the new machines, or take it off
+      those that were to leave.
   second-service:
     severity: [alert, preflight]
     meaning: >-

@@ -13,9 +13,11 @@ from ansible import constants
 from ansible_collections.eventstore.cluster.plugins.action import es_drift
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import ADVICE
+from ansible_collections.eventstore.cluster.plugins.module_utils.identity import index_seen_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports import overview
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports.summary import (
     format_machine_notes,
+    report_unfinished_scaling,
     summarise_play,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns import (
@@ -123,6 +125,8 @@ class ActionModule(ControllerAction):
             jobs = self.run_step("es_jobs", {"registered": "status_services"})
             params["backups"] = jobs.get("backups", [])
             gossip["problems"] += [*self._find_drift(gossip, wait), *jobs["problems"], *wait["problems"]]
+            looks = {host: known["hostvars"][host].get("status_services") or {} for host in plan["hosts"]}
+            gossip["problems"] += (problem.facts() for problem in report_unfinished_scaling(index_seen_nodes(looks)))
         hosts, left = known["ansible_play_hosts_all"], wait["finished"]
         told = summarise_play(
             gossip,

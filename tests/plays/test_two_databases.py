@@ -4,12 +4,12 @@
 from __future__ import annotations
 
 import pathlib
-import re
 import shutil
 import uuid
 
 import pytest
 
+from tests.advice import Command, read_advice
 from tests.doubles.database import Database
 from tests.lab_site import HOSTS, Site, append, has_full_cluster, lose_power, stored, wait_for
 from tests.plays.test_empty_nodes import SITE, out_of_reach, renew
@@ -36,11 +36,11 @@ def test_a_node_with_another_database_is_not_started_but_in_the_place_of_its_dat
         said = cluster.refused(playbook)
         assert "two-databases" in said
         assert OLD in said
-    named = re.search(r"playbook eventstore\.cluster\.start with (-e start_empty=node3),", said)
-    assert named
+    (named,) = read_advice(said)[0].commands
+    assert named == Command("start", ("-e", "start_empty=node3"))
     assert not [each for each in cluster.processes("") if any("/node3/" in word for word in each.cmdline())]
     there = {*(cluster.lab / "node3/data").glob("before-restore-*")}  # of other tests
-    cluster.done(START, *named[1].split())
+    cluster.done(START, *named.arguments)
     wait_for(lambda: has_full_cluster(cluster.net))
     wait_for(lambda: new in stored(cluster.nodes[2]))
     (aside,) = {*(cluster.lab / "node3/data").glob("before-restore-*")} - there
@@ -53,13 +53,13 @@ def test_the_old_database_can_be_kept(cluster: Site) -> None:
     old, _new = part(cluster)
     assert OLD in cluster.refused("playbooks/status.yml")
     said = cluster.refused(SITE)
-    named = re.search(r"playbook eventstore\.cluster\.remove with (--limit node1,node2 -e \S+ -e \S+), then", said)
-    assert named
-    cluster.done("playbooks/remove.yml", *named[1].split())
+    named, _recover = read_advice(said)[1].commands
+    assert (named.playbook, named.arguments[-2:]) == ("remove", ("--limit", "node1,node2"))
+    cluster.done("playbooks/remove.yml", *named.arguments)
     said = cluster.refused("playbooks/recover.yml")
-    way = re.search(r"run playbook eventstore\.cluster\.site with (--limit \S+ -e \S+ -e \S+), and then", said)
-    assert way
-    cluster.done(SITE, *way[1].split())
+    way, _again = next(advice for advice in read_advice(said) if advice.discards).commands
+    assert way.playbook == "site"
+    cluster.done(SITE, *way.arguments)
     cluster.done(SITE)
     wait_for(lambda: has_full_cluster(cluster.net))
     wait_for(lambda: all(old in stored(address) for address in cluster.nodes))

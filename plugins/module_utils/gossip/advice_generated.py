@@ -19,6 +19,7 @@ ADVICE = frozenset(
         "projections-enabled",
         "projections-unknown",
         "replica-lagging",
+        "scale-unfinished",
         "support-ends",
         "unreached-seed",
         "versions-differ",

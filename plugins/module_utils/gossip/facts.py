@@ -11,7 +11,7 @@ from dataclasses import replace
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, format_problem_lines
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import default_password, election, query, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.findings import CONFIRM_AFTER_S, Doubts
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import JOINING
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import Advance
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import is_whole_without, report
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.rules_quorum import QUORUM_UNKNOWN
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.rules_reachability import SILENT_CODES
@@ -39,13 +39,9 @@ ARGUMENT_SPEC: dict[str, dict[str, t.Any]] = {
 # The arguments that a task leaves out, for callers that are no task.
 DEFAULTS = {name: option.get("default") for name, option in ARGUMENT_SPEC.items()}
 
-if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
-
 Tell = t.Callable[[view.ClusterView], None]
 
 _FOR_EVER = float("inf")
-_COPYING = JOINING | {"PreReadOnlyReplica"}
 
 # With one of these, someone that was asked did not answer for itself.
 _SILENT = frozenset({"no-answer", "not-itself", "wildcard-address", "master-silent", "gossip-not-ready", *SILENT_CODES})
@@ -84,7 +80,7 @@ def build_not_met_result(error: ConditionNotMet, fail: bool) -> dict[str, t.Any]
 def gather(params: t.Mapping[str, t.Any], tell: Tell = lambda _cluster: None) -> GossipFacts:
     """Ask all endpoints, again and again until the condition holds; ConditionNotMet if it does not in time.
 
-    ``tell`` gets the cluster whenever the wait is extended for a node that copies data. ``params`` may have
+    ``tell`` gets the cluster whenever the wait is extended for a node that makes progress. ``params`` may have
     ``options``: name of an endpoint -> ``Target.options``; and ``lost``: machines that are not waited for.
     """
     options = params.get("options") or {}
@@ -130,9 +126,13 @@ def _gather(
     holds = _choose_condition(until, params.get("lost") or ())
     began = time.monotonic()
     waited = wait_until(look, holds, timeout_s=params["wait_timeout"], settle_s=params["settle"])
-    while not waited.ok and params.get("copying") and look.copies():
+    while not waited.ok and params.get("copying"):
+        left_s = look.advance.find_deadline(params["wait_timeout"]) - time.monotonic()
+        if left_s <= 0:
+            break
         tell(look.cluster)
-        waited = wait_until(look, holds, timeout_s=params["wait_timeout"], settle_s=params["settle"])
+        timeout_s = min(left_s + params["settle"], params["wait_timeout"])
+        waited = wait_until(look, holds, timeout_s=timeout_s, settle_s=params["settle"])
     if not waited.ok:
         why = (
             f"the condition was not true for {params['settle']:g} s without interruption"
@@ -185,7 +185,7 @@ class _Observer:
         self._params = params
         self._watch = Watch()
         self.cluster = view.ClusterView((), 1)
-        self._copied: dict[Endpoint, int] = {}
+        self.advance = Advance()
         self._doubts = Doubts()
         self.election_s = election.LONGEST_S if params["await_election"] else 0.0
 
@@ -194,13 +194,8 @@ class _Observer:
         self.cluster = cluster = view.ClusterView(views, self._params["cluster_size"])
         now = time.monotonic()
         self._watch.add(cluster, now)
+        self.advance.add(cluster, now)
         return {**report(cluster, self._doubts, now), "watched": self._watch.facts()}
-
-    def copies(self) -> bool:
-        """Tell whether a node that copies the log has made progress since the last call."""
-        own = [node.own for node in self.cluster.nodes if node.own and node.own.state in _COPYING]
-        before, self._copied = self._copied, {member.key: member.writer_checkpoint for member in own}
-        return any(position > before.get(key, -1) for key, position in self._copied.items())
 
     def is_over(self, facts: GossipFacts) -> bool:
         """Tell whether the cluster was watched for long enough, and no problem is left that may be over in a moment."""

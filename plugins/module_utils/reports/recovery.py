@@ -17,7 +17,8 @@ from dataclasses import dataclass
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import EPOCH, TRUNCATE, WRITER, find_log_end
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import READ_ONLY
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
     Plan,
@@ -80,11 +81,13 @@ def check_new_nodes(gossip: t.Mapping[str, t.Any], plan: Plan, looks: Looks) -> 
     return check_empty_nodes(empty, has_data, plan["cluster_name"])
 
 
-def plan_recovery(gossip: ClusterFacts, plan: Plan, checkpoints: Checkpoints) -> dict[str, t.Any]:
+def plan_recovery(
+    gossip: ClusterFacts, plan: Plan, checkpoints: Checkpoints, replicas: t.Collection[str] = ()
+) -> dict[str, t.Any]:
     """Plan a recovery from the ``checkpoints`` of all machines that could be reached.
 
     The result has ``lines`` that explain it, the machines to start before there is quorum (``order``) and after it
-    (``last``), and ``problems``, with which none is started.
+    (``last``), and ``problems``, with which none is started. ``replicas``: the nodes that are deployed without a vote.
     """
     name = plan["cluster_name"]
     answer: dict[str, t.Any] = {"lines": [], "order": [], "last": [], "problems": []}
@@ -100,6 +103,13 @@ def plan_recovery(gossip: ClusterFacts, plan: Plan, checkpoints: Checkpoints) ->
         *(_describe_position(position, states, survey.ranked[0]) for position in survey.ranked),
         *(f"{node}: MISSING, its machine is unreachable" for node in survey.missing),
     ]
+    lines += [
+        f"{_describe_position(replica, states, replica)}; a replica, which can lack acknowledged writes"
+        for replica in survey.replicas
+    ]
+    promoted = [each.name for each in survey.ranked if each.name in replicas or states.get(each.name) in READ_ONLY]
+    if promoted:
+        return {**answer, "lines": lines, "problems": [_report_replicas(promoted).facts()]}
     if len(full) < needed:
         return {**answer, "lines": lines, "problems": [_report_writes_at_risk(plan, survey, size).facts()]}
     hosts = _list_hosts(full)
@@ -111,8 +121,8 @@ def plan_recovery(gossip: ClusterFacts, plan: Plan, checkpoints: Checkpoints) ->
     running = [position for position in full if position.name in states]
     if len(running) >= needed:
         lines.append(
-            f"{len(running)} of them run and do not find each other; a start does not fix this. Run playbook "
-            "eventstore.cluster.status"
+            f"{len(running)} of them run and do not find each other; a start does not fix this. "
+            f"{Remedy('To see why', Playbook('status'))}"
         )
     return {**answer, "lines": lines, "order": hosts, "last": last}
 
@@ -136,14 +146,25 @@ def _list_hosts(positions: t.Iterable[Position]) -> list[str]:
     return list(dict.fromkeys(position.host for position in positions))
 
 
+def _report_replicas(names: t.Sequence[str]) -> Problem:
+    return Problem(
+        "writes-at-risk",
+        f"nothing was started: the inventory gives a vote to {', '.join(names)}, which ran as read-only replicas. No "
+        "write has waited for a replica, so each of them can lack acknowledged writes",
+        "Put the voting machines and the roles back into the inventory. If they never return, restore a backup",
+    )
+
+
 def _report_writes_at_risk(plan: Plan, survey: Survey, size: int) -> Problem:
     others = [f"{name} (machine unreachable)" for name in survey.missing]
     others += [f"{position.name} (no data)" for position in survey.empty]
+    hint, remedies = _advise(plan, survey, size)
     return Problem(
         "writes-at-risk",
         f"nothing was started: {len(survey.with_data)} of {size} nodes have data, but a majority is needed, because "
         f"the other nodes alone may have acknowledged a write: {', '.join(others)}",
-        _advise(plan, survey.with_data, survey.missing, size),
+        hint,
+        remedies=remedies,
     )
 
 
@@ -171,24 +192,29 @@ def _describe_position(position: Position, states: t.Mapping[str, str], first: P
     return f"{position.name}: {state}, epoch at {position.epoch}, log up to {position.writer}{behind}"
 
 
-def _advise(plan: Plan, full: t.Sequence[Position], missing: t.Sequence[str], size: int) -> str:
-    """Return the remedy for too few nodes with data. If some have data, it is never a new cluster without them."""
-    site = "playbook eventstore.cluster.site"
-    back = "Start these machines, or restore a backup on all machines"
+def _advise(plan: Plan, survey: Survey, size: int) -> tuple[str, list[Remedy]]:
+    """Return the hint and the remedies for too few nodes with data. If some have data, none is a new cluster."""
+    back, full, name = (
+        "Start these machines, or restore a backup on all machines",
+        survey.with_data,
+        plan["cluster_name"],
+    )
     if not full:
-        return back if missing else f"Restore a backup on all machines. To start a new cluster, run {site}"
+        if survey.missing or any(replica.has_data for replica in survey.replicas):
+            return back, []
+        hint = f"{Playbook('backups')} lists the backups. A restore needs a cluster, which can be a new one"
+        return hint, [Remedy("To start a new cluster", Playbook("site"), discards="all events that no backup has")]
     # As many nodes as a majority has: each election needs all of them, so it is won by the one that has most.
     hosts = _list_hosts(full)
-    for host in [name.partition("/")[0] for name in list_voting_nodes(plan)]:
+    for host in [*_list_hosts(survey.empty), *(node.partition("/")[0] for node in survey.missing)]:
         if host not in hosts and _count_voters(plan, hosts) < quorum(size):
             hosts.append(host)
     if _count_voters(plan, hosts) != quorum(size):
-        return back
-    return (
-        f"{back}. If their data are permanently lost, the other nodes can copy those of {full[0].name}: run {site} "
-        f"with --limit {','.join(hosts)} -e quorum_until=quorum -e new_cluster={plan['cluster_name']}, and then "
-        "without them"
-    )
+        return back, []
+    commands = [Playbook("site", {"quorum_until": "quorum", "new_cluster": name}, hosts)]
+    commands += [] if survey.missing else [Playbook("site")]
+    purpose = f"If their data are permanently lost, the other nodes can copy those of {full[0].name}"
+    return back, [Remedy(purpose, *commands, discards=f"the last writes, if {full[0].name} had not received them")]
 
 
 def _count_voters(plan: Plan, hosts: t.Collection[str]) -> int:

@@ -11,10 +11,16 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_mach
     check_running_versions,
     warn_of_close_reboots,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, format_problem_lines
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.lost import advise_on_lost, list_lost
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    Playbook,
+    Problem,
+    Remedy,
+    format_problem_lines,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.lost import LOST, advise_on_lost, list_lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan, list_voting_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import group_by_statement
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import unfinished
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns import REGISTERED, format_restart_table
 
 Facts = t.Mapping[str, t.Any]
@@ -114,6 +120,21 @@ def format_play_outcome(
     return [*lines, *advise_on_lost(plan)]
 
 
+def report_unfinished_scaling(nodes: t.Mapping[str, Facts]) -> t.Iterator[Problem]:
+    """Report running nodes with different ClusterSizes. ``nodes``: as es_preflight saw them."""
+    sizes = group_by_statement(
+        (node["cluster_size"], name) for name, node in nodes.items() if node.get("running") and node.get("cluster_size")
+    )
+    if len(sizes) > 1:
+        shown = "; ".join(f"{size} on {', '.join(names)}" for size, names in sorted(sizes.items()))
+        hint = (
+            "To abandon the change, first set eventstore_leaving for the new machines, or take it off those that were "
+            "to leave"
+        )
+        text = f"a change of the cluster's size has not finished: the ClusterSize is {shown}"
+        yield Problem("scale-unfinished", text, hint, remedies=[Remedy("To finish or abandon it", Playbook("scale"))])
+
+
 def report_two_databases(nodes: t.Mapping[str, t.Mapping[str, t.Any]], plan: Plan) -> Problem | None:
     """Report two databases with one cluster's name, and how to keep either. ``nodes``: as es_preflight saw them."""
     groups = _group_by_database(nodes)
@@ -125,12 +146,21 @@ def report_two_databases(nodes: t.Mapping[str, t.Mapping[str, t.Any]], plan: Pla
         history = identity.extract_history(description)
         is_restored = history not in (identity.ORIGINAL, identity.ANY_HISTORY)
         shown.append(f"{logs}, with the history of the restore {history}" if is_restored else logs)
+    described = [name for names in groups.values() for name in names]
+    kept = sorted(groups.values(), key=lambda names: not _is_majority(names, plan))
+    hint = "Keep the one with the events that clients need"
+    remedies = [_advise_to_keep(names, nodes, described, plan) for names in kept]
+    if any(node.get("restore") for node in nodes.values()):
+        hint = "A restore has replaced the data of some nodes only"
+        remedies = [
+            remedy for found in unfinished.find_operations(nodes, plan["cluster_name"]) for remedy in found.remedies
+        ]
     return Problem(
         identity.TWO,
         f"{len(groups)} databases have the name {plan['cluster_name']}: one on {'; another on '.join(shown)}. A node "
         "that joins nodes with another database deletes its own events",
-        "Keep the one with the events that clients need. "
-        + ". ".join(_advise_to_keep(names, groups, plan) for names in groups.values()),
+        hint,
+        remedies=remedies,
     )
 
 
@@ -148,17 +178,33 @@ def _group_by_database(nodes: t.Mapping[str, t.Mapping[str, t.Any]]) -> dict[str
     return group_by_statement((group_of[name], name) for name in described)
 
 
-def _advise_to_keep(names: t.Sequence[str], groups: dict[str, list[str]], plan: Plan) -> str:
-    others = ",".join(
-        dict.fromkeys(name.partition("/")[0] for group in groups.values() if group is not names for name in group)
-    )
+def _advise_to_keep(
+    names: t.Sequence[str], nodes: t.Mapping[str, Facts], described: t.Sequence[str], plan: Plan
+) -> Remedy:
+    """Return the way to keep the database of some nodes. ``described``: all nodes that have one."""
+    others = list(dict.fromkeys(name.partition("/")[0] for name in described if name not in names))
     keep, cluster = f"To keep that of {', '.join(names)}", plan["cluster_name"]
-    if len({*names} & {*list_voting_nodes(plan)}) >= plan["quorum_size"]:
-        return f"{keep}: playbook eventstore.cluster.start with -e start_empty={others}, which moves the others aside"
-    return (
-        f"{keep}: playbook eventstore.cluster.remove with --limit {others} -e stop_cluster={cluster} "
-        f"-e database_remove_data={cluster}, then playbook eventstore.cluster.recover"
-    )
+    if _is_majority(names, plan):
+        typed = {
+            "start_empty": ",".join(others),
+            "release_hold": ",".join(unfinished.list_held_machines(nodes)),
+            LOST: ",".join(list_lost(plan)),
+        }
+        start = Playbook("start", {name: value for name, value in typed.items() if value})
+        return Remedy(keep, start, discards=f"the events that only {', '.join(others)} has; its files are moved aside")
+    remove = Playbook("remove", {"stop_cluster": cluster, "database_remove_data": cluster}, others)
+    return Remedy(keep, remove, Playbook("recover"), discards=f"all events on {', '.join(others)}, for good")
 
 
-__all__ = ["Summary", "format_machine_notes", "format_play_outcome", "report_two_databases", "summarise_play"]
+def _is_majority(names: t.Iterable[str], plan: Plan) -> bool:
+    return len({*names} & {*list_voting_nodes(plan)}) >= plan["quorum_size"]
+
+
+__all__ = [
+    "Summary",
+    "format_machine_notes",
+    "format_play_outcome",
+    "report_two_databases",
+    "report_unfinished_scaling",
+    "summarise_play",
+]

@@ -19,7 +19,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types impo
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.daemon import Record
-from ansible_collections.eventstore.cluster.plugins.module_utils.versions import OTHER_VERSION, Version, parse_release
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data
+from ansible_collections.eventstore.cluster.plugins.module_utils.versions import (
+    OTHER_VERSION,
+    Version,
+    is_newer,
+    parse_release,
+)
 
 NODE_EXECUTABLE = "--node-executable"
 
@@ -38,6 +44,7 @@ def read_last_versions(machine: InspectedMachine) -> dict[str, str]:
         version = (
             next(filter(None, map(parse_command_version, commands)), "")
             or _read_version_before_full_stop(machine)
+            or _read_newer_mark(machine)
             or _infer_from_software(machine)
         )
         if version:
@@ -93,6 +100,13 @@ def _read_version_before_full_stop(machine: InspectedMachine) -> str:
     mark = locate_full_stop_mark(machine)
     version = mark.read_text("utf-8").partition(" ")[0] if mark.is_file() else ""
     return version if parse_release(version) else ""
+
+
+def _read_newer_mark(machine: MachinePlan) -> str:
+    """Return the version that has marked the data, if it is newer than planned. A reinstall leaves no other trace."""
+    planned = os.path.basename(machine["software"]["home"])
+    marks = (last_data.read_mark(node["options"]["Db"]) for node in machine["nodes"] if node["options"].get("Db"))
+    return next((mark.version for mark in marks if mark and is_newer(mark.version, planned)), "")
 
 
 def _infer_from_software(machine: MachinePlan) -> str:

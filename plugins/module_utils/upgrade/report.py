@@ -166,7 +166,7 @@ def _format_head(
         yield from _wrap(f"{version} runs on {', '.join(names)}")
     supported_longer = matrix.find_long_term_release(route.target)
     if supported_longer:
-        yield from _wrap(f"{route.target} gets fixes for months only; {supported_longer} is a long-term release")
+        yield from _wrap(f"{route.target} is no long-term release; {supported_longer} is one")
     if plan["cluster_size"] > 1 and server_traits.has(str(route.target), "26.0.0"):
         yield from _wrap(licence.LAST_WITHOUT)
     if route.interrupted:

@@ -17,6 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.releases import
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import Span, Version, parse_release, span
 
 SOON = timedelta(days=90)
+_PLAN_IT = "Plan the upgrade with playbook eventstore.cluster.upgrade_plan"
 RELEASED = {series.name: series.began for series in SERIES if series.began}
 LONG_TERM = {series.name for series in SERIES if series.began and series.is_station}
 _NEWEST = {series.name: Version.parse(series.newest) for series in SERIES}
@@ -64,15 +65,22 @@ def find_end_of_support(series: str) -> date | None:
     return min(later) if later else None
 
 
-def check_vendor_support(versions: t.Iterable[str], today: date) -> t.Iterator[Problem]:
-    """Yield advice about the versions that nodes report: the end of support, and known defects."""
+def name_supported_releases(today: date) -> str:
+    """Name the newest release of each series that is still supported, as far as the schedule is known."""
+    ends = {series: find_end_of_support(series) for series in RELEASED}
+    supported = [str(_NEWEST[series]) for series, end in ends.items() if end is None or today <= end - SOON]
+    return f"Supported for longer: {', '.join(supported)}"
+
+
+def check_vendor_support(versions: t.Iterable[str], today: date, *, hint: str = _PLAN_IT) -> t.Iterator[Problem]:
+    """Yield advice about the versions that nodes report: the end of support, with ``hint``, and known defects."""
     for version in sorted({version for version in map(parse_release, versions) if version}):
         end = find_end_of_support(version.series)
         if end and today > end - SOON:
             ended = "was" if today > end else "is"
             until = f"at least until {end}" if version.series in LONG_TERM else f"until {end}"
             text = f"{version.series} {ended} supported {until}, by the vendor's schedule of {READ}"
-            yield Problem("support-ends", text, "Plan the upgrade with playbook eventstore.cluster.upgrade_plan")
+            yield Problem("support-ends", text, hint)
         yield from find_known_defects(version)
 
 
@@ -93,4 +101,5 @@ __all__ = [
     "check_vendor_support",
     "find_end_of_support",
     "find_known_defects",
+    "name_supported_releases",
 ]

@@ -9,6 +9,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     Shell,
     format_problem_lines,
 )
+from tests.advice import Advice, Command, read_advice
 
 
 def problem(text: str, where: str = "", *, code: str = "wrong-value", hint: str = "Write it right") -> dict[str, str]:
@@ -88,3 +89,10 @@ def test_problems_and_errors_return_their_remedies_as_data() -> None:
     expected = [{"purpose": "To abandon it", "commands": commands, "discards": "the events after 12:00"}]
     assert held.facts()["remedies"] == ServiceError.of(held).facts()["remedies"] == expected
     assert "remedies" not in Problem("held", "it is held", "Wait").facts()
+
+
+def test_what_is_printed_can_be_read_and_run() -> None:
+    finish, abandon = read_advice(str(ServiceError("it is held", remedies=[ABANDON, FINISH])).replace(" -e", "\n  -e"))
+    arguments = ("-e", '{"backup_name": "night 1"}', "-e", "lost=es3", "--limit", "es1,es2")
+    assert finish == Advice((Command("restore", arguments),))
+    assert abandon == Advice((Command(machine="es1", line="rm /a"), Command("start")), "the events after 12:00")

@@ -9,6 +9,7 @@ import struct
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports.summary import report_two_databases
 
 ONE, OTHER = "7f3c1f0e-7e53-4a8e-9a60-4bd8e0f4a1f2", "1d1ebd7c-12dc-412a-a5b2-aa387e00598c"
@@ -91,7 +92,15 @@ def test_each_of_two_databases_can_be_kept():
     assert "one on a/database (log up to 600), b/database (log up to 600); another on c/database (log up to 41915)" in (
         found.text
     )
-    assert (
-        "To keep that of a/database, b/database: playbook eventstore.cluster.start with -e start_empty=c" in found.hint
-    )
-    assert "To keep that of c/database: playbook eventstore.cluster.remove with --limit a,b " in found.hint
+    gentle, drastic = found.remedies
+    assert gentle.commands == (Playbook("start", {"start_empty": "c"}),)
+    assert "only c has" in gentle.discards
+    assert (drastic.commands[0].name, drastic.commands[0].limit) == ("remove", ["a", "b"])
+
+
+def test_half_a_restore_is_finished_or_abandoned_and_no_data_are_deleted():
+    seen = nodes(a=(OTHER, 600), b=(ONE, 900), c=(ONE, 900))
+    seen["a/database"]["restore"] = "night@20261226T180000Z"
+    finish, abandon = report_two_databases(seen, PLAN).remedies
+    assert finish.commands[0].variables["backup_name"] == "night"
+    assert abandon.commands[0].variables["start_empty"] == "a"

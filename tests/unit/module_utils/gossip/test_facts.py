@@ -171,6 +171,19 @@ def test_a_node_that_copies_is_waited_for_as_long_as_it_makes_progress(sweeps, t
         facts.gather({**asked, "copying": False})
 
 
+def test_a_node_that_exits_to_truncate_its_log_has_the_time_to_open_it_again(sweeps):
+    asked = params(until="healthy", wait_timeout=0.5, copying=True)
+    joining = [node(number, cluster_of("Master", "Slave", "PreReplica")) for number in (1, 2, 3)]
+    sweeps(joining, *[TWO] * 30, GOOD)
+    assert facts.gather(asked)["healthy"]
+    sweeps(joining, *[TWO] * 200, GOOD)
+    with pytest.raises(ConditionNotMet):
+        facts.gather(asked)
+    sweeps(*[TWO] * 30, GOOD)  # a node that was never seen has made no progress
+    with pytest.raises(ConditionNotMet):
+        facts.gather(asked)
+
+
 AGAIN = [node(number, cluster_of("Master epoch=2", "Slave epoch=2", "Slave epoch=2")) for number in (1, 2, 3)]
 FALLEN = [node(number, cluster_of("Unknown", "Slave", "Slave")) for number in (1, 2, 3)]
 

@@ -26,7 +26,7 @@ def test_only_those_that_are_not_in_sync_are_told_of():
     progress = Progress()
     assert progress.lines(view.ClusterView([node(number, HEALTHY) for number in (1, 2, 3)], 3), 0.0) == []
     silent = view.ClusterView([node(1, HEALTHY), node(2, HEALTHY), node(3, REFUSED)], 3)
-    assert progress.lines(silent, 0.0) == ["n3 is silent"]
+    assert progress.lines(silent, 0.0) == ["n3 is not up yet"]
 
 
 @pytest.mark.parametrize(

@@ -11,6 +11,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import scaling
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.scaling import Voter
 from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import quorum
+from ansible_collections.eventstore.cluster.plugins.module_utils.reports.summary import report_unfinished_scaling
 
 
 def cluster(before: int, after: int, master: int = 0) -> tuple[Voter, ...]:
@@ -106,3 +107,18 @@ def test_what_a_step_does_to_writes_is_told():
 def test_what_no_order_can_do_is_refused(before, after, code):
     problem = scaling.check_size_change(cluster(before, after))
     assert (problem.code if problem else None) == code
+
+
+@pytest.mark.parametrize("resigns", [False, True])
+@pytest.mark.parametrize(("before", "after"), [(3, 5), (5, 3)])
+def test_a_change_can_be_abandoned_after_each_step(before, after, resigns):
+    for state, _step in walk(cluster(before, after), resigns=resigns):
+        back = tuple(replace(voter, planned=before * (number < before)) for number, voter in enumerate(state))
+        assert all(voter.size == voter.planned for voter in walk(back, resigns=resigns)[-1][0])
+
+
+def test_status_names_a_change_that_has_not_finished():
+    nodes = {"n1": {"running": True, "cluster_size": 3}, "n2": {"running": False, "cluster_size": 5}}
+    assert not list(report_unfinished_scaling(nodes))
+    (problem,) = report_unfinished_scaling({**nodes, "n3": {"running": True, "cluster_size": 5}})
+    assert problem.text.endswith("the ClusterSize is 3 on n1; 5 on n3")

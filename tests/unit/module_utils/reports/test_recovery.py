@@ -85,11 +85,11 @@ def test_refused(machines, words):
     [
         (
             {"a": None, "b": None, "c": (10, 700)},
-            "copy those of c/database: run playbook eventstore.cluster.site with "
-            "--limit c,a -e quorum_until=quorum -e new_cluster=cluster1",
+            "site -e quorum_until=quorum -e new_cluster=cluster1 --limit c,a`, then `ansible-playbook",
         ),
-        ({"c": (10, 700)}, "--limit c,a "),
-        ({"a": None, "b": None, "c": None}, "To start a new cluster, run playbook eventstore.cluster.site"),
+        ({"c": (10, 700)}, "--limit c,a`"),
+        ({"b": None, "c": (10, 700)}, "--limit c,b`"),  # the machine that is there
+        ({"a": None, "b": None, "c": None}, "To start a new cluster (discards all events that no backup has)"),
         ({"a": None, "b": None}, "Start these machines, or restore a backup"),
     ],
 )
@@ -97,6 +97,23 @@ def test_the_way_on_never_leaves_out_a_node_that_has_data(machines, way):
     (problem,) = plan_recovery(gossip(), PLAN, checkpoints(**machines))["problems"]
     assert way in problem["hint"]
     assert ("new cluster" in problem["hint"]) == (set(machines.values()) == {None} and len(machines) == 3)
+
+
+def test_replicas_that_the_inventory_makes_voters_are_not_said_to_have_every_write():
+    files = checkpoints(a=(10, 500), b=(10, 700), c=(10, 700))
+    leaderless = gossip("a")
+    leaderless["members"][0]["state"] = "ReadOnlyLeaderless"
+    for answer in (plan_recovery(gossip(), PLAN, files, ["a/database"]), plan_recovery(leaderless, PLAN, files)):
+        assert answer["order"] == []
+        assert "every acknowledged write" not in text(answer)
+        assert "a/database, which ran as read-only replicas" in answer["problems"][0]["text"]
+
+
+def test_no_new_cluster_is_advised_beside_a_replica_with_data():
+    plan = {**PLAN, "hosts": {**PLAN["hosts"], "r": {"nodes": [{"name": "database", "role": "read_only"}]}}}
+    answer = plan_recovery(gossip(), plan, checkpoints(a=None, b=None, c=None, r=(10, 900)))
+    assert "r/database: does not answer, epoch at 10, log up to 900; a replica" in text(answer)
+    assert "new cluster" not in answer["problems"][0]["hint"]
 
 
 def test_it_explains():

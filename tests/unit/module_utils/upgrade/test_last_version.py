@@ -142,3 +142,9 @@ def test_without_a_trace_what_waits_beside_the_files_tells_of_an_upgrade(machine
     assert told(machine) == [f"{beside} belongs to an interrupted upgrade, and the last version is not known"]
     record(machine, "4.0.3")
     assert told(machine) == []
+
+
+@pytest.mark.parametrize(("marked", "found"), [("4.1.4", {"4.1.4"}), ("4.0.3", set()), ("3.9.4", set())])
+def test_after_a_reinstall_the_data_tell_of_a_newer_version(machine, tmp_path, marked, found):
+    (tmp_path / "data/log-history").write_text(f"{'0' * 32} original {marked}\n")
+    assert set(last_version.read_last_versions(machine).values()) == found

@@ -63,3 +63,9 @@ def test_known_defects_end_with_the_release_that_fixes_them(version: str, fixed_
 def test_the_table_is_in_order() -> None:
     assert list(support.RELEASED.values()) == sorted(support.RELEASED.values())
     assert max(support.RELEASED.values()) <= support.READ
+
+
+def test_the_plan_of_an_upgrade_names_supported_releases_and_not_itself() -> None:
+    today = date(2026, 12, 24)
+    (problem,) = support.check_vendor_support(["26.1.2"], today, hint=support.name_supported_releases(today))
+    assert problem.hint == "Supported for longer: 26.0.4, 26.2.2"

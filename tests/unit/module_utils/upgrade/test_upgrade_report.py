@@ -280,7 +280,7 @@ def test_each_version_of_today_is_told_the_new_names_once():
     said = text(gossip(*["22.10.5.0"] * 3), "26.1.0", of_22_10())
     assert "new names, which the plan writes: IntIp -> ReplicationIp, HttpPort -> NodePort, IntTcp" in said
     assert "the plan leaves PrepareCount out: a majority of ClusterSize acknowledges" in said
-    assert "26.1.0 gets fixes for months only; 26.0.4 is a long-term release" in said
+    assert "26.1.0 is no long-term release; 26.0.4 is one" in said
     assert "on 23.10.6, a persistent subscription began at event 0 again" in said
     assert "measured 22.10.5 -> 26.1.0 on three real nodes" in said
     again = text(gossip(*["23.10.6.0"] * 3), "24.10.4", of_22_10())
