@@ -29,6 +29,7 @@ CONFIRM_S = 10.0
 LONGEST_PAUSE_S = 1.0
 ALL_STOPPED = "EventReaderCoreService is stopped"
 LOADED, ENABLED = "Loaded", "(Enabled)"
+CORRECT_QUERY = "Correct its query, or set state: absent, and run playbook eventstore.cluster.definitions"
 ENABLE = "Run playbook eventstore.cluster.status with -e enable_projections=true"
 
 
@@ -188,10 +189,18 @@ def _report_not_started(projection: Projection) -> Problem:
 
 
 def advise_on_loaded(name: str) -> str:
-    """Return the hint for a projection that stays ``Loaded`` (seen to work on 26.1.0)."""
+    """Return the hint for a projection that stays ``Loaded``, for either reason (seen to work on 26.1.0)."""
     return (
-        f"Its stored thresholds are wrong. Append the last event of the stream $projections-{name} again, with the "
-        "same type and a checkpointUnhandledBytesThreshold of at least checkpointHandledThreshold. Then run playbook "
+        f"If it was disabled with an error in its JavaScript: {CORRECT_QUERY}. If its "
+        f"checkpointUnhandledBytesThreshold is below its checkpointHandledThreshold: {advise_on_thresholds(name)}"
+    )
+
+
+def advise_on_thresholds(name: str) -> str:
+    """Return the hint for a projection that stays ``Loaded`` because its stored thresholds are wrong."""
+    return (
+        f"Append the last event of the stream $projections-{name} again, with the same type and a "
+        "checkpointUnhandledBytesThreshold of at least checkpointHandledThreshold. Then run playbook "
         "eventstore.cluster.move_leader"
     )
 
@@ -202,4 +211,14 @@ def _advise_on_fault(projection: Projection) -> str:
     return f"Correct its script or the events that it fails at. {ENABLE}"
 
 
-__all__ = ["LOADED", "Projection", "Projections", "advise_on_loaded", "find_projection_problems", "parse", "read"]
+__all__ = [
+    "CORRECT_QUERY",
+    "LOADED",
+    "Projection",
+    "Projections",
+    "advise_on_loaded",
+    "advise_on_thresholds",
+    "find_projection_problems",
+    "parse",
+    "read",
+]

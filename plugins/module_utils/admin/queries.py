@@ -58,6 +58,7 @@ HANDLED, UNHANDLED = "checkpoint_handled_threshold", "checkpoint_unhandled_bytes
 THRESHOLDS = {HANDLED: 4000, UNHANDLED: 10_000_000}  # of a new projection
 # Nodes store smaller values, and then cannot start the projection (ProjectionConfig.cs). The others may be 0.
 LEAST = {HANDLED: 1, "projection_execution_timeout": 1}
+IDLE_QUERY = "fromAll().when({})"
 OTHER_WRITER = "Multiple projections emitting to the same stream"
 NO_WAY_ON = "position tag is not supported"
 ALL_EVENTS = re.compile(r"\b(?:fromAll|fromStreamsMatching)\s*\(")
@@ -120,14 +121,13 @@ class Query(Definition):
             return None
         if found[0].status.startswith("Running"):
             return PRESENT
+        if found[0].status == projections.LOADED:
+            return projections.LOADED
         return DISABLED if found[0].is_disabled else f"{found[0].status}: {found[0].reason}".rstrip(": ")
 
     def check(self, leader: Leader, found: State | None) -> None:
         if found and found["state"] == projections.LOADED:
-            raise self.refusal(
-                "it is Loaded, a status in which nodes do not start, change or remove it",
-                projections.advise_on_loaded(self.name),
-            )
+            self._check_loaded(leader, found)
         if self.state == ABSENT:
             return
         if self.state == PRESENT and self.name not in SYSTEM and leader.projections_mode == "system":
@@ -142,6 +142,25 @@ class Query(Definition):
                 )
         if found and self._needs_reset(found):
             self._prepare_reset(leader, found)
+
+    def _check_loaded(self, leader: Leader, found: State) -> None:
+        """Refuse a ``Loaded`` projection, unless a new query ends that status.
+
+        It is left by thresholds that contradict each other, and then takes no request; or by a disabled query that
+        does not compile, and then takes another query (measured on 24.10.14 and 26.1.0).
+        """
+        config = leader.ask(f"{self._path}/config") or {}
+        handled, unhandled = (config.get(to_camel_case(name)) or 0 for name in (HANDLED, UNHANDLED))
+        if handled > unhandled:
+            raise self.refusal(
+                f"it is Loaded, because its stored {HANDLED} is {handled} and its {UNHANDLED} {unhandled}; nodes do "
+                "not start, change or remove it",
+                projections.advise_on_thresholds(self.name),
+            )
+        if self.state != ABSENT and not self.differs(found, "query"):
+            raise self.refusal(
+                "it is Loaded, as after it was disabled with an error in its JavaScript", projections.CORRECT_QUERY
+            )
 
     def _prepare_reset(self, leader: Leader, found: State) -> None:
         """Save the metadata that the reset would remove; ConfigError unless the operator has allowed it."""
@@ -168,6 +187,12 @@ class Query(Definition):
             self.warnings.append(f"{loss}. {again} again yourself")
 
     def finish(self, leader: Leader) -> None:
+        listed = projections.read(leader.ask(f"{self._path}/statistics")) if self.state == DISABLED else None
+        if listed and listed[0].status.startswith("Faulted"):
+            self.warnings.append(
+                f"it is disabled and faulted: {listed[0].reason or 'no reason given'}. If its JavaScript does not "
+                f"compile, it is Loaded after the next election, and playbook status fails. {projections.CORRECT_QUERY}"
+            )
         waiting = outputs.restore(self._saved, leader.ask, leader.send)
         if waiting:
             self.warnings.append(
@@ -192,6 +217,8 @@ class Query(Definition):
             return [] if found is None else self._plan_removal(found)
         if found is None:
             return [self._plan_creation()]
+        if found["state"] == projections.LOADED:  # all else follows when the new query has made it Stopped
+            return [self._plan_query(self.given.get("query", found["query"]), self.given.get("emit", found["emit"]))]
         return self._plan_update(found)
 
     def _plan_removal(self, found: State) -> list[Change]:
@@ -199,7 +226,12 @@ class Query(Definition):
         # projection that emits and reads several streams, its removal would never end. What it has emitted stays.
         path = f"{self._path}?deleteCheckpointStream={_format_flag(not found['emit'])}"
         removal = Change("DELETE", path, None, "removed")
+        if found["state"] == projections.LOADED:  # nodes remove only one that is stopped, which a valid query makes it
+            return [self._plan_query(IDLE_QUERY, found["emit"]), removal]
         return [*self._build_command("disable", found["state"] != DISABLED), removal]
+
+    def _plan_query(self, query: str, emit: bool, text: str = "query") -> Change:
+        return Change("PUT", f"{self._path}/query?emit={_format_flag(emit)}", query, text)
 
     def _plan_update(self, found: State) -> list[Change]:
         """Return the requests for an existing projection: stop, reset, edit and start it, each only if needed."""
@@ -225,8 +257,7 @@ class Query(Definition):
         edits = []
         changed = [name for name in ("query", "emit") if self.differs(found, name)]
         if changed:
-            path = f"{self._path}/query?emit={_format_flag(wanted['emit'])}"
-            edits.append(Change("PUT", path, wanted["query"], ", ".join(changed)))
+            edits.append(self._plan_query(wanted["query"], wanted["emit"], ", ".join(changed)))
         if self.differs(found, *SETTINGS):
             body = {to_camel_case(name): wanted[name] for name in SETTINGS if wanted.get(name) is not None}
             edits.append(Change("PUT", f"{self._path}/config", {**body, "emitEnabled": wanted["emit"]}, "settings"))
