@@ -11,6 +11,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.admin.definitio
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import ControllerAction, Result, Spec
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.definitions import NODES
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.passwords import require_typed_passwords
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.query_files import read_projections
 
 DEFINED: Spec = {
@@ -38,6 +39,7 @@ class ActionModule(ControllerAction):
             )
 
     def work(self, params: Result) -> Result:
+        require_typed_passwords(self._task.args, self.variables, self._templar)
         wanted_users = users.read(params["users"], params["user"])
         has_acl = any((params["default_acl"] or {}).values())
         wanted: list[Definition] = [streams.DefaultAcl(params["default_acl"])] if has_acl else []

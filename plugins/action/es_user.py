@@ -9,6 +9,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.admin import no
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import PLAIN, fetch_versions
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import ControllerAction, Result
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.passwords import require_typed_passwords
 
 
 class ActionModule(ControllerAction):
@@ -23,6 +24,7 @@ class ActionModule(ControllerAction):
     rules = query.RULES
 
     def work(self, params: Result) -> Result:
+        require_typed_passwords(self._task.args, self.variables, self._templar)
         wanted = users.read(params["users"], params["user"])
         context = self.load_trust(params["tls"])
         living = nodes.find_living_nodes(params["endpoints"], context)

@@ -12,8 +12,12 @@ import json
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.default_password import CURRENT
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.default_password import (
+    CURRENT,
+    USERS,
+    accepts_default_password,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import client
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.sweep import Access, Request, Result, Sweeper
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable, parse_json
@@ -168,6 +172,14 @@ class Admin:
             text = "this needs a user of the database"
             hint = "Set eventstore_admin_password, and eventstore_admin_user if the user is not admin"
         return Unauthorized(text, where=target.label, hint=hint)
+
+    def report_refusal(self, target: Target, asked: str = "") -> Problem:
+        """Report a node's 401 to a check that goes on without the answer, such as one right after the deployment."""
+        is_refused = self.user in USERS and self.get([target], CURRENT)[0].status == 401
+        if is_refused and accepts_default_password(target, self._tls, self.user, TIMEOUT_S):
+            text = f"not asked, because user {self.user} still has the default password"
+            return Problem("options-unknown", text, "Run playbook eventstore.cluster.users", target.label)
+        return self.refusal(target, asked).as_problem("options-unknown")
 
 
 def fetch_versions(nodes: t.Sequence[Target], tls: ssl.SSLContext | None) -> list[str]:

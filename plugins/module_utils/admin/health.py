@@ -80,7 +80,7 @@ def check_health(
     answers = admin.get(nodes, "/stats", as_user=False)
     refused = next((node for node, answer in zip(nodes, answers) if answer.status == 401), None)
     if refused and admin.user:  # a user without permission on one node has none on the others
-        health.problems.append(admin.refusal(refused).as_problem("options-unknown"))
+        health.problems.append(admin.report_refusal(refused))
         return health
     health.needs_user = refused is not None
     health.add_disks(nodes, answers, versions)

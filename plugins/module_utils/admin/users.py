@@ -81,6 +81,7 @@ def read(entries: t.Sequence[t.Mapping[str, t.Any]], admin: str) -> list[Wanted]
             raise ConfigError(
                 "the password is empty, and nodes would accept it", where=where, hint="Set one, or leave password out"
             )
+        _refuse_line_break(user, where)
         if user.name in found:
             raise ConfigError("this user is listed twice", where=where, hint="Remove one of the entries")
         if user.name == admin and (user.state != PRESENT or (user.groups is not None and ADMINS not in user.groups)):
@@ -91,6 +92,16 @@ def read(entries: t.Sequence[t.Mapping[str, t.Any]], admin: str) -> list[Wanted]
             )
         found[user.name] = user
     return list(found.values())
+
+
+def _refuse_line_break(user: Wanted, where: str) -> None:
+    if re.search(r"[\r\n]", user.password or ""):
+        raise ConfigError(
+            "the password has a line break, so the one that was typed would not work",
+            where=where,
+            hint="Nothing was changed. Encrypt it with ansible-vault encrypt_string --prompt, or with printf %s in "
+            "place of echo; in YAML, write it on one line",
+        )
 
 
 def require_readable(wanted: t.Iterable[Wanted], versions: t.Iterable[str]) -> None:
@@ -131,6 +142,8 @@ def plan_user_changes(wanted: Wanted, found: State) -> list[Change]:
         command = "disable" if shall["state"] == DISABLED else "enable"
         made.append(Change("POST", f"{wanted.path}/command/{command}", None, f"{command}d"))
     if shall.get("password") != found.get("password"):
+        # Only now for the administrator, who needs a password with a line break to log in and replace it.
+        _refuse_line_break(wanted, f"the password of {wanted.name}")
         body = {"newPassword": wanted.password}
         made.append(Change("POST", f"{wanted.path}/command/reset-password", body, "password"))
     return made

@@ -103,7 +103,11 @@ def test_a_full_disk_and_what_is_seen_without_a_user_or_with_a_wrong_password(
     assert "the disk of n1/database has 12 MiB left" in found.problems[0].text
     found = look(nodes, "")
     assert (codes(found), found.needs_user, found.free) == ([], True, {})
-    assert codes(look(nodes, "wrong")) == ["options-unknown"]
+    found = look(nodes, "not-set-yet")
+    assert (codes(found), found.problems[0].hint) == (["options-unknown"], "Run playbook eventstore.cluster.users")
+    assert "wrong" not in found.problems[0].text
+    stranger = Admin(nodes.tls, "nobody", "wrong").report_refusal(Target(Endpoint(IP, 2113), "n1/database"))
+    assert "the password of user nobody is wrong" in stranger.text
 
 
 def test_a_node_without_a_licence_scavenges_nothing_by_itself(start: t.Callable[..., ModernNodes]) -> None:
