@@ -16,6 +16,7 @@
   strategy: ansible.builtin.linear
   gather_facts: false
   vars:
+    preflight_playbook: patch
     services_hold: patch
   tasks:
     - name: Check the machines

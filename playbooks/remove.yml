@@ -9,11 +9,18 @@
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   strategy: ansible.builtin.linear
   gather_facts: false
+  vars:
+    preflight_playbook: remove
   tasks:
     - name: Check that no other service runs a node in the place of this cluster's
       ansible.builtin.import_role:
         name: eventstore.cluster.preflight
         tasks_from: others
+
+    - name: Ask the nodes where they are deployed
+      ansible.builtin.import_role:
+        name: eventstore.cluster.preflight
+        tasks_from: follow
 
     - name: Check that the cluster can lose these nodes
       ansible.builtin.import_role:

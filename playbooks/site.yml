@@ -11,6 +11,8 @@
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   strategy: ansible.builtin.linear
   gather_facts: false
+  vars:
+    preflight_playbook: site
   tasks:
     - name: Check the machines
       ansible.builtin.import_role:

@@ -3,14 +3,19 @@
 # Starts stopped services with their current files, on all machines at once, and waits until the cluster has quorum. If machines are missing or nodes have lost
 # data, use playbook recover. If all servers are stopped, it first deploys the changes that playbook site has staged.
 #   -e start_empty=<host>      starts a machine without its data, if the other nodes have quorum
+#   -e lost=<hosts>            machines that never return; they are left out
 #   -e release_hold=<host>     starts a machine that a killed run of patch, move_data, restore, clone or full_stop_upgrade still holds
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
+  vars:
+    check_playbook: start
 
 - name: Start the cluster
-  hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
+  hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_without_lost(hostvars | default({})) }}"
   strategy: ansible.builtin.linear
   gather_facts: false
+  vars:
+    preflight_playbook: start
   tasks:
     - name: Check that a start does not change the version of a node
       ansible.builtin.import_role:
@@ -24,6 +29,12 @@
         name: eventstore.cluster.services
         tasks_from: staged.yml
       when: ansible_play_hosts | map('extract', hostvars, 'preflight_look') | map(attribute='staged_files', default=[]) | select | length > 0
+
+    - name: Leave the other changes of the inventory pending
+      ansible.builtin.import_role:
+        name: eventstore.cluster.preflight
+        tasks_from: follow
+      when: services_obstacle | default('none is staged') != ''
 
     - name: Start stopped services
       ansible.builtin.import_role:

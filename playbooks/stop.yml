@@ -10,12 +10,18 @@
   strategy: ansible.builtin.linear
   gather_facts: false
   vars:
+    preflight_playbook: stop
     stop_last: "{{ (ansible_facts.es_gossip.master or {}).host | default('') }}"
   tasks:
     - name: Check that no other service runs a node in the place of this cluster's
       ansible.builtin.import_role:
         name: eventstore.cluster.preflight
         tasks_from: others
+
+    - name: Ask the nodes where they are deployed
+      ansible.builtin.import_role:
+        name: eventstore.cluster.preflight
+        tasks_from: follow
 
     - name: Check that the cluster can lose these nodes
       ansible.builtin.import_role:

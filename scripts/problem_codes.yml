@@ -63,6 +63,13 @@ codes:
       Correct `eventstore_int_ip` or `eventstore_ext_ip` of that host, or bring the interface up. The message lists the
       addresses that the machine has.
 
+  address-moves:
+    severity: [preflight]
+    meaning: >-
+      The inventory has only the name of a machine, and that name now leads to another address than the one at which its
+      node is deployed.
+    remedy: >-
+      Set `eventstore_int_ip` of that machine to the address that the node is to have.
   address-twice:
     severity: [inventory]
     meaning: >-
@@ -1416,6 +1423,13 @@ codes:
     remedy: >-
       Open the ports in the message between the two machines. The playbooks do not change firewalls.
 
+  pending-change:
+    severity: [preflight]
+    meaning: >-
+      The inventory has a change, such as another directory, port or role, or a machine that leaves, and this playbook
+      does not make it.
+    remedy: >-
+      Finish the change with the playbook that the message names, or take it out of the inventory until then.
   plain-http:
     severity: [unhealthy]
     meaning: >-
@@ -1556,6 +1570,13 @@ codes:
       If you only meant to finish the earlier restore, do nothing. To discard the newer events and restore again, add
       `-e restore_again=<cluster name>`.
 
+  role-changes:
+    severity: [preflight]
+    meaning: >-
+      A voter would become a read-only replica, or a replica a voter, without exactly one leader or with more possible
+      voters than ClusterSize.
+    remedy: >-
+      Under one leader, stop one voter and one replica, exchange their roles, and run playbook site.
   scale-unfinished:
     severity: [warning]
     meaning: >-
@@ -1614,6 +1635,12 @@ codes:
       the data directory of one node of each side before you repair the network or start a node. Then correct
       `ClusterSize` and the seeds on all nodes.
 
+  shared-machine:
+    severity: [preflight]
+    meaning: >-
+      A node of another cluster runs on a machine that playbook patch may reboot.
+    remedy: >-
+      Stop that node with the inventory of its cluster, and patch this machine alone.
   shared-service:
     severity: [refusal]
     meaning: >-
@@ -1751,6 +1778,12 @@ codes:
     remedy: >-
       Correct or remove the name in `eventstore_database_options` or `eventstore_manager_options`.
 
+  unknown-options:
+    severity: [preflight]
+    meaning: >-
+      The configuration file of a node is missing or cannot be read, so it is not known what the inventory would change.
+    remedy: >-
+      Stop that machine with playbook stop and --limit, then run playbook site.
   unknown-series:
     severity: [preflight]
     meaning: >-

@@ -28,6 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.services i
 from ansible_collections.eventstore.cluster.plugins.module_utils.software.archive import compute_checksum
 from ansible_collections.eventstore.cluster.plugins.modules.es_machine import ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import Action, Result
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.runs import find_hold_owner
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.zipapp import manager
 
 if t.TYPE_CHECKING:
@@ -72,7 +73,7 @@ class ActionModule(Action):
         look = self.variables.get("preflight_look") or {}
         is_there = look.get("software_installed") and not look.get("absent_user") and not look.get("absent_group")
         starts = "services" in params["parts"] and not params["start_empty"] and build_service_entries(self._machine)
-        return bool(is_there and starts and self._machine["platform"] == "linux")
+        return bool(is_there and starts and self._machine["platform"] == "linux") and not find_hold_owner(self.host)
 
     def _call(self, name: str, arguments: Result) -> Result:
         """Run a module without the arguments that are None, or queue the call; a queued call returns nothing."""
@@ -205,11 +206,23 @@ class ActionModule(Action):
                 "files": build_config_entries(self._machine, suffix),
                 "backup": not suffix,
             }
-            self._call("es_config", given)
+            owner = "" if suffix or self._machine["platform"] != "linux" else find_hold_owner(self.host)
+            if owner:
+                self._write_held_files(given, owner)
+            else:
+                self._call("es_config", given)
         if self._machine["urlacls"]:
             self._call("es_urlacl", {"urls": self._machine["urlacls"]})
         if self._machine.get("firewall"):
             self._call("es_firewall", {})
+
+    def _write_held_files(self, given: Result, owner: str) -> None:
+        """Write the files of nodes that this run has stopped, in one process with the check of its hold."""
+        holds = dict.fromkeys((node["config"] for node in self._machine["nodes"]), owner)
+        steps = {"holds": holds, "es_config": self.apply_defaults("eventstore.cluster.es_config", given)}
+        result = self.run_module({"parts": ["files"], "steps": json.dumps(steps)})
+        _require_success(result)
+        self._results += [*result.pop("results"), result]
 
     def _start_services(self, cluster: Result | None, *, start_empty: bool) -> Result:
         """Start the services, reload what needs no restart, and set up the exporter and the timers."""

@@ -15,7 +15,12 @@ from ansible_collections.eventstore.cluster.plugins.filter.es_running_plan impor
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.checks import certificate_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import collect_preflight_results
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import isolated
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret import is_secret_variable
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import build_settings
+from ansible_collections.eventstore.cluster.plugins.module_utils.deployed import changes
+from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.following import follow_record
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     EventStoreError,
     Problem,
@@ -24,13 +29,15 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_use
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import holds, planned
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import planned
 from ansible_collections.eventstore.cluster.plugins.module_utils.software.archive import check_checksum, open_archive
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import unfinished
 from ansible_collections.eventstore.cluster.plugins.modules.es_preflight import ARGUMENTS, RULES
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.runs import is_other_run_here
 
 if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import MachinePlan
     from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
 
 
@@ -51,12 +58,17 @@ class ActionModule(HostAction):
         may_stage, staging, warnings = given.pop("may_stage"), "", []
         if given.pop("certificates") and any(machine["certificates"] for machine in plan["hosts"].values()):
             warnings = self.run_step("es_certificates", {"state": "checked"})["warnings"]
-        cluster = es_running_plan(plan, hostvars)["cluster"]
+        looks = collect_preflight_results(hosts, hostvars)
+        running = es_running_plan(plan, hostvars)
+        # In an upgrade, the file of a node can be that of its next version already.
+        cluster = (running if given["other_version"] else follow_record(running, looks, given["playbook"]))["cluster"]
         found = self.run_step("es_gossip_facts", {"cluster": cluster, "await_election": True})
         if not found.get("failed"):
-            gossip, looks = found["ansible_facts"]["es_gossip"], collect_preflight_results(hosts, hostvars)
+            gossip = found["ansible_facts"]["es_gossip"]
             problems = es_machine_problems(gossip, plan, hosts, hostvars, **given)
             codes = [problem["code"] for problem in problems]
+            # After the staging, the play waits for the nodes at the addresses of the plan.
+            may_stage = may_stage and _list_addresses(cluster) == _list_addresses(plan["cluster"])
             if may_stage and codes == [in_use.CHANGES_TOGETHER] and in_use.can_stage(plan, looks, gossip):
                 staging = in_use.explain_staging(plan, looks, check_mode=bool(self._task.check_mode))
             elif problems:
@@ -75,9 +87,11 @@ class ActionModule(HostAction):
         nodes = identity.index_seen_nodes(
             collect_preflight_results(self.variables["ansible_play_hosts_all"], self.variables["hostvars"])
         )
-        found = holds.find_problems(nodes, operation=operation, released=released, is_running=is_other_run_here)
+        found = unfinished.find_holds(nodes, operation=operation, released=released, is_running=is_other_run_here)
         if found:
-            raise TaskFailure("\n".join(format_problem_lines(problem.facts() for problem in found)), codes=[holds.HELD])
+            raise TaskFailure(
+                "\n".join(format_problem_lines(problem.facts() for problem in found)), codes=[unfinished.HELD]
+            )
 
     def _check_key(self) -> t.Iterator[ProblemFacts]:
         """Yield a problem if the controller has no key for the machine, and the machine's own does not match."""
@@ -118,7 +132,11 @@ class ActionModule(HostAction):
         return self._complete_problems(result, plan)
 
     def _complete_problems(self, result: Result, plan: Result) -> Result:
-        """Add the problems of an archive that the host needs, and name the host in all problems."""
+        """Add what only the controller knows, such as the problems of an archive, and name the host in all problems."""
+        if "deployed" in result:  # only the controller has all planned options
+            version = ntpath.basename(plan["software"]["home"])
+            machine = t.cast("MachinePlan", plan)
+            result["stop_all_needed"] = changes.list_stop_all_options(self.host, machine, result["deployed"], version)
         if result.get("software_installed") is False:
             result["problems"] += self._check_archive(plan["software"])
         for problem in [*result.get("problems", []), *result.get("unreached_peers", [])]:
@@ -144,6 +162,10 @@ class ActionModule(HostAction):
                 f"eventstore_archive {given} cannot be read on the controller",
                 "Put the file there, or fix the path",
             ).facts()
+
+
+def _list_addresses(cluster: t.Mapping[str, t.Any]) -> list[str]:
+    return [endpoint["address"] for endpoint in cluster["endpoints"]]
 
 
 def _describe_unfit_python(path: str, version: str, is_old: bool) -> Problem:
@@ -185,8 +207,15 @@ def _strip_service(service: Result, kind: str, software: t.Mapping[str, t.Any]) 
     known = option_set(kind, ntpath.basename(software["home"]))
     needed = {*planned.WHERE, *in_use.list_cluster_wide_options(known)}
     options = {name: value for name, value in service["options"].items() if name in needed}
-    return {
-        **service,
-        "options": options,
-        "environment": planned.select_data_variables(service.get("environment") or {}),
+    environment = service.get("environment") or {}
+    given = build_settings(known.version, service["options"], environment)
+    for section in isolated.OUTWARD_SECTIONS:  # only their switches, as the rest holds secrets
+        if given.is_on(f"{section}.Enabled", default=True) is False:
+            options[section] = {"Enabled": False}
+    names = {option.environment_name.partition("_")[2] for option in known if option.name in {*needed, "Log"}}
+    shown = {
+        name: value
+        for name, value in environment.items()
+        if name.partition("_")[2] in names and not is_secret_variable(name) and "${" not in value
     }
+    return {**service, "options": options, "environment": {**shown, **planned.select_data_variables(environment)}}

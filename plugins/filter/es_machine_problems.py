@@ -8,11 +8,15 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.checks import all_machines
 from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import collect_preflight_results
+from ansible_collections.eventstore.cluster.plugins.module_utils.deployed import changes
+from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.checks import check_record
+from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.following import is_half_upgraded
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ProblemFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_use, scaling
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.requested_version import check_new_deployment
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports import recovery, summary
+from ansible_collections.eventstore.cluster.plugins.module_utils.versions import OTHER_VERSION
 
 Hosts = t.Sequence[str]
 HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
@@ -58,6 +62,12 @@ options:
     type: str
     default: ""
     version_added: 2.1.0
+  playbook:
+    description: The playbook of this collection that runs, such as V(restore). Changes of the inventory that it does
+      not make are reported, as by P(eventstore.cluster.es_pending_changes#filter).
+    type: str
+    default: ""
+    version_added: 2.3.0
 """
 
 EXAMPLES = r"""
@@ -83,6 +93,7 @@ def es_machine_problems(
     only_version: bool = False,
     accepted: str = "",
     new_cluster: object = "",
+    playbook: str = "",
 ) -> list[ProblemFacts]:
     """Return the problems that forbid a change of the machines."""
     looks = collect_preflight_results(hosts, hostvars)
@@ -92,6 +103,8 @@ def es_machine_problems(
     found = all_machines.check_all_machines(
         gossip, plan, looks, last_version=str(last_version), other_version=other_version, only_version=only_version
     )
+    if playbook in ("start", "recover") and is_half_upgraded(plan, looks):  # each node starts in its last version
+        found = [problem for problem in found if problem["code"] != OTHER_VERSION]
     nodes, is_new = identity.index_seen_nodes(looks), new_cluster == plan["cluster_name"]
     starts = any(not node["running"] for node in nodes.values()) and not is_new
     more = [summary.report_two_databases(nodes, plan) if starts else None]
@@ -99,7 +112,13 @@ def es_machine_problems(
         more += [] if other_version else in_use.check_cluster_wide_changes(plan, looks)
         more += scaling.check_successors(plan, t.cast("t.Any", gossip), nodes)
         more += [None if is_new else recovery.check_new_nodes(gossip, plan, looks)]
-    return [*found, *(problem.facts() for problem in more if problem)]
+    found += (problem.facts() for problem in more if problem)
+    if any(problem["code"] != in_use.CHANGES_TOGETHER for problem in found):  # these say more about the same change
+        return found
+    pending = check_record(playbook, plan, looks, gossip, writes_files=not only_version)
+    if any(problem.code != changes.PENDING for problem in pending) or not found:
+        return [problem.facts() for problem in pending]
+    return found
 
 
 class FilterModule:

@@ -118,8 +118,11 @@ def run(module: DiscreetModule) -> dict[str, t.Any]:
     from ansible_collections.eventstore.cluster.plugins.module_utils.files import task as files
     from ansible_collections.eventstore.cluster.plugins.module_utils.service import task as service
     from ansible_collections.eventstore.cluster.plugins.module_utils.software import task as software
+    from ansible_collections.eventstore.cluster.plugins.module_utils.starting import unfinished
 
     steps = json.loads(module.params["steps"])
+    for config, owner in steps.get("holds", {}).items():
+        unfinished.require_own(config, owner)
     results: list[dict[str, t.Any]] = []
     for name, work in (("es_distribution", software), ("es_config", files), ("es_service", service)):
         if name in steps:

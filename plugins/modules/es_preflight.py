@@ -41,6 +41,11 @@ options:
         default: ""
       accepted: *text
       new_cluster: *text
+      playbook:
+        description: As for P(eventstore.cluster.es_machine_problems#filter).
+        type: str
+        default: ""
+        version_added: 2.3.0
       hold:
         description: The operation of this play. It may continue the holds of a killed run of the same operation.
         type: str
@@ -170,6 +175,16 @@ nodes:
     - {name: database, running: true, cluster_size: 3, insecure: false, has_data: true,
        database: 7f3c1f0e-7e53-4a8e-9a60-4bd8e0f4a1f2, log_end: 158983}
   version_added: 2.0.0
+deployed:
+  description:
+    - The record of the machine, with the lists C(nodes) and C(managers). They have the servers of this cluster, also if
+      the plan does not, and those of other clusters, for which C(is_ours) is false.
+    - Each has C(name), C(service), C(config), C(running), C(starts_at_boot) and C(version), and what its next start
+      would read, C(options) without defaults and secrets, C(address), C(internal), C(role), C(db), C(index), C(log) and
+      C(archive). Null means unknown; if the options cannot be read, C(unknown) says why.
+  returned: always
+  type: dict
+  version_added: 2.3.0
 has_other_node:
   description: Whether a database node that is not one of the planned services listens on a planned port.
   returned: on Linux
@@ -234,6 +249,7 @@ ARGUMENTS: "dict[str, dict[str, t.Any]]" = {
             "may_stage": {"type": "bool", "default": False},
             "accepted": {"type": "str", "default": ""},
             "new_cluster": {"type": "str", "default": ""},
+            "playbook": {"type": "str", "default": ""},
             "hold": {"type": "str", "default": ""},
             "release_hold": {"type": "str", "default": ""},
         },

@@ -461,7 +461,23 @@ def test_a_stray_file_next_to_the_data_is_no_problem_and_one_of_the_database_is_
     (data / "writer.chk").touch()
     result = look(given)
     only(result, "foreign-data")
-    assert result["problems"][0]["hint"] == f"chown daemon: {data}/writer.chk"  # and never eventstore_user: root
+    assert result["problems"][0]["hint"] == (  # and never eventstore_user: root
+        f"To give it to the services: on this machine `chown daemon: {data}/writer.chk`"
+    )
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root, to give files away")
+def test_data_that_outlived_their_account_get_commands_that_create_it(machine, look, tmp_path):
+    data = tmp_path / "data"
+    data.mkdir()
+    (data / "writer.chk").touch()
+    for path in (data, data / "writer.chk"):
+        os.chown(path, 54321, 54321)
+    (problem,) = look(machine(eventstore_user="es-absent"))["problems"]
+    useradd, chown = (command["shell"] for command in problem["remedies"][0]["commands"])
+    assert f"--home-dir {tmp_path}/log --shell /usr/sbin/nologin es-absent" in useradd
+    assert chown == f"chown -R es-absent: {data}"
+    assert "eventstore_user: 54321" not in problem["hint"]
 
 
 def test_no_systemd(machine, look, monkeypatch, tmp_path):

@@ -19,7 +19,7 @@ Facts = t.Mapping[str, t.Any]
 Problems = list[ProblemFacts]
 
 # The problems that also forbid a start with the existing files: no playbook begins a new database beside the old one.
-BEFORE_A_START = (versions.OTHER_VERSION, "packaged-data", "second-service", "other-cluster")
+BEFORE_A_START = (versions.OTHER_VERSION, "packaged-data", "second-service", "other-cluster", "log-deleted")
 
 
 def collect_preflight_results(

@@ -16,7 +16,7 @@ import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import keyed
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import isolated, keyed
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, programs
@@ -39,6 +39,10 @@ def check_dotnet_needs(machine: InspectedMachine, last_versions: t.Mapping[str, 
     yield from keyed.check_json_options(
         option_set("database", get_planned_version(machine)), machine["software"]["home"]
     )
+    for node in machine["nodes"]:
+        yield from isolated.check_json_switches(
+            get_planned_version(machine), node["options"], node["environment"], machine["software"]["home"]
+        )
     if get_planned_version(machine) not in last_versions.values():  # that one has started here before
         yield from _check_file_limit(machine)
         yield from _check_home(machine)

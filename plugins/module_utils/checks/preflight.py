@@ -8,6 +8,7 @@ import contextlib
 import grp
 import os
 import resource
+import shlex
 import shutil
 import stat
 import time
@@ -23,9 +24,19 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.checks import (
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, watchdog
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, Problem, TopologyError
+from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.other_clusters import list_left_over_services
+from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.reading import read_record
+from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.types import Record
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    EventStoreError,
+    Problem,
+    Remedy,
+    Shell,
+    TopologyError,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.files.index_directory import check_index
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_use
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_use, index
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
     InspectedMachine,
     NodePlan,
@@ -34,14 +45,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types impo
 from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import group_by_statement
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import (
     data,
-    history,
-    holds,
+    lost_log,
     planned,
     process_tree,
     start_failures,
     systemd,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.software import vendor
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data, unfinished
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import last_version
 
 Problems = t.Iterator[Problem]
@@ -77,6 +88,7 @@ def inspect(machine: InspectedMachine, *, controller_time: float | None = None) 
     installed = os.access(_locate_executable(machine), os.X_OK) and os.path.isfile(_locate_executable(machine))
     absent_user, absent_group = _find_absent_accounts(machine)
     last_versions = last_version.read_last_versions(machine)
+    record = read_record(machine, dotnet.get_planned_version(machine), last_versions)
     account = list(_check_account(machine, absent_user, absent_group))
     tight, nodes = list(_find_tight_disks(machine)), list(inspect_nodes(machine))
     problems = [
@@ -86,12 +98,14 @@ def inspect(machine: InspectedMachine, *, controller_time: float | None = None) 
         *account,
         *_check_ownership(machine),
         *_check_software(machine, installed=installed),
-        *planned.find_other_clusters(machine),
+        *planned.find_other_clusters(machine, list_left_over_services(record)),
         *peers.check_listening(machine),
         *([] if account else _check_directories(machine)),  # root can write to all of them
         *dotnet.check_dotnet_needs(machine, last_versions),
         *_check_space(machine, installed=installed),
         *_check_files(machine),
+        *_check_indexes(machine),
+        *_find_lost_logs(record),
         *certificate_files.check_certificate_files(machine),
         *peers.check_cluster_dns(machine, peers.resolve),
         *peers.check_peer_names(machine, resolved),
@@ -117,7 +131,7 @@ def inspect(machine: InspectedMachine, *, controller_time: float | None = None) 
         "nodes": nodes,
         "others": planned.find_foreign_services(machine),
         "has_other_node": any(problem.code == "port-taken" for problem in problems) and peers.has_other_node(machine),
-        "stop_all_needed": _find_cluster_wide_changes(machine, running),
+        "deployed": record,
         "staged_files": [path for config in running if os.path.isfile(path := config + in_use.STAGED_SUFFIX)],
         "last_versions": last_versions,
         "full_stop_mark": str(last_version.locate_full_stop_mark(machine)),
@@ -215,7 +229,7 @@ def _check_ownership(machine: InspectedMachine) -> Problems:
         path for service in list_machine_servers(machine) for path in service["directories"]
     ):
         names = [name for name in _list_directory(directory) if not name.startswith(_NOT_THE_NODES)]
-        if names and directory in data and os.stat(directory).st_uid == uid:  # what else lies there disturbs no node
+        if names and directory in data and os.stat(directory).st_uid == uid:  # _check_indexes looks at the other files
             names = [name for name in names if _is_the_nodes(name)]
         yield from _report_foreign_files(directory, names, machine, uid)
     if machine["manager"]:  # in run_dir the manager owns only its state file; the provider owns the other files
@@ -249,10 +263,25 @@ def _report_foreign_files(
     (path, owner), user = foreign[0], machine["user"]
     name = accounts.get_user_name(owner)
     belong = f"and {len(foreign) - 1} more belong" if len(foreign) > 1 else "belongs"
-    hint = f"chown {user}: {path}" if len(foreign) == 1 else f"When no service uses it, chown -R {user}: {directory}"
-    if owner != 0 and os.stat(directory).st_uid == owner:  # the services ran under that account
-        hint += f"; or set eventstore_user: {name}"
-    yield Problem("foreign-data", f"{path} {belong} to {name}, but eventstore_user is {user}", hint)
+    is_single = len(foreign) == 1 and uid is not None
+    chown = f"chown {user}: {shlex.quote(path)}" if is_single else f"chown -R {user}: {shlex.quote(directory)}"
+    # An account that a reinstalled system has not made again is only a number.
+    is_account = owner != 0 and not name.isdigit() and os.stat(directory).st_uid == owner
+    hint = f"If the services are to run under that account, set eventstore_user: {name}" if is_account else ""
+    commands = [chown] if uid is not None else [_build_useradd(machine), chown]
+    purpose = "To give it to the services" if is_single else "When no service uses them, to give them to the services"
+    remedy = Remedy(purpose, *(Shell("", command) for command in commands))
+    yield Problem("foreign-data", f"{path} {belong} to {name}, but eventstore_user is {user}", hint, remedies=[remedy])
+
+
+def _build_useradd(machine: InspectedMachine) -> str:
+    """Return a command that creates the account of the services as playbook site does, also when it is run twice."""
+    user, group = machine["user"], machine["group"] or machine["user"]
+    home = shlex.quote(dotnet.choose_account_home(machine))
+    return (
+        f"id {user} || {{ groupadd --force --system {group} && "
+        f"useradd --system --gid {group} --no-create-home --home-dir {home} --shell /usr/sbin/nologin {user}; }}"
+    )
 
 
 def _check_software(machine: InspectedMachine, *, installed: bool) -> Problems:
@@ -260,6 +289,7 @@ def _check_software(machine: InspectedMachine, *, installed: bool) -> Problems:
     yield from execution.check_mount(_find_existing(software["home"]), software["home"])
     if machine["nodes"]:
         yield from execution.check_program(_locate_executable(machine))
+        yield from execution.check_selinux(machine, _locate_executable(machine))
         yield from execution.check_fapolicyd(software["root"], _locate_executable(machine))
     if not installed and software["package"] and not vendor.program():
         yield Problem(
@@ -336,6 +366,21 @@ def _check_data(machine: InspectedMachine) -> Problems:
             yield error.as_problem("data-unreadable")
             continue
         yield from found
+
+
+def _find_lost_logs(record: Record) -> Problems:
+    for node in record["nodes"]:
+        if node["is_ours"] and node["running"]:
+            yield from lost_log.check_node(node["config"])
+
+
+def _check_indexes(machine: InspectedMachine) -> Problems:
+    """Refuse an Index in which a node would delete files that are not its index's."""
+    for node in machine["nodes"]:
+        with contextlib.suppress(EventStoreError):  # _check_data says so
+            place = planned.locate_data(node)
+            if not place.in_memory:
+                yield from check_index(place.db, place.index, index.list_other_directories(machine, node))
 
 
 def _measure_disks(paths: t.Iterable[str]) -> t.Iterator[tuple[str, int, int]]:
@@ -442,8 +487,7 @@ def inspect_nodes(machine: InspectedMachine) -> t.Iterator[dict[str, t.Any]]:
 
 def _read_operations(node: NodePlan) -> dict[str, t.Any]:
     with contextlib.suppress(EventStoreError):  # _check_files says so
-        hold, restore = holds.read(node["config"]), history.read_unfinished(node["config"])
-        return {**({"hold": hold._asdict()} if hold else {}), **({"restore": restore} if restore else {})}
+        return unfinished.read(node["config"]).facts()
     return {}
 
 
@@ -458,20 +502,9 @@ def _inspect_data(node: NodePlan, *, is_running: bool, is_given_up: bool) -> dic
         found = None if is_given_up else data.find(directory)
         known = {"database": found.identity, "log_end": found.log_end} if found else {}
         if found and found.log_end:
-            known["history"] = history.read_history(node["config"], directory)
+            known["history"] = last_data.read(node["config"], directory).history
         return {"has_data": data.has_data(place), **known}
     return {"has_data": None}
-
-
-def _find_cluster_wide_changes(machine: InspectedMachine, running: t.Mapping[str, t.Sequence[int]]) -> list[str]:
-    """Return the options of running servers that the plan changes, and that must change on all servers together."""
-    version = dotnet.get_planned_version(machine)
-    found: set[str] = set()
-    for service in list_machine_servers(machine):
-        if running[service["config"]]:
-            options = option_set("manager" if service is machine["manager"] else "database", version)
-            found |= {*in_use.compare_cluster_wide_options(_read_text(service["config"]), service["options"], options)}
-    return sorted(found)
 
 
 def _read_text(path: str) -> str | None:

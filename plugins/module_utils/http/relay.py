@@ -9,8 +9,10 @@ are in no command line. It needs the standard library only.
 from __future__ import annotations
 
 import base64
+import contextlib
 import functools
 import json
+import re
 import socket
 import ssl
 import sys
@@ -102,7 +104,32 @@ def _list_addresses(asked: Message) -> Message:
     found = names.resolve_hosts(asked["names"], asked["timeout_s"])
     resolved = {name: address for name, address in found.items() if isinstance(address, str)}
     with open("/proc/net/fib_trie", encoding="ascii") as table:
-        return {"own": parse_local_addresses(table.read()), "resolved": resolved}
+        own = parse_local_addresses(table.read())
+    deployed = find_deployed_addresses(asked.get("files", ()), asked.get("ports", ()))
+    return {"own": own, "resolved": resolved, "deployed": deployed}
+
+
+def find_deployed_addresses(files: t.Iterable[str], ports: t.Container[str]) -> list[str]:
+    """Find the internal addresses of nodes in their files. An account that may not read them sees who listens."""
+    found = []
+    try:
+        for path in files:
+            with contextlib.suppress(FileNotFoundError), open(path, encoding="utf-8", errors="replace") as config:
+                found += re.findall(r"(?m)^(?:Int|Replication)Ip: *\W?([0-9.]+)", config.read())
+    except OSError:
+        with open("/proc/net/tcp", encoding="ascii") as table:
+            return parse_listening_addresses(table.read(), ports)
+    return found
+
+
+def parse_listening_addresses(table: str, ports: t.Container[str]) -> list[str]:
+    """Read from /proc/net/tcp the addresses at which something listens on one of these ports."""
+    listening = re.findall(r"(?m)^ *\d+: (\w{8}):(\w{4}) \w+:\w+ 0A ", table)
+    return [
+        socket.inet_ntoa(int(address, 16).to_bytes(4, sys.byteorder))
+        for address, port in listening
+        if str(int(port, 16)) in ports
+    ]
 
 
 def parse_local_addresses(fib_trie: str) -> list[str]:
@@ -148,8 +175,10 @@ __all__ = [
     "Message",
     "answer",
     "encode",
+    "find_deployed_addresses",
     "knock",
     "pack_record",
+    "parse_listening_addresses",
     "parse_local_addresses",
     "serve",
     "unpack_record",

@@ -8,9 +8,14 @@ import re
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, layers, values
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, values
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS, Option, OptionSet
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    EventStoreError,
+    Playbook,
+    Problem,
+    Remedy,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 
 CHANGES_TOGETHER = "changes-together"
@@ -28,7 +33,7 @@ def read_file_insecure(text: str | None) -> bool | None:
     return t.cast("bool | None", _read_value(text, Option("Insecure", "bool", False)))
 
 
-_ELSEWHERE = ("ClusterSize", "Insecure")  # they have checks of their own, which say more
+_ELSEWHERE = ("ClusterSize", "Insecure", "ReadOnlyReplica", "Archiver")  # they have checks of their own, which say more
 
 
 def list_cluster_wide_options(options: OptionSet) -> list[str]:
@@ -36,26 +41,18 @@ def list_cluster_wide_options(options: OptionSet) -> list[str]:
     return [option.name for option in options if option.change == "cluster" and option.name not in _ELSEWHERE]
 
 
-def compare_cluster_wide_options(text: str | None, planned: t.Mapping[str, t.Any], options: OptionSet) -> list[str]:
-    """Return the options that must change on all nodes together and differ between the plan and the file in use."""
-    try:
-        now, then = (layers.effective(options, file=content) for content in (text, document.to_text(planned)))
-    except EventStoreError:  # a file of another version, or a damaged one, of which others tell
-        return []
-    return [name for name in list_cluster_wide_options(options) if text and then.value(name) != now.value(name)]
-
-
 def check_cluster_wide_changes(plan: Plan, looks: t.Mapping[str, t.Mapping[str, t.Any]]) -> t.Iterator[Problem]:
     """Refuse to write such changes while nodes run: a crash would start one of them alone with the new value."""
     changes = {host: look["stop_all_needed"] for host, look in looks.items() if look.get("stop_all_needed")}
     names = dict.fromkeys(name for found in changes.values() for name in found)
     if changes:
+        stop = Playbook("stop", {"stop_cluster": plan["cluster_name"]})
         yield Problem(
             CHANGES_TOGETHER,
             f"{', '.join(names)} must change on all nodes together, but servers run on {', '.join(changes)}. One that "
             "restarts alone would not find the others",
-            f"Nothing was changed. Run playbook eventstore.cluster.stop with -e stop_cluster={plan['cluster_name']}, "
-            "then eventstore.cluster.site: no client can read or write until the end",
+            "Nothing was changed",
+            remedies=[Remedy("To make the change, while no client can read or write", stop, Playbook("site"))],
         )
 
 
@@ -93,7 +90,6 @@ __all__ = [
     "STAGED_SUFFIX",
     "can_stage",
     "check_cluster_wide_changes",
-    "compare_cluster_wide_options",
     "explain_staging",
     "list_cluster_wide_options",
     "read_file_cluster_size",

@@ -10,13 +10,19 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import P
 
 # The beginning of the problem of a plan without the address.
 NOT_SET = "eventstore_int_ip is not set"
+# A key among the variables of a host, true if its address is not from the inventory.
+FOUND = "is_address_found"
 
 
 class Said(t.NamedTuple):
-    """A machine's own IPv4 addresses, and the address that its resolver has for the name of each machine."""
+    """A machine's own IPv4 addresses, and the address that its resolver has for the name of each machine.
+
+    ``deployed``: the addresses that its nodes have inside the cluster.
+    """
 
     own: t.Sequence[str]
     resolved: t.Mapping[str, str]
+    deployed: t.Sequence[str] = ()
 
 
 def choose(
@@ -30,7 +36,7 @@ def choose(
         host: {machine.resolved[name] for machine in said.values() if name in machine.resolved}
         for host, name in names.items()
     }
-    found = {host: _choose_own_address(host, said[host].own, resolved[host]) for host in names if host in said}
+    found = {host: _choose_own_address(host, said[host], resolved[host]) for host in names if host in said}
     # Names can also be those of public addresses, or of another network: the machines that answer show if they are.
     names_tell = bool(found) and all(address in resolved[host] for host, address in found.items())
     for host in names.keys() - said.keys():
@@ -47,7 +53,8 @@ def choose(
     return found
 
 
-def _choose_own_address(host: str, own: t.Sequence[str], resolved: t.Container[str]) -> str | Problem:
+def _choose_own_address(host: str, said: Said, resolved: t.Container[str]) -> str | Problem:
+    own = [address for address in said.own if address in said.deployed] or said.own  # a name can move, a node does not
     candidates = [address for address in own if address in resolved] or own
     if len(candidates) == 1:
         return candidates[0]
@@ -60,4 +67,4 @@ def _choose_own_address(host: str, own: t.Sequence[str], resolved: t.Container[s
     )
 
 
-__all__ = ["NOT_SET", "Said", "choose"]
+__all__ = ["FOUND", "NOT_SET", "Said", "choose"]

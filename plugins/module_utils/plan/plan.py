@@ -9,16 +9,17 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import is_ip
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, TopologyError
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import join
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan import lint, requested_version, starts
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan import lint, names, requested_version, starts
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.group import check_single_cluster
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.options import check_environment, read_options
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import (
     PlannedServer,
     build_node_options,
+    find_default_log,
+    locate_endpoint,
     plan_certificates,
     plan_tls,
 )
@@ -87,6 +88,8 @@ def plan(machines: t.Mapping[str, t.Mapping[str, t.Any]], *, with_leaving: bool 
         problems = wrong_versions
     elif not any(problem.code in ("wrong-value", "not-cluster-wide", "several-clusters") for problem in problems):
         _fill(made, inventory, problems, with_leaving)
+        for host, machine in made["hosts"].items():
+            machine["is_address_found"] = bool(machines[host].get(names.FOUND))
         problems += lint.check(made, inventory)
         problems += starts.check(made, problems, inventory)
     made["problems"] = [problem.facts() for problem in problems]
@@ -189,6 +192,7 @@ def _plan_machine(
         "notes": [*variables.notes, *(f"{node.name}: {note}" for node in running for note in node.notes)],
         "peers": {},
         "leaving": variables["leaving"],
+        "service_name": variables["service_name"],
         "nodes": planned,
         "manager": None,
         "exporter": None,
@@ -247,8 +251,7 @@ def _plan_node(
     variables: HostVariables, node: PlannedServer, discovery: Options, environment: dict[str, str]
 ) -> NodePlan:
     log = {"Log": variables["log_dir"]} if variables["log_dir"] else {}
-    known = option_set("database", variables["version"]).find("Log")
-    unsaid_log = str(known.default) if known and not variables.windows else None
+    unsaid_log = find_default_log(variables["version"], windows=variables.windows)
     options = {**node.derived, **discovery, **log, **node.free}
     return {
         "name": node.name,
@@ -347,15 +350,13 @@ def _list_urlacls(running: list[PlannedServer]) -> list[str]:
 
 def _plan_endpoint(made: Plan, server: PlannedServer) -> PlannedEndpoint:
     traits = server_traits.traits(made["version"])
-    lists_clients = traits.one_http_port and traits.gossip == "httpEndPointIp"
-    # A node that does not gossip outside answers 404 there.
-    port = server.http_ports[-1 if server.free.get("GossipOnExt", True) else 0]
+    address, internal = locate_endpoint(server.options, made["version"])
     endpoint: PlannedEndpoint = {
         "name": server.label,
         "host": server.host,
         "kind": server.kind,
-        "address": str(addresses.choose_query_address(server.options, port)),
-        "internal": str(addresses.find_gossip_address(server.options, lists_clients=lists_clients)),
+        "address": address,
+        "internal": internal,
     }
     if made["tls"]:
         endpoint["server_name"] = server.seed.host

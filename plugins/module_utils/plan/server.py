@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, isolated
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint, is_ip
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import join
 
@@ -64,9 +65,7 @@ class PlannedServer:
     @property
     def role(self) -> str:
         """The role that the options give the node, no matter what set them."""
-        if self.options.get("Archiver"):
-            return "archiver"
-        return "read_only" if self.options.get("ReadOnlyReplica") else "voting"
+        return find_role(self.options)
 
     @property
     def http_ports(self) -> list[str]:
@@ -94,6 +93,29 @@ class PlannedServer:
     def is_translated(self, port: str) -> bool:
         """Tell whether the others use another host than the address on which the server listens."""
         return self.advertised(port).host != str(self.options[addresses.LISTENERS[port]])
+
+
+def find_role(options: Options) -> str:
+    """Return the role of a database node with these options."""
+    if options.get("Archiver"):
+        return "archiver"
+    return "read_only" if options.get("ReadOnlyReplica") else "voting"
+
+
+def find_default_log(version: str, *, windows: bool) -> str | None:
+    """Return the directory of the logs of a node without the option Log; None if it is not known."""
+    known = option_set("database", version).find("Log")
+    return str(known.default) if known and not windows else None
+
+
+def locate_endpoint(options: Options, version: str) -> tuple[str, str]:
+    """Return the address at which a server with these options is queried, and that under which gossip lists it."""
+    traits = server_traits.traits(version)
+    lists_clients = traits.one_http_port and traits.gossip == "httpEndPointIp"
+    # A node that does not gossip outside answers 404 there.
+    port = addresses.list_http_ports(options)[-1 if options.get("GossipOnExt", True) else 0]
+    internal = addresses.find_gossip_address(options, lists_clients=lists_clients)
+    return str(addresses.choose_query_address(options, port)), str(internal)
 
 
 def list_planned_servers(hosts: t.Mapping[str, MachinePlan]) -> t.Iterator[tuple[PlannedServer, ServicePlan]]:
@@ -186,7 +208,10 @@ def plan_certificates(
 __all__ = [
     "PlannedServer",
     "build_node_options",
+    "find_default_log",
+    "find_role",
     "list_planned_servers",
+    "locate_endpoint",
     "map_options_to_variables",
     "plan_certificates",
     "plan_tls",

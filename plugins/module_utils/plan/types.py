@@ -83,6 +83,9 @@ class _Added(t.TypedDict, total=False):
 
     wrapper: Wrapper | None  # runs the nodes of a Windows machine without a manager
     firewall: Firewall | None  # None: no rule is changed
+    version: str  # only in a plan that follows the record: the one that the machine ran last, if not the planned one
+    is_address_found: bool  # the inventory has only a name, and int_ip is what the machine has told
+    service_name: str  # eventstore_service_name, also of a machine that leaves
 
 
 class MachinePlan(_Added):
@@ -147,7 +150,12 @@ class Cluster(t.TypedDict):
     tls: dict[str, str] | None
 
 
-class Plan(t.TypedDict):
+class _OfPlaybook(t.TypedDict, total=False):
+    lost: list[str]  # the machines that the playbook leaves out
+    deployed_for: str  # the playbook for which directories, addresses and roles were taken from the machines
+
+
+class Plan(_OfPlaybook):
     """A cluster; with ``problems`` it is not to be used. ``version_said``: whether the inventory has the version."""
 
     version: str
@@ -202,7 +210,9 @@ def list_machine_servers(machine: MachinePlan) -> list[ServicePlan]:
 
 
 def read_service_name(machine: MachinePlan) -> str:
-    """Return eventstore_service_name of a machine with servers: the names of all its services begin with it."""
+    """Return eventstore_service_name of a machine: the names of all its services begin with it."""
+    if "service_name" in machine or not list_machine_servers(machine):
+        return machine.get("service_name", "")
     if machine["manager"]:
         return machine["manager"]["service"]
     node = machine["nodes"][0]

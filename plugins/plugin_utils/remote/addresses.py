@@ -14,10 +14,13 @@ from dataclasses import astuple
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import is_ip
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ProblemFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import names
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.variables import PREFIX, VARIABLES
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.limits import Job
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.logins import HostVars, Login
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.relays import Down, Relay
+
+Nodes = dict[str, list[str]]  # files and ports
 
 ADDRESS = "eventstore_int_ip"
 RESOLVE_S = 2.0
@@ -33,12 +36,25 @@ def complete(machines: t.Mapping[str, dict[str, t.Any]], hostvars: HostVars) -> 
         if variables.get(ADDRESS) is None and not is_ip(str(variables.get("ansible_host") or host))
     ]
     unclear = {}
-    for host, address in find(named, hostvars).items():
+    for host, address in find(named, hostvars, {host: _describe_nodes(machines[host]) for host in named}).items():
         if isinstance(address, Problem):
             unclear[host] = address
         else:
-            machines[host][ADDRESS] = address
+            machines[host] |= {ADDRESS: address, names.FOUND: True}
     return unclear
+
+
+def _describe_nodes(variables: t.Mapping[str, t.Any]) -> Nodes:
+    """Return where a machine with these variables has the files of its nodes, and their internal ports."""
+
+    def read(name: str, node: t.Mapping[str, t.Any]) -> str:
+        return str(node.get(name) or variables.get(PREFIX + name) or VARIABLES[PREFIX + name].get("default"))
+
+    given = variables.get(f"{PREFIX}nodes")
+    nodes = [node for node in given if isinstance(node, dict)] if isinstance(given, list) else [{"name": "database"}]
+    files = [f"{read('config_dir', {})}/{node.get('name')}.yaml" for node in nodes]
+    ports = [read(name, node) for node in nodes for name in ("int_tcp_port", "replication_port")]
+    return {"files": files, "ports": ports}
 
 
 def explain_problems(problems: t.Iterable[ProblemFacts], unclear: t.Mapping[str, Problem]) -> list[ProblemFacts]:
@@ -51,8 +67,13 @@ def explain_problems(problems: t.Iterable[ProblemFacts], unclear: t.Mapping[str,
     ]
 
 
-def find(hosts: t.Sequence[str], hostvars: HostVars) -> dict[str, str | Problem]:
-    """Return the address of each of these hosts that is a Linux machine of an inventory, or why it is not known."""
+def find(
+    hosts: t.Sequence[str], hostvars: HostVars, nodes: t.Mapping[str, Nodes] | None = None
+) -> dict[str, str | Problem]:
+    """Return the address of each of these hosts that is a Linux machine of an inventory, or why it is not known.
+
+    ``nodes``: by which each host finds out whether an address is deployed.
+    """
     if not hosts:
         return {}
     logins = [Login(host, hostvars) for host in hosts if "inventory_hostname" in hostvars[host]]
@@ -60,22 +81,26 @@ def find(hosts: t.Sequence[str], hostvars: HostVars) -> dict[str, str | Problem]
     if not remote:
         return {}
     wanted = {host: login.address for host, login in remote.items()}
-    note = f"addresses {hashlib.sha256(json.dumps(wanted, sort_keys=True).encode()).hexdigest()}"
+    note = f"addresses {hashlib.sha256(json.dumps([wanted, nodes], sort_keys=True).encode()).hexdigest()}"
     with notes.lock_note(note):
         known = notes.read(note)
         if known is None:
-            found = _ask(remote, wanted)
+            found = _ask(remote, wanted, nodes or {})
             known = {host: astuple(value) if isinstance(value, Problem) else value for host, value in found.items()}
             notes.write(note, known)
     return {host: value if isinstance(value, str) else Problem(*value) for host, value in known.items()}
 
 
-def _ask(logins: t.Mapping[str, Login], wanted: t.Mapping[str, str]) -> dict[str, str | Problem]:
+def _ask(
+    logins: t.Mapping[str, Login], wanted: t.Mapping[str, str], nodes: t.Mapping[str, Nodes]
+) -> dict[str, str | Problem]:
     relays = {host: Relay(login) for host, login in logins.items()}
     for machine in relays.values():
         machine.prepare()
     asked = {
-        host: Job(functools.partial(machine.ask, "addresses", RESOLVE_S, names=[*wanted.values()])).future
+        host: Job(
+            functools.partial(machine.ask, "addresses", RESOLVE_S, names=[*wanted.values()], **nodes.get(host, {}))
+        ).future
         for host, machine in relays.items()
     }
 

@@ -14,6 +14,7 @@
       may_stage: "{{ preflight_may_stage | default(false) }}"
       accepted: "{{ upgrade_accept | default('') }}"
       new_cluster: "{{ new_cluster | default('') }}"
+      playbook: "{{ __preflight_playbook }}"
       hold: "{{ services_hold | default('') }}"
       release_hold: "{{ release_hold | default('') }}"
   register: preflight_together

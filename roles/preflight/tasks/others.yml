@@ -4,14 +4,15 @@
 - name: Collect the state of each machine
   ansible.builtin.import_tasks: look.yml
 
-- name: Check that no other service runs a node in the place of this cluster's
+- name: Check that no node runs beside the planned services
   ansible.builtin.fail:
     msg: "Nothing was changed:\n{{ preflight_others | eventstore.cluster.es_problems }}"
   vars:
     preflight_looks: "{{ ansible_play_hosts | map('extract', hostvars, 'preflight_look') }}"
     preflight_harmless: "{{ preflight_looks | selectattr('has_other_node', 'defined') | rejectattr('has_other_node') }}" # Windows does not tell
     preflight_others: "{{ preflight_looks | reject('in', preflight_harmless) | map(attribute='problems') | flatten
-      | selectattr('code', 'equalto', 'port-taken') + preflight_other_cluster }}"
-    preflight_other_cluster: "{{ preflight_looks | map(attribute='problems') | flatten | selectattr('code', 'equalto', 'other-cluster') }}"
+      | selectattr('code', 'equalto', 'port-taken') + preflight_anywhere or preflight_pending }}"
+    preflight_pending: "{{ preflight_plan | eventstore.cluster.es_pending_changes(__preflight_playbook, ansible_play_hosts, hostvars) }}"
+    preflight_anywhere: "{{ preflight_looks | map(attribute='problems') | flatten | selectattr('code', 'in', ['other-cluster', 'log-deleted']) }}"
   when: preflight_others | length > 0
   run_once: true

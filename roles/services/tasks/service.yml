@@ -6,7 +6,7 @@
     kind: "{{ __services_one.kind }}"
     state: "{{ services_state }}"
     provider: "{{ preflight_plan.provider }}"
-    version: "{{ preflight_plan.version }}"
+    version: "{{ __services_host.version | default(preflight_plan.version) }}"
     executable: "{{ __services_one.executable }}"
     wrapper: "{{ __services_one.wrapper | default(omit) }}"
     config: "{{ __services_one.config }}"

@@ -10,6 +10,7 @@
       vars:
         preflight_certificates: true
         preflight_only_version: false
+        preflight_playbook: site
 
     - name: Install the software, and write the files
       eventstore.cluster.es_machine:

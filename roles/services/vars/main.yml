@@ -16,6 +16,7 @@ __services_policy:
   new: "{{ new_cluster | default('') }}"
   break_lease: "{{ break_lease | default('') }}"
   hold: "{{ services_hold | default('') }}"
+  hold_arguments: "{{ services_hold_arguments | default({}) }}"
   release_hold: "{{ inventory_hostname in (release_hold | default('')).split(',') }}"
   wait: "{{ stop_wait | default(15) }}"
   whole: "{{ services_whole | default(false) }}"

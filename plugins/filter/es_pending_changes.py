@@ -1,0 +1,55 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Filter es_pending_changes: say which changes of the inventory a playbook refuses."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import collect_preflight_results
+from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.changes import check_pending_changes
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ProblemFacts
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
+
+HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
+
+DOCUMENTATION = r"""
+name: es_pending_changes
+version_added: 2.3.0
+short_description: Internal - Say which changes of the inventory a playbook refuses
+description:
+  - Compares the plan with what M(eventstore.cluster.es_preflight) returned as C(deployed), and names the playbook that
+    finishes each change.
+extends_documentation_fragment:
+  - eventstore.cluster.filters.planned
+  - eventstore.cluster.filters.looks
+positional: _input, playbook, hosts, hostvars
+options:
+  playbook:
+    description: The playbook of this collection that runs, such as V(stop).
+    type: str
+    required: true
+"""
+
+EXAMPLES = r"""
+problems: "{{ preflight_plan | eventstore.cluster.es_pending_changes('stop', ansible_play_hosts_all, hostvars) }}"
+"""
+
+RETURN = r"""
+_value:
+  description: The problems, as P(eventstore.cluster.es_problems#filter) takes them.
+  type: list
+  elements: dict
+"""
+
+
+def es_pending_changes(plan: Plan, playbook: str, hosts: t.Sequence[str], hostvars: HostVars) -> list[ProblemFacts]:
+    """Return the problems of the changes that are pending on these hosts, and that the playbook refuses."""
+    looks = collect_preflight_results(hosts, hostvars)
+    return [problem.facts() for problem in check_pending_changes(playbook, plan, looks)]
+
+
+class FilterModule:
+    """The collection's filter es_pending_changes."""
+
+    def filters(self) -> dict[str, t.Callable[..., t.Any]]:
+        return {"es_pending_changes": es_pending_changes}

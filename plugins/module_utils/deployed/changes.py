@@ -1,0 +1,245 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Find the pending changes: where the plan differs from the record. Each playbook refuses those that it cannot make.
+
+A change of the version has a check of its own, which every playbook makes (``checks/all_machines``).
+"""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import (
+    Option,
+    list_all_options,
+    option_set,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.describe import describe_planned
+from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.types import (
+    DeployedServer,
+    Looks,
+    Record,
+    index_own_nodes,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.paths import normalize_path
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.in_use import list_cluster_wide_options
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import MachinePlan, Plan, list_machine_units
+
+PENDING, UNKNOWN_OPTIONS, ADDRESS_MOVES = "pending-change", "unknown-options", "address-moves"
+
+DIRECTORY, LOG, ADDRESS, PORT, OPTION, ROLE = "directory", "log", "address", "port", "option", "role"
+NEW = "new"  # a planned node has no files
+LEAVING = "leaving"  # a node is deployed on a machine with eventstore_leaving
+DROPPED = "dropped"  # a node is deployed, and is no longer in eventstore_nodes
+NAME = "name"  # a dropped node beside a new one
+UNKNOWN = "unknown"  # the options of a node cannot be read
+
+_UNPLANNED = frozenset({LEAVING, DROPPED, NAME})
+_OF_ALL_NODES = frozenset({ADDRESS, PORT, OPTION})
+_ALL = _UNPLANNED | _OF_ALL_NODES | {DIRECTORY, LOG, ROLE, NEW, UNKNOWN}
+
+# Playbook -> the changes that it refuses. It makes the others, or works from the record.
+REFUSED: dict[str, frozenset[str]] = {
+    "site": frozenset({NAME}),  # for the others it has rules of its own: data-left-behind, changes-together, ``roles``
+    "start": frozenset({NAME}),
+    "recover": frozenset({NAME}),
+    "stop": _UNPLANNED,
+    "remove": _UNPLANNED,
+    "rolling_restart": _ALL,
+    "patch": _ALL,
+    "restore": _ALL,
+    "clone": _ALL,
+    "move_data": _ALL - {DIRECTORY, LOG},
+    "rolling_upgrade": _ALL - {LOG, NEW, UNKNOWN},
+    "full_stop_upgrade": _UNPLANNED | {DIRECTORY, ROLE},
+}
+
+
+class Change(t.NamedTuple):
+    """A difference between a deployed server and the plan. ``option``: the one that differs, where one does."""
+
+    kind: str
+    host: str
+    server: str
+    text: str
+    option: str = ""
+
+
+def find_changes(plan: Plan, looks: Looks) -> list[Change]:
+    """List the pending changes of the machines whose record was read."""
+    changes: list[Change] = []
+    for host, look in looks.items():
+        if "deployed" in look and host in plan["hosts"]:
+            changes += compare_machine(host, plan["hosts"][host], look["deployed"], plan["version"])
+    return changes
+
+
+def compare_machine(host: str, machine: MachinePlan, record: Record, version: str) -> t.Iterator[Change]:
+    """Yield the pending changes of one machine. ``version``: the planned one."""
+    deployed = {node["name"]: node for node in record["nodes"] if node["is_ours"]}
+    new = [node["name"] for node in machine["nodes"] if node["name"] not in deployed]
+    for node in machine["nodes"]:
+        if node["name"] in deployed:
+            planned = describe_planned("database", node["name"], node, version)
+            yield from _compare_server(host, deployed.pop(node["name"]), planned, machine["platform"] == "windows")
+    for manager in record["managers"]:
+        if manager["is_ours"] and machine["manager"]:
+            planned = describe_planned("manager", manager["name"], machine["manager"], version)
+            yield from _compare_server(host, manager, planned, machine["platform"] == "windows")
+    for name in new:
+        yield Change(NEW, host, name, "is in the inventory, and is not deployed")
+    yield from _list_unplanned(host, machine, deployed.values(), new)
+
+
+def _list_unplanned(
+    host: str, machine: MachinePlan, nodes: t.Iterable[DeployedServer], new: t.Sequence[str]
+) -> t.Iterator[Change]:
+    """Yield the nodes that the plan lacks, if they run or will. A planned manager takes its own along."""
+    units = {unit["service"] for unit in list_machine_units(machine)}
+    for node in nodes:
+        if node["service"] in units or not (node["running"] or node["starts_at_boot"]):
+            continue
+        state = "runs" if node["running"] else "starts at the next boot"
+        if machine["leaving"]:
+            yield Change(LEAVING, host, node["name"], f"{state}, and its machine has eventstore_leaving")
+        elif new:
+            yield Change(NAME, host, node["name"], f"{state}, and eventstore_nodes has {', '.join(new)} in its place")
+        else:
+            yield Change(DROPPED, host, node["name"], f"{state} as {node['service']}, and is not in eventstore_nodes")
+
+
+def _compare_server(host: str, now: DeployedServer, planned: DeployedServer, is_windows: bool) -> t.Iterator[Change]:
+    name = now["name"]
+    if now["unknown"] or planned["unknown"]:
+        yield Change(UNKNOWN, host, name, f"has unknown options: {now['unknown'] or planned['unknown']}")
+        return
+    places = [(DIRECTORY, "Db", now["db"], planned["db"]), (LOG, "Log", now["log"], planned["log"])]
+    if normalize_path(now["db"] or "", windows=is_windows) == normalize_path(planned["db"] or "", windows=is_windows):
+        places.append((DIRECTORY, "Index", now["index"], planned["index"]))
+    for kind, option, old, new in places:
+        if normalize_path(old or "", windows=is_windows) != normalize_path(new or "", windows=is_windows):
+            yield Change(kind, host, name, _describe_values(option, old, new), option)
+    if (now["role"] == "voting") != (planned["role"] == "voting"):
+        yield Change(ROLE, host, name, _describe_values("the role", now["role"], planned["role"]))
+    shared = list(_compare_shared_options(host, now, planned))
+    yield from shared
+    if now["address"] != planned["address"] and not any(change.kind != OPTION for change in shared):
+        is_same_host = str(now["address"]).rpartition(":")[0] == str(planned["address"]).rpartition(":")[0]
+        text = _describe_values("the address for clients", now["address"], planned["address"])
+        yield Change(PORT if is_same_host else ADDRESS, host, name, text)
+
+
+def _compare_shared_options(host: str, now: DeployedServer, planned: DeployedServer) -> t.Iterator[Change]:
+    """Yield the options that all nodes must change together, whichever name each version has for them."""
+    kind = "manager" if now["role"] == "manager" else "database"
+    known = option_set(kind, str(planned["version"]))
+    for name in list_cluster_wide_options(known):
+        option = t.cast("Option", known.find(name))
+        if known.find(option.renamed):  # compared under its new name
+            continue
+        old, new = (_read_option(kind, server["options"] or {}, option) for server in (now, planned))
+        if old != new:
+            change = OPTION if name not in addresses.OPTIONS else PORT if "Port" in name else ADDRESS
+            yield Change(change, host, now["name"], _describe_values(name, old, new), name)
+
+
+def _read_option(kind: str, options: t.Mapping[str, t.Any], option: Option) -> object:
+    former = [other.name for other in list_all_options(kind) if other.renamed == option.name]
+    return next((options[name] for name in (option.name, *former) if name in options), option.default)
+
+
+def _describe_values(what: str, old: object, new: object) -> str:
+    return f"has {what} {old or 'unset'}, and the inventory has {new or 'none'}"
+
+
+def list_stop_all_options(host: str, machine: MachinePlan, record: Record, version: str) -> list[str]:
+    """List the options of a machine's running servers that the plan changes, and that all must change together."""
+    running = {server["name"] for server in (*record["nodes"], *record["managers"]) if server["running"]}
+    changes = compare_machine(host, machine, record, version)
+    return sorted(
+        {change.option for change in changes if change.kind in _OF_ALL_NODES and change.server in running} - {""}
+    )
+
+
+def check_pending_changes(playbook: str, plan: Plan, looks: Looks) -> t.Iterator[Problem]:
+    """Refuse the pending changes that a playbook neither makes nor can leave pending, and name the one that does."""
+    for change in find_changes(plan, looks):
+        if change.kind in REFUSED.get(playbook, ()):
+            text = f"{change.server} {change.text}"
+            if change.kind == UNKNOWN:
+                yield Problem(
+                    UNKNOWN_OPTIONS, text, "Nothing was changed", change.host, [_rewrite_file(change.host, plan)]
+                )
+            else:
+                hint, remedies = _advise(change, playbook, plan)
+                text = f"{text}. Playbook {playbook} does not make this change"
+                yield Problem(PENDING, text, f"Nothing was changed. {hint}", change.host, remedies)
+
+
+def check_running_are_known(plan: Plan, looks: Looks) -> t.Iterator[Problem]:
+    """Refuse to write the file of a running node with unknown options: its role or its port could change unnoticed."""
+    for name, node in index_own_nodes(looks).items():
+        host = name.rpartition("/")[0]
+        is_planned = any(endpoint["name"] == name for endpoint in plan["endpoints"])
+        if is_planned and node["running"] and node["unknown"]:
+            text = f"{node['name']} runs with unknown options: {node['unknown']}"
+            yield Problem(UNKNOWN_OPTIONS, text, "Nothing was changed", host, [_rewrite_file(host, plan)])
+
+
+def check_found_addresses(plan: Plan, looks: Looks) -> t.Iterator[Problem]:
+    """Refuse to move a node to an address that nobody has asked for: the inventory has only the machine's name."""
+    for name, node in index_own_nodes(looks).items():
+        host, options = name.rpartition("/")[0], node["options"] or {}
+        deployed, machine = options.get("ReplicationIp") or options.get("IntIp"), plan["hosts"][host]
+        if machine.get("is_address_found") and deployed not in (None, machine["int_ip"]):
+            yield Problem(
+                ADDRESS_MOVES,
+                f"{node['name']} is deployed at {deployed}, and the machine's name now leads to {machine['int_ip']}",
+                f"Nothing was changed. Set eventstore_int_ip of {host} to the one that it is to have",
+                host,
+            )
+
+
+def _rewrite_file(host: str, plan: Plan) -> Remedy:
+    is_outage = plan["cluster_size"] <= plan["quorum_size"]
+    stop = Playbook("stop", {"stop_cluster": plan["cluster_name"]} if is_outage else {}, limit=[host])
+    return Remedy("To write its file anew", stop, Playbook("site"))
+
+
+def _advise(change: Change, playbook: str, plan: Plan) -> tuple[str, list[Remedy]]:
+    """Return the hint and the remedies for a change that ``playbook`` refuses."""
+    finish, site = "To finish the change", Playbook("site")
+    back = f"To run {playbook} first, take the change out of the inventory until then"
+    if change.kind == LEAVING:
+        hint = f"To run {playbook} with this machine, add -e eventstore_leaving=false to the same command"
+        return hint, [Remedy(finish, Playbook("scale"))]
+    if change.kind in (NAME, DROPPED):
+        return (
+            f"Put {change.server} back into eventstore_nodes. If it has left the cluster for good, disable and stop "
+            "its service"
+        ), []
+    if change.kind == DIRECTORY:
+        return back, [Remedy(finish, Playbook("move_data"))]
+    if change.kind == NEW:
+        return back, [Remedy("To add a machine to the cluster", Playbook("scale")), Remedy("To deploy it", site)]
+    if change.kind in _OF_ALL_NODES and change.option:
+        stop = Playbook("stop", {"stop_cluster": plan["cluster_name"]})
+        return back, [Remedy(f"{finish}, with an outage", stop, site)]
+    return back, [Remedy(finish, site)]
+
+
+__all__ = [
+    "PENDING",
+    "REFUSED",
+    "ROLE",
+    "UNKNOWN",
+    "Change",
+    "check_found_addresses",
+    "check_pending_changes",
+    "check_running_are_known",
+    "compare_machine",
+    "find_changes",
+    "list_stop_all_options",
+]

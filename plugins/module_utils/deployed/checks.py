@@ -1,0 +1,26 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Decide from the records of all machines whether a playbook may go on."""
+
+from __future__ import annotations
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.deployed import changes, other_clusters, roles
+from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.types import Looks
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
+
+
+def check_record(playbook: str, plan: Plan, looks: Looks, gossip: roles.Gossip, *, writes_files: bool) -> list[Problem]:
+    """Return the reasons to refuse. ``playbook``: empty for an operator's own play, which may write what site does."""
+    problems = list(changes.check_found_addresses(plan, looks)) if writes_files else []
+    if not problems:
+        problems += changes.check_pending_changes(playbook, plan, looks)
+    if not problems and writes_files:
+        problems += roles.check_role_changes(plan, looks, gossip)
+        problems += changes.check_running_are_known(plan, looks)
+    if playbook == "patch":
+        problems += other_clusters.check_reboots(looks)
+    return problems
+
+
+__all__ = ["check_record"]

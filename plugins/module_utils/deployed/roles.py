@@ -1,0 +1,81 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Decide whether files may be written that make a voter of a read-only replica, or a replica of a voter.
+
+No file of a node holds its role or its peers, so the next crash makes the change. Beside a second leader that cost 35
+of 35 acknowledged events (measured on 24.10.14).
+"""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.changes import ROLE, find_changes
+from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.types import Looks, index_own_nodes
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan, list_voting_nodes
+
+ROLE_CHANGES = "role-changes"
+
+Gossip = t.Mapping[str, t.Any]
+
+
+def check_role_changes(plan: Plan, looks: Looks, gossip: Gossip) -> t.Iterator[Problem]:
+    """Refuse a change of role unless there is one leader, and no more nodes can vote than ClusterSize."""
+    changes = [change for change in find_changes(plan, looks) if change.kind == ROLE]
+    if not changes:
+        return
+    what = "; ".join(f"{change.host}/{change.server} {change.text}" for change in changes)
+    unread = [host for host in plan["hosts"] if "deployed" not in looks.get(host, {})]
+    voters = _list_possible_voters(plan, looks, gossip)
+    if not _has_one_leader(gossip):
+        why = "The cluster has no leader, or more than one: a promoted replica can lack acknowledged events"
+        hint = (
+            "Set eventstore_role back, and bring the voters back with playbook eventstore.cluster.recover. If they are "
+            "lost for good, deploy new machines and restore a backup"
+        )
+        yield Problem(ROLE_CHANGES, f"{what}. {why}", f"Nothing was changed. {hint}")
+    elif unread:
+        why = f"The roles of the nodes on {', '.join(unread)} are not known"
+        yield Problem(ROLE_CHANGES, f"{what}. {why}", "Nothing was changed. Run the playbook with all machines")
+    elif len(voters) > plan["cluster_size"]:
+        why = (
+            f"{', '.join(voters)} could vote, but ClusterSize is {plan['cluster_size']}: after a network partition two "
+            "leaders would be possible"
+        )
+        hosts = list(dict.fromkeys(change.host for change in changes))
+        exchange = [Remedy("To exchange them", Playbook("stop", limit=hosts), Playbook("site"))]
+        hint = "Nothing was changed. Exchange one voter and one replica at a time, while both are stopped"
+        yield Problem(ROLE_CHANGES, f"{what}. {why}", hint, remedies=exchange if len(changes) == 2 else [])
+
+
+def _has_one_leader(gossip: Gossip) -> bool:
+    leaders = {leader for view in gossip["views"] for leader in view["masters"]}
+    return bool(gossip["has_quorum"] and gossip["master"]) and len(leaders) <= 1
+
+
+def _list_possible_voters(plan: Plan, looks: Looks, gossip: Gossip) -> list[str]:
+    """List the nodes that vote now, or would after a start with the planned files."""
+    members = {member["name"]: member for member in gossip["members"]}
+    planned = {endpoint["name"] for endpoint in plan["endpoints"]}
+    voters, addresses = set(list_voting_nodes(plan)), set()
+    for name, node in index_own_nodes(looks).items():
+        member = members.get(name, {})
+        if name not in planned:  # it keeps its file
+            votes = (node["running"] or node["starts_at_boot"]) and node["role"] in ("voting", None)
+        else:  # only its answer tells with which file a process was started
+            votes = node["running"] and not (member.get("answers") and _is_replica(member))
+        if votes:
+            voters.add(name)
+            addresses.add(node["internal"])
+    for name, member in members.items():  # a dead one that the inventory lacks can return
+        if name not in planned and member["internal"] not in addresses and not _is_replica(member):
+            voters.add(name)
+    return sorted(voters)
+
+
+def _is_replica(member: t.Mapping[str, t.Any]) -> bool:
+    return "readonly" in member["state"].lower()
+
+
+__all__ = ["ROLE_CHANGES", "check_role_changes"]
