@@ -36,6 +36,7 @@
           - -m
           - tests.doubles.windows
           - --listen={{ hostvars[item].eventstore_int_ip }}:{{ hostvars[item].ansible_port }}
+          - --drives=CD
           - --folder=/run/lab-windows/{{ item }}
       environment: "{{ create_environment }}"
       changed_when: true

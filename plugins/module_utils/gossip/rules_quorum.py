@@ -7,7 +7,7 @@ from __future__ import annotations
 import itertools
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import members
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.findings import ASK_AGAIN, Doubt, Findings
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import (
@@ -21,8 +21,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.sentences impor
     group_by_statement,
     join_names,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.versions import parse_release
 
 if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts
     from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ClusterView, ServerView
 
 QUORUM_UNKNOWN = "quorum-unknown"
@@ -62,6 +64,23 @@ def _report_unreached_majority(cluster: ClusterView) -> Problem | None:
         "reaches the HTTP port of the nodes or logs in to a machine (ansible -m ping). eventstore_query_from "
         "chooses between these ways",
     )
+
+
+def settle_unknown_quorum(gossip: ClusterFacts, down: t.Sequence[str]) -> ClusterFacts:
+    """Turn an unknown quorum into a lost one if too many voters are ``down``, as their own machines have said.
+
+    The firewall of Windows does not answer for a port without a listener, so a stopped node looks like a cut cable.
+    """
+    size, needed = gossip["cluster_size"], gossip["quorum_size"]
+    if size - len(down) >= needed:
+        return gossip
+    lost = Problem(
+        "no-quorum",
+        f"no quorum: {needed} of {size} nodes must be in sync with one leader; stopped: {join_names(down)}",
+        "Writes are not acknowledged. Work through the problems below in order",
+    )
+    problems = [lost.facts() if problem["code"] == QUORUM_UNKNOWN else problem for problem in gossip["problems"]]
+    return {**gossip, "problems": problems}
 
 
 def _report_lost_quorum(cluster: ClusterView) -> Problem:
@@ -265,7 +284,10 @@ def check_same_version(cluster: ClusterView) -> Findings:
     )
     if len(versions) > 1:
         details = "; ".join(f"{version} on {join_names(names)}" for version, names in sorted(versions.items()))
-        yield Problem("versions-differ", f"the nodes run different versions: {details}", "Finish the upgrade")
+        newest = max(filter(None, map(parse_release, versions)), default=None)
+        finish = Playbook("rolling_upgrade", {"upgrade_accept": str(newest)} if newest else {})
+        remedy = Remedy("Finish the upgrade, with the newest of them as eventstore_version", finish)
+        yield Problem("versions-differ", f"the nodes run different versions: {details}", "", remedies=[remedy])
 
 
 __all__ = [
@@ -280,4 +302,5 @@ __all__ = [
     "check_same_version",
     "check_several_leaders",
     "check_voter_count",
+    "settle_unknown_quorum",
 ]

@@ -295,7 +295,8 @@ def _translate_errors(where: str, what: str) -> t.Iterator[None]:
 def _list_zip(where: str, opened: zipfile.ZipFile) -> t.Iterator[Entry]:
     for info in opened.infolist():
         mode = info.external_attr >> 16
-        kind = "directory" if info.is_dir() else "link" if stat.S_ISLNK(mode) else "file"
+        name = info.filename.replace("\\", "/")  # as Compress-Archive of Windows PowerShell 5.1 writes them
+        kind = "directory" if name.endswith("/") else "link" if stat.S_ISLNK(mode) else "file"
         # An archive made on Windows has no file types and no modes.
         if stat.S_IFMT(mode) not in (0, stat.S_IFREG, stat.S_IFDIR, stat.S_IFLNK):
             raise _make_refusal(where, info.filename, "is a device or a pipe")
@@ -303,7 +304,7 @@ def _list_zip(where: str, opened: zipfile.ZipFile) -> t.Iterator[Entry]:
             raise _make_refusal(where, info.filename, "is a link that leads nowhere")
         target = os.fsdecode(opened.read(info)) if kind == "link" else ""
         size = info.file_size if kind == "file" else 0
-        yield Entry(_split_name(where, info.filename), kind, _limit_mode(mode or 0o644), size, target, info)
+        yield Entry(_split_name(where, name), kind, _limit_mode(mode or 0o644), size, target, info)
 
 
 def _list_tar(where: str, opened: tarfile.TarFile) -> t.Iterator[Entry]:

@@ -9,9 +9,11 @@ from __future__ import annotations
 
 import contextlib
 import ipaddress
+import ntpath
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
+from ansible_collections.eventstore.cluster.plugins.module_utils.windows import network
 
 ANY = "Any"
 # Enabled, Direction, Action, Profile and Protocol of a rule that ``script.set_firewall_rule`` has written.
@@ -76,4 +78,20 @@ def find_blocking_profiles(rows: t.Iterable[t.Sequence[str]]) -> dict[str, bool]
     }
 
 
-__all__ = ["ANY", "Rule", "find_blocking_profiles", "name_rules", "plan_rules", "read_rules"]
+def find_closed_ports(ports: t.Iterable[int], rows: t.Iterable[t.Sequence[str]]) -> list[int]:
+    """Return the TCP ports that no rule of ``script.list_firewall_openings`` can open to a server, for any sender."""
+    programs = {name.lower() for name in (ANY, "System", network.MANAGER_PROGRAM, *network.NODE_PROGRAMS)}
+    closed = set(ports)
+    for protocol, listed, package, program in rows:
+        if protocol not in ("TCP", "6", ANY) or package not in ("", ANY):
+            continue
+        if ntpath.basename(program).lower() not in programs:  # System is http.sys, among others
+            continue
+        for text in listed.split(","):
+            first, _dash, last = ("0-65535" if text == ANY else text).partition("-")
+            if first.isdecimal() and (last or first).isdecimal():  # else a keyword, such as RPC
+                closed = {port for port in closed if not int(first) <= port <= int(last or first)}
+    return sorted(closed)
+
+
+__all__ = ["ANY", "Rule", "find_blocking_profiles", "find_closed_ports", "name_rules", "plan_rules", "read_rules"]

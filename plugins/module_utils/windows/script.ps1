@@ -85,6 +85,26 @@ function EsFilesBelow($path) {
     else { 'ES1:FILES:' }
 }
 
+function EsFiles($path) {
+    if ([IO.Directory]::Exists($path)) { EsSay 'PATHS:' ([IO.Directory]::GetFiles($path) -join '|') }
+    else { 'ES1:PATHS:' }
+}
+
+# A row for each junction or link on a path. The Target of 5.1 is a list.
+function EsLinks($path) {
+    if ([IO.Directory]::Exists($path)) {
+        if ([IO.File]::GetAttributes($path) -match 'Reparse') {
+            $path + [char]9 + ((Get-Item -LiteralPath $path -Force -ErrorAction Stop).Target -join '')
+        }
+    }
+    $above = '' + [IO.Path]::GetDirectoryName($path)
+    if ($above.Length -gt 3) { EsLinks $above }
+}
+
+function EsSystemFile($name) {
+    EsKind ([IO.Path]::Combine([Environment]::SystemDirectory, $name))
+}
+
 function EsAcl($path) {
     'ES1:SDDL:' + (Get-Acl -LiteralPath $path -ErrorAction Stop).Sddl
 }
@@ -246,6 +266,15 @@ function EsRules($pattern) {
         $from = Get-NetFirewallAddressFilter -AssociatedNetFirewallRule $_ -ErrorAction Stop
         $how = '' + $_.Enabled + ' ' + $_.Direction + ' ' + $_.Action + ' ' + $_.Profile + ' ' + $ports.Protocol
         '' + $_.Name + [char]9 + $how + [char]9 + ($ports.LocalPort -join ',') + [char]9 + ($from.RemoteAddress -join ',')
+    }
+    EsRows $rows
+}
+
+function EsOpenings {
+    $rows = Get-NetFirewallRule -PolicyStore 'ActiveStore' -Enabled 'True' -Direction 'Inbound' -Action 'Allow' -ErrorAction Stop | ForEach-Object {
+        $ports = Get-NetFirewallPortFilter -AssociatedNetFirewallRule $_ -ErrorAction Stop
+        $owner = Get-NetFirewallApplicationFilter -AssociatedNetFirewallRule $_ -ErrorAction Stop
+        '' + $ports.Protocol + [char]9 + ($ports.LocalPort -join ',') + [char]9 + $owner.Package + [char]9 + $owner.Program
     }
     EsRows $rows
 }

@@ -179,6 +179,21 @@ def list_files_below(path: str) -> str:
     return f"EsFilesBelow {_quote_path(path)}"
 
 
+def list_files(path: str) -> str:
+    """List the ``PATHS`` of the files in a directory; none if it does not exist."""
+    return f"EsFiles {_quote_path(path)}"
+
+
+def list_links(paths: t.Sequence[str]) -> str:
+    """List the path and the target of each junction or link on the way to these directories, as ``ROWS``."""
+    return f"EsRows (({', '.join(map(_quote_path, paths))}) | ForEach-Object {{ EsLinks $_ }})"
+
+
+def query_system_file(name: str) -> str:
+    """Ask whether System32 has a file. The answer is that of ``query_kind``."""
+    return f"EsSystemFile {literal(name)}"
+
+
 def read_part(path: str, start: int, count: int) -> str:
     """Read at most ``count`` bytes of a file that a node may have open, as ``PART`` in base64."""
     return f"EsReadPart {_quote_path(path)} {start:d} {count:d}"
@@ -304,6 +319,11 @@ def list_firewall_rules(names: t.Sequence[str]) -> str:
     return f"EsRules {literal(pattern)}"
 
 
+def list_firewall_openings() -> str:
+    """List protocol, ports, package and program of each active rule that lets connections in, as ``ROWS``."""
+    return "EsOpenings"
+
+
 def set_firewall_rule(name: str, ports: t.Iterable[str], addresses: t.Iterable[str], *, is_new: bool) -> str:
     """Create or change a rule that lets these addresses connect to these TCP ports, on each network."""
     lists = " ".join(f"({', '.join(map(literal, values))})" for values in (ports, addresses))
@@ -394,9 +414,12 @@ __all__ = [
     "is_text",
     "list_dependants",
     "list_directories",
+    "list_files",
     "list_files_below",
+    "list_firewall_openings",
     "list_firewall_profiles",
     "list_firewall_rules",
+    "list_links",
     "list_processes",
     "list_programs",
     "list_services",
@@ -413,6 +436,7 @@ __all__ = [
     "query_registry",
     "query_sid",
     "query_start",
+    "query_system_file",
     "query_time",
     "read_file",
     "read_functions",

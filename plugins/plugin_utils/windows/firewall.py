@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Keeps the firewall rules of a Windows host as planned, and warns of a firewall that would block a new cluster."""
+"""Keeps the firewall rules of a Windows host as planned, and reports a firewall that would block a new cluster."""
 
 from __future__ import annotations
 
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint, is_any, is_ip
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import HostError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import HostError, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
     MachinePlan,
     Plan,
@@ -17,6 +17,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.states 
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import answers, firewall, script
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.servers import find_listeners
+
+_HAVE_OPENED = (
+    "To have them opened, set eventstore_firewall_clients to the addresses or networks of the clients and the "
+    "controller"
+)
 
 
 def bring_to(host: Host, plan: Plan, state: str) -> dict[str, t.Any]:
@@ -98,6 +103,26 @@ def _verify(host: Host, names: t.Sequence[str], wanted: t.Mapping[str, firewall.
             )
 
 
+def check_ports(host: Host, machine: MachinePlan) -> t.Iterator[Problem]:
+    """Report the ports of a new machine that its firewall is certain to block. It does not filter loopback."""
+    endpoints = [Endpoint.parse(text) for server in list_machine_servers(machine) for text in server["listen"]]
+    ports = {endpoint.port for endpoint in endpoints if not endpoint.host.startswith("127.")}
+    profiles = host.say(script.list_firewall_profiles(), where="firewall") if ports else None
+    rows = answers.parse_rows(profiles.value, 4) if profiles and profiles.kind == "ROWS" else []
+    blocking = firewall.find_blocking_profiles(rows)
+    has_local_rules = any(blocking.values())
+    if not rows or len(blocking) < len(rows) or (machine.get("firewall") and has_local_rules):
+        return
+    said = host.say(script.list_firewall_openings(), where="firewall rules")
+    closed = firewall.find_closed_ports(ports, answers.parse_rows(said.value, 4)) if said.kind == "ROWS" else []
+    if closed:
+        text = f"the Windows firewall is on, and no rule opens the TCP ports {', '.join(map(str, closed))}"
+        hint = f"{_HAVE_OPENED}; or open them yourself"
+        yield Problem(
+            "firewall-closed", text, hint if has_local_rules else "Open them by group policy: it ignores local rules"
+        )
+
+
 def collect_notes(host: Host, machine: MachinePlan, *, runs: bool) -> t.Iterator[str]:
     """Yield advice if the firewall may block the ports. It is no problem: rules of the operator may open them."""
     if runs or not (host.check_mode or machine.get("firewall")):  # the question takes a start of PowerShell
@@ -113,9 +138,8 @@ def collect_notes(host: Host, machine: MachinePlan, *, runs: bool) -> t.Iterator
         yield f"group policy ignores local firewall rules in the profile {profiles}. Open the TCP ports {listed} there"
     elif ports and blocking and not machine.get("firewall"):
         yield (
-            f"the Windows firewall is on, and blocks the TCP ports {listed} unless you have opened them. To have them "
-            "opened, set eventstore_firewall_clients to the addresses or networks of the clients and the controller"
+            f"the Windows firewall is on, and blocks the TCP ports {listed} unless you have opened them. {_HAVE_OPENED}"
         )
 
 
-__all__ = ["bring_to", "collect_notes"]
+__all__ = ["bring_to", "check_ports", "collect_notes"]

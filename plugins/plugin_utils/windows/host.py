@@ -8,6 +8,9 @@ The only place where a text is sent to one. Python is not needed there, and no o
 from __future__ import annotations
 
 import contextlib
+import importlib.util
+import shlex
+import sys
 import time
 import typing as t
 from dataclasses import dataclass, field
@@ -15,7 +18,7 @@ from dataclasses import dataclass, field
 from ansible.errors import AnsibleError
 from ansible.utils.display import Display
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import HostError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import HostError, Problem, Remedy, Shell
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import answers, script
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.fetching import suppress_logging
@@ -28,6 +31,8 @@ _SHOWN = 2000
 _VERBOSITY_OF_OUTPUT = 3
 # How long what another program holds open is tried again. A scanner looks at a fresh program for some seconds.
 HELD_S = 20.0
+# The module that a connection of Ansible imports, and its package.
+_LIBRARIES = {"winrm": ("winrm", "pywinrm"), "psrp": ("pypsrp", "pypsrp")}
 
 
 @dataclass
@@ -40,6 +45,7 @@ class Host:
     commands: list[str] = field(default_factory=list)
     # What parts that were asked together have printed, and between which times of the controller they were asked.
     _known: dict[str, str] = field(default_factory=dict)
+    _keeps_answers: bool = False
     asked: tuple[float, float] = (0.0, 0.0)
 
     @property
@@ -52,8 +58,21 @@ class Host:
         """The address to which Ansible connects."""
         return str(self.action._play_context.remote_addr)
 
+    @property
+    def _transport(self) -> str:
+        return str(self.action._connection.transport).rpartition(".")[2]
+
+    def find_file(self, path: str) -> str:
+        """Return the path of an operator's file on the controller; raise AnsibleError if there is none."""
+        return str(self.action._find_needle("files", path))
+
     def require_plain_task(self) -> None:
-        """Raise HostError for become and async, which would be ignored in silence."""
+        """Raise HostError for become and async, which would be ignored in silence, and for a missing library."""
+        module, package = _LIBRARIES.get(self._transport, ("", ""))
+        if module and importlib.util.find_spec(module) is None:
+            text = f"the connection {self._transport} needs the Python package {package}, which the controller lacks"
+            install = Shell("", f"{shlex.quote(sys.executable)} -m pip install {package}")
+            raise HostError.of(Problem("no-connection-library", text, "", remedies=[Remedy("To install it", install)]))
         if self.action._play_context.become:
             raise HostError(
                 "become has no effect on a Windows host",
@@ -89,6 +108,18 @@ class Host:
             if not all(map(answers.has_succeeded, printed[:left])):
                 return
             left = max(0, left - len(batch))
+
+    @contextlib.contextmanager
+    def keep_answers(self) -> t.Iterator[None]:
+        """Give each answer any number of times during a block that changes nothing."""
+        self._keeps_answers = True
+        try:
+            yield
+        finally:
+            self._keeps_answers = False
+
+    def forget_answer(self, part: str) -> None:
+        self._known.pop(part, None)
 
     def knows(self, part: str) -> bool:
         """Tell whether a part was prefetched, and nothing has changed since."""
@@ -259,7 +290,10 @@ class Host:
         return said
 
     def _get_output(self, part: str) -> str:
-        return self._known.pop(part, None) or self._send([part])[0]
+        printed = self._known.pop(part, None) or self._send([part])[0]
+        if self._keeps_answers:
+            self._known[part] = printed
+        return printed
 
     def _make_error(self, said: answers.Said, where: str) -> HostError:
         hint = "Check that the account of the connection is permitted to do that."
@@ -276,7 +310,7 @@ class Host:
         # need it encoded, as psrp else adds an exit and ssh passes it to the shell of the server.
         text = script.together(parts, steps)
         encoded = script.encoded(text)
-        command = text if self.action._connection.transport.rpartition(".")[2] == "winrm" else encoded
+        command = text if self._transport == "winrm" else encoded
         before = time.time()
         with self._hide_output():
             answer: dict[str, t.Any] = self.action._low_level_execute_command(command, sudoable=False)

@@ -2,7 +2,7 @@
 # Private to this collection: may change in any release.
 """Checks that a Windows machine can run its part of the plan. Changes nothing, and needs only what every Windows has.
 
-Not checked: accounts other than the service's own, and whether the operator's own firewall rules open the ports.
+Not checked: accounts other than the service's own, and to whom the operator's own firewall rules open the ports.
 """
 
 from __future__ import annotations
@@ -27,9 +27,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, HostError, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import ALLOWED_SKEW_S
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import explain_bad_path, normalize_path
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_use
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_use, index
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
     InspectedMachine,
+    NodePlan,
     list_machine_servers,
     list_machine_units,
     read_service_name,
@@ -45,7 +46,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.windows import 
     services,
     urlacl,
 )
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import admission, firewall, programs, search
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import (
+    admission,
+    firewall,
+    index_directory,
+    prerequisites,
+    programs,
+    search,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import read_file_text
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import FILE, Host
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.servers import (
@@ -71,10 +79,17 @@ def inspect(host: Host, machine: InspectedMachine) -> dict[str, t.Any]:
             where="ansible_connection, ansible_shell_type",
             hint="Set these variables in the inventory, so that the machine's files and paths are planned for Windows",
         )
-    software, manager = machine["software"], machine["manager"]
     _prefetch(host, machine)
+    with host.keep_answers():
+        return _inspect(host, machine)
+
+
+def _inspect(host: Host, machine: InspectedMachine) -> dict[str, t.Any]:
+    software = machine["software"]
     installed = host.kind_of(ntpath.join(software["home"], software["executable"])) == FILE
     running, last_versions = _find_services(host, machine)
+    is_new = not running and not last_versions
+    has_run = ntpath.basename(software["home"]) in last_versions.values() and bool(running)
     mark = str(last_version.locate_full_stop_mark(machine))
     texts: dict[str, str] = {}
     tight: list[Problem] = []
@@ -84,10 +99,14 @@ def inspect(host: Host, machine: InspectedMachine) -> dict[str, t.Any]:
         *_check_session(host),
         *_check_clock(host),
         *unfit,
-        *_check_software(host, machine, installed=installed),
+        *_check_software(machine, installed=installed),
+        *prerequisites.check_manager(host, machine, installed=installed),
+        *([] if has_run else prerequisites.check_runtime(host, machine, installed=installed)),
         *programs.check_wrapper(host, machine),
         *_check_addresses_and_ports(host, machine, runs=bool(running) or is_wrapped),
+        *(firewall.check_ports(host, machine) if is_new else []),
         *_check_directories(host, machine),
+        *_check_indexes(host, machine),
         *_check_space(host, machine, tight, installed=installed, runs=bool(running)),
         *_check_files(host, machine, texts),
         *([] if machine.get("start_empty") else _check_data(host, machine, texts)),
@@ -97,12 +116,7 @@ def inspect(host: Host, machine: InspectedMachine) -> dict[str, t.Any]:
     notes = [*map(format_space_note, tight), *_collect_notes(host, machine)]
     notes += firewall.collect_notes(host, machine, runs=bool(running))
     checkpoints = {node["name"]: _read_checkpoints(host, node["options"]["Db"]) for node in machine["nodes"]}
-    for node in machine["nodes"]:
-        problem = _check_temporary_disk(host, node["options"]["Db"])
-        if problem and checkpoints[node["name"]][WRITER] is None:
-            problems.append(problem)
-        elif problem:  # a cluster that runs there must still be operated
-            notes.append(f"{problem.text}. {problem.hint}")
+    problems += _check_temporary_disks(host, machine, checkpoints, notes)
     others = _find_replaced_services(host, machine, problems, runs=bool(running))
     if not problems and _has_data_without_service(machine, last_versions, checkpoints):
         problems += _check_stopped_services(host)
@@ -111,15 +125,14 @@ def inspect(host: Host, machine: InspectedMachine) -> dict[str, t.Any]:
         **({"others": others} if others else {}),
         "problems": [problem.facts() for problem in problems],
         "notes": notes,
+        "warnings": list(prerequisites.warn_of_installer(machine)) if is_new else [],
         "full_disks": [problem.facts() for problem in tight if problem.code == space.FULL],
         "software_installed": installed,
         "running": running,
         "nodes": [
             {
                 "name": node["name"],
-                "running": any(
-                    service["service"] in (node["service"], manager and manager["service"]) for service in running
-                ),
+                "running": _is_running(machine, node, running),
                 "cluster_size": in_use.read_file_cluster_size(texts.get(node["config"])),
                 "insecure": in_use.read_file_insecure(texts.get(node["config"])),
                 "has_data": checkpoints[node["name"]][WRITER] is not None,
@@ -131,6 +144,39 @@ def inspect(host: Host, machine: InspectedMachine) -> dict[str, t.Any]:
         "full_stop_mark": mark,
         "full_stop_begun": host.kind_of(mark) == FILE,
     }
+
+
+def inspect_nodes(host: Host, machine: InspectedMachine) -> list[dict[str, t.Any]]:
+    """Say of each planned node whether it runs, for playbook status: the port of a stopped one is silent.
+
+    The node of a foreign service, or one that has outlived its manager, runs too: it holds its ports.
+    """
+    names = [script.check_service_name(unit["service"]) for unit in list_machine_units(machine)]
+    queries = [*map(services.query, names), *map(services.query_settings, names), network.LISTENERS, network.QUEUES]
+    host.prefetch(*(script.run(*words) for words in queries), *map(script.query_process, names))
+    running, listeners = _find_services(host, machine)[0], find_listeners(host)
+    seen = []
+    for node in machine["nodes"]:
+        listens = any(listener.holds(Endpoint.parse(text)) for text in node["listen"] for listener in listeners)
+        runs = listens or _is_running(machine, node, running)
+        reason = {} if runs else {"reason": "has no running service, and no process listens on its ports"}
+        seen.append({"name": node["name"], "running": runs, "is_down": not runs, "has_data": None, **reason})
+    return seen
+
+
+def _is_running(machine: InspectedMachine, node: NodePlan, running: t.Iterable[t.Mapping[str, t.Any]]) -> bool:
+    manager = machine["manager"]
+    return any(service["service"] in (node["service"], manager and manager["service"]) for service in running)
+
+
+def _list_index_arguments(machine: InspectedMachine) -> t.Iterator[tuple[str, str, dict[str, str]]]:
+    for node in machine["nodes"]:
+        yield node["options"]["Db"], index.locate_index(node), index.list_other_directories(machine, node)
+
+
+def _check_indexes(host: Host, machine: InspectedMachine) -> Problems:
+    for arguments in _list_index_arguments(machine):
+        yield from index_directory.check_index(host, *arguments)
 
 
 def _find_replaced_services(
@@ -172,6 +218,18 @@ def _read_checkpoints(host: Host, directory: str) -> dict[str, str | None]:
     return {name: None if content is None else base64.b64encode(content).decode() for name, content in found.items()}
 
 
+def _check_temporary_disks(
+    host: Host, machine: InspectedMachine, checkpoints: t.Mapping[str, t.Mapping[str, t.Any]], notes: list[str]
+) -> Problems:
+    """Refuse a new database on a temporary disk. One that exists must still be operated, and gets a note."""
+    for node in machine["nodes"]:
+        problem = _check_temporary_disk(host, node["options"]["Db"])
+        if problem and checkpoints[node["name"]][WRITER] is None:
+            yield problem
+        elif problem:
+            notes.append(f"{problem.text}. {problem.hint}")
+
+
 def _check_temporary_disk(host: Host, directory: str) -> Problem | None:
     warning = directory[:2] + TEMPORARY_DISK
     if host.kind_of(warning) != FILE:
@@ -202,18 +260,19 @@ def _prefetch(host: Host, machine: InspectedMachine) -> None:
         *(network.SESSION, network.ADDRESSES, network.LISTENERS, network.QUEUES),
         urlacl.SHOW,
     ]
-    drives = {software["root"][0].lower(), *(node["options"]["Db"][0].lower() for node in machine["nodes"])}
     host.prefetch(
-        script.query_time(),
         *(script.run(*words) for words in commands),
         *map(script.query_kind, paths),
         *map(script.read_file, files),
         *(part for node in machine["nodes"] for part in admission.list_note_parts(node)),
         *map(script.query_process, names),
         *(script.query_permissions(path) for path in _list_trusted_directories(machine)),
-        *(script.query_free_bytes(drive) for drive in sorted(drives)),
+        *map(script.query_free_bytes, prerequisites.group_paths_by_drive(machine)),
+        *prerequisites.list_parts(machine),
+        *(part for arguments in _list_index_arguments(machine) for part in index_directory.list_parts(*arguments)),
         *_list_parts_for_nodes(machine),
         *([script.resolve_addresses(machine["dns"]["name"])] if machine["dns"] else []),
+        script.query_time(),  # the last, as the host knows only when its last script ran
     )
 
 
@@ -261,7 +320,8 @@ def _check_session(host: Host) -> Problems:
 def _check_clock(host: Host) -> Problems:
     skew, uncertainty = _measure_skew(host)
     if abs(skew) - uncertainty <= ALLOWED_SKEW_S < abs(skew) + uncertainty:
-        skew, uncertainty = _measure_skew(host)  # now asked alone, which takes less time
+        host.forget_answer(script.query_time())  # now asked alone, which takes less time
+        skew, uncertainty = _measure_skew(host)
     if abs(skew) - uncertainty > ALLOWED_SKEW_S:
         yield Problem(
             "clock-skew",
@@ -320,7 +380,7 @@ def _check_services(machine: InspectedMachine) -> Problems:
             )
 
 
-def _check_software(host: Host, machine: InspectedMachine, *, installed: bool) -> Problems:
+def _check_software(machine: InspectedMachine, *, installed: bool) -> Problems:
     software = machine["software"]
     if not installed and not software["archive"]:
         yield Problem(
@@ -328,14 +388,6 @@ def _check_software(host: Host, machine: InspectedMachine, *, installed: bool) -
             f"the program {ntpath.join(software['home'], software['executable'])} does not exist, and "
             "eventstore_archive is not set",
             "Set eventstore_archive and eventstore_archive_checksum, or install the software there",
-        )
-    program = ntpath.join(software["home"], network.MANAGER_PROGRAM)
-    if installed and machine["manager"] and host.kind_of(program) != FILE:
-        yield Problem(
-            "no-manager",
-            f"there is no program {program}, without which there is no manager on Windows",
-            "Use the vendor's archive that has managers, the commercial one; or set eventstore_cluster_mode: nodes and "
-            "eventstore_windows_wrapper",
         )
 
 
@@ -385,13 +437,16 @@ def _check_space(
     if not installed:
         drive = machine["software"]["root"][0].lower()
         needed[drive] = needed.get(drive, 0) + SOFTWARE_BYTES
-    for drive, size in needed.items():
+    for drive, paths in prerequisites.group_paths_by_drive(machine).items():
+        size = needed.get(drive, 0)
         try:
             free = int(host.ask(script.query_free_bytes(drive), expected="FREE", where=f"drive {drive}"))
         except HostError as error:
-            yield Problem("no-drive", f"drive {drive}: {error.problem}", "Bring it up, or plan another one")
+            yield prerequisites.report_missing_drive(drive, error.problem, paths)
             continue
-        if free < size:
+        if not free and not size and not runs:
+            yield prerequisites.report_missing_drive(drive, "it has no free byte, like a DVD", paths)
+        elif free < size:
             yield Problem(
                 space.FULL,
                 f"drive {drive} has {free // 2**20} MiB left, but {size // 2**20} MiB are needed for the first "
@@ -496,4 +551,4 @@ def _list_trusted_directories(machine: InspectedMachine) -> list[str]:
     return [machine["software"]["root"], machine["config_dir"]]
 
 
-__all__ = ["inspect"]
+__all__ = ["inspect", "inspect_nodes"]

@@ -66,7 +66,7 @@ def check_wrapper(host: Host, machine: MachinePlan) -> t.Iterator[Problem]:
     if not wrapper or _read_checksum(host, wrapper["dest"]) == wrapper["checksum"]:
         return
     try:
-        check_source(host.action._find_needle("files", wrapper["src"]), wrapper["checksum"], wrapper["dest"])
+        check_source(host.find_file(wrapper["src"]), wrapper["checksum"], wrapper["dest"])
     except DistributionError as error:
         hint = error.hint.removeprefix("Nothing was copied. ")
         yield Problem("archive", f"eventstore_windows_wrapper {error.where}: {error.problem}", hint)

@@ -21,12 +21,13 @@ def main() -> int:
     parser.add_argument("--listen", required=True, metavar="IP:PORT")
     parser.add_argument("--folder", required=True, type=Path, help="where the machine's state is")
     parser.add_argument("--user", default="deployer", help="default: %(default)s")
+    parser.add_argument("--drives", default="C", metavar="LETTERS", help="default: %(default)s")
     options = parser.parse_args()
     password = os.environ.get("LAB_WINDOWS_PASSWORD")
     if not password:
         parser.error("the environment variable LAB_WINDOWS_PASSWORD has no password")
     address, _colon, port = options.listen.rpartition(":")
-    machine = Machine(options.folder.resolve())
+    machine = Machine(options.folder.resolve(), options.drives)
     signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGTERM, signal.SIGINT})
     try:
         server = WindowsServer((address, int(port)), machine, options.user, password)

@@ -24,6 +24,8 @@ from tests.doubles.windows import data_files, firewall, registry, rights, servic
 from tests.doubles.windows.accounts import sid_of
 from tests.doubles.windows.machine import Machine, NotUnderstood, Refused
 
+SYSTEM_DIRECTORY = "C:\\Windows\\system32"
+
 
 @dataclass(frozen=True)
 class Type:
@@ -48,7 +50,7 @@ def _extract(machine: Machine, archive: str, directory: str) -> None:
     content = machine.get(archive)
     try:
         with zipfile.ZipFile(io.BytesIO(content)) as opened:
-            names = [info for info in opened.infolist() if not info.is_dir()]
+            names = [info for info in opened.infolist() if not info.filename.endswith(("/", "\\"))]
             machine.make_directory(directory)
             for info in names:
                 target = f"{directory}\\{info.filename}"
@@ -79,6 +81,12 @@ def _addresses(machine: Machine, name: str) -> list[str]:
     if not found:
         raise Refused("No such host is known")
     return [str(ipaddress.ip_address(each)) for each in found]
+
+
+def _has_file(machine: Machine, path: str) -> bool:
+    if path == f"{SYSTEM_DIRECTORY}\\vcruntime140_1.dll":
+        return bool(machine.setting("has_runtime"))
+    return machine.look_up(path).is_file()
 
 
 def _delete(machine: Machine, path: str) -> None:
@@ -150,8 +158,12 @@ def _local_time(_machine: Machine) -> dict[str, t.Any]:
 
 STATIC: dict[tuple[str, str], t.Callable[..., t.Any]] = {
     **data_files.STATIC,
-    ("system.io.file", "exists"): lambda machine, path: machine.path(path).is_file(),
-    ("system.io.directory", "exists"): lambda machine, path: machine.path(path).is_dir(),
+    ("system.io.file", "exists"): lambda machine, path: _has_file(machine, path),
+    ("system.io.directory", "exists"): lambda machine, path: machine.look_up(path).is_dir(),
+    ("system.environment", "systemdirectory"): lambda _machine: SYSTEM_DIRECTORY,
+    ("system.io.directory", "getfiles"): lambda machine, path: [
+        f"{path}\\{entry.name}" for entry in machine.path(path).iterdir() if entry.is_file()
+    ],
     ("system.io.file", "getlastwritetimeutc"): _written,
     ("system.io.file", "readallbytes"): _read_all,
     ("system.io.file", "open"): _open,
@@ -373,6 +385,9 @@ KNOWN: dict[str, t.Callable[..., t.Any]] = {
     "new-object": new,
     **firewall.CMDLETS,
     **registry.CMDLETS,
+    "get-item": lambda machine, given: (data_files.get_link if "force" in given else registry.CMDLETS["get-item"])(
+        machine, given
+    ),
 }
 
 __all__ = ["KNOWN", "Type", "new", "static"]

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import contextlib
 import fnmatch
+import ntpath
 import os
 import re
 import typing as t
@@ -73,6 +74,7 @@ def _open_stream(machine: Machine, path: str, *how: str) -> Object:
     if how not in (("Open", "Read", "Read"), ("Open", "Read", "ReadWrite, Delete")):
         raise NotUnderstood(f"FileStream with {how}")
     found = _find(machine, path)
+    machine.refuse_new_table(path)
     if how[2] == "Read" and is_written(found):
         raise Refused(_IN_USE.format(path), 32)
     stream = found.open("rb")
@@ -97,6 +99,7 @@ def _copy(machine: Machine, source: str, target: str, jobs: str) -> str:
     said = ""
     for name, used, size in (job.split(":") for job in jobs.split("|")):
         old, new = _find(machine, f"{source}\\{name}"), _find(machine, target) / name
+        machine.refuse_new_table(f"{source}\\{name}")
         with old.open("rb") as reader, new.open("wb") as writer:
             length = os.fstat(reader.fileno()).st_size
             content = reader.read(min(int(used), length))
@@ -137,6 +140,12 @@ def _test_key(machine: Machine, given: Object) -> bool:
     return given["literalpath"].removeprefix("HKLM:\\").lower() in machine.read("registry")
 
 
+def get_link(machine: Machine, given: Object) -> Object:
+    """Get-Item of a junction. Its Target is a list in 5.1."""
+    drive, *parts = _find(machine, given["literalpath"]).readlink().relative_to(machine.drives).parts
+    return {"target": [f"{drive}:\\" + "\\".join(parts)]}
+
+
 def defines_copier(given: Object) -> bool:
     """Tell whether Add-Type defines the class that ``_copy`` stands for."""
     return set(given) == {"typedefinition"} and "public static class EsCopy{" in given["typedefinition"]
@@ -153,6 +162,7 @@ STATIC: dict[tuple[str, str], t.Callable[..., t.Any]] = {
     ],
     ("system.io.directory", "delete"): _remove_directory,
     ("system.io.path", "combine"): lambda _machine, directory, name: f"{directory}\\{name}",
+    ("system.io.path", "getdirectoryname"): lambda _machine, path: ntpath.dirname(path) if path[3:] else None,
     ("system.regex", "matches"): lambda _machine, text, pattern: [
         {"value": word} for word in re.findall(pattern, text)
     ],
@@ -160,4 +170,4 @@ STATIC: dict[tuple[str, str], t.Callable[..., t.Any]] = {
 }
 KNOWN: dict[str, t.Callable[..., t.Any]] = {"new-item": _link, "test-path": _test_key}
 
-__all__ = ["KNOWN", "STATIC", "defines_copier", "is_written"]
+__all__ = ["KNOWN", "STATIC", "defines_copier", "get_link", "is_written"]

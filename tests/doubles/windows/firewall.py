@@ -9,6 +9,13 @@ import typing as t
 from tests.doubles.windows.machine import Machine, NotUnderstood, Refused
 
 SETTINGS = {"enabled", "direction", "action", "profile", "protocol", "localport", "remoteaddress"}
+# The kinds of rules that let something in on a fresh server; remembered, and not captured.
+FRESH: tuple[dict[str, t.Any], ...] = (
+    {"protocol": "TCP", "localport": ["5985"], "program": "System"},
+    {"protocol": "TCP", "localport": ["RPC"], "program": "%SystemRoot%\\system32\\svchost.exe"},
+    {"protocol": "ICMPv6", "localport": ["Any"], "program": "System"},
+    {"protocol": "Any", "localport": ["Any"], "package": "S-1-15-2-1"},
+)
 Given = dict[str, t.Any]
 
 
@@ -21,6 +28,9 @@ def _list_profiles(machine: Machine, given: Given) -> list[dict[str, str]]:
 
 
 def _list_rules(machine: Machine, given: Given) -> list[Given]:
+    if given == {"policystore": "ActiveStore", "enabled": "True", "direction": "Inbound", "action": "Allow"}:
+        local = machine.read("firewall").values() if machine.setting("firewall") != "policy" else ()
+        return [{"program": "Any", "package": None, **rule} for rule in (*FRESH, *machine.setting("own_rules"), *local)]
     if given:
         raise NotUnderstood(f"Get-NetFirewallRule {given}")
     return [{"name": "WINRM-HTTP-In-TCP"}, *({"name": name, **rule} for name, rule in machine.read("firewall").items())]
@@ -70,6 +80,7 @@ CMDLETS: dict[str, t.Callable[..., t.Any]] = {
     "get-netfirewallprofile": _list_profiles,
     "get-netfirewallrule": _list_rules,
     "get-netfirewallportfilter": _get_filter,
+    "get-netfirewallapplicationfilter": _get_filter,
     "get-netfirewalladdressfilter": _get_filter,
     "new-netfirewallrule": lambda machine, given: _write(machine, given, "New"),
     "set-netfirewallrule": lambda machine, given: _write(machine, given, "Set"),

@@ -44,6 +44,10 @@ DEFAULTS: dict[str, t.Any] = {
     "umlauts_lost": False,  # native output in a code page that the reader does not expect
     "logged_in": True,  # someone sits at the machine: the vendor's installer works
     "marked_s": 0.0,  # how long an uninstalled service stays marked for deletion
+    "slow_start": False,  # net start returns only when the node listens, or has exited
+    "locks_new_tables": False,  # a table that the map of its index does not name yet cannot be opened
+    "has_runtime": False,  # the Visual C++ runtime is installed
+    "own_rules": [],  # of the firewall, next to those of a fresh server: [{"protocol", "localport", "program"}]
     "start_fails": False,  # True, or the name of one service
     "fails_in": "",  # a version whose node exits at once; or a service, if a wrapper runs its node
     "nodes_run": "",  # the version that a manager starts, whichever is next to it
@@ -54,6 +58,7 @@ DEFAULTS: dict[str, t.Any] = {
     "longest_line": 8191,
 }
 
+TABLE = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
 NAME = re.compile(r"[^<>:\"/\\|?*\x00-\x1f]+")
 
 
@@ -73,11 +78,12 @@ class Refused(Exception):
 class Machine:
     """What is on one machine. One operation at a time changes it."""
 
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, folder: Path, drives: str = "C") -> None:
+        """``drives``: the letters of those that are added to the folder."""
         self.folder = folder
         self.drives = folder / "drives"
         self.lock = threading.RLock()
-        for drive in ("C", "D"):
+        for drive in drives:
             (self.drives / drive).mkdir(parents=True, exist_ok=True)
 
     def setting(self, name: str) -> t.Any:
@@ -122,6 +128,20 @@ class Machine:
             )
         return found
 
+    def look_up(self, windows_path: str) -> Path:
+        """As ``path``, for ``Exists`` of .NET, to which a missing drive is no error."""
+        is_missing = re.match(r"[A-Za-z]:", windows_path) and not (self.drives / windows_path[0].upper()).is_dir()
+        return self.drives / windows_path[0].upper() if is_missing else self.path(windows_path)
+
+    def refuse_new_table(self, windows_path: str) -> None:
+        """A node shares a table with no one until it is complete (PTableConstruction.cs), and then names it."""
+        path = self.path(windows_path)
+        index_map = path.with_name("indexmap")
+        is_table = TABLE.fullmatch(path.name) and index_map.is_file()
+        if is_table and self.setting("locks_new_tables") and path.name.encode() not in index_map.read_bytes():
+            words = f"The process cannot access the file '{windows_path}' because it is being used by another process."
+            raise Refused(words, 32)
+
     def put(self, windows_path: str, content: bytes) -> None:
         path = self.path(windows_path)
         if not path.parent.is_dir() or path.is_dir():
@@ -132,6 +152,7 @@ class Machine:
         path = self.path(windows_path)
         if not path.is_file():
             raise Refused(f"Could not find file '{windows_path}'.")
+        self.refuse_new_table(windows_path)
         return path.read_bytes()
 
     def move_item(self, source: str, target: str) -> None:

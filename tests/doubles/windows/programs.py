@@ -48,6 +48,8 @@ def run(machine: Machine, program: str, arguments: list[str]) -> Done:
     received = split(command_line(arguments))
     with machine.lock:
         done = known(machine, program, received)
+    if base == "net.exe" and received[0] == "start" and not done.code and machine.setting("slow_start"):
+        services.await_start(machine, received[1])
     machine.note("ran", {"program": program, "arguments": received, "code": done.code})
     if machine.setting("umlauts_lost"):
         done.stdout = done.stdout.encode("cp850", "replace").decode("utf-8", "replace")

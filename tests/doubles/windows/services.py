@@ -197,6 +197,21 @@ def start(machine: Machine, name: str) -> int:
     return code
 
 
+def await_start(machine: Machine, name: str) -> None:
+    """Wait until the node of a service listens or has exited: the real net start takes longer than either."""
+    deadline = time.monotonic() + STOP_TIMEOUT_S
+    while time.monotonic() < deadline:
+        found = find(machine, name)
+        own = process(found[1]) if found else None
+        if not found or not own or is_manager(found[1]) or state(found[1]) == PAUSED:
+            return
+        with contextlib.suppress(psutil.Error):  # the next round sees its exit
+            sockets = [each for member in (own, *own.children()) for each in member.net_connections("tcp")]
+            if any(each.status == psutil.CONN_LISTEN for each in sockets):
+                return
+        time.sleep(0.02)
+
+
 def stop(machine: Machine, name: str) -> int:
     found = find(machine, name)
     if not found:
@@ -255,6 +270,8 @@ def _launch_node(machine: Machine, name: str, service: Service) -> str:
         return NO_SERVICE
     if version == machine.setting("fails_in"):
         return "it exits at once, as machine.json says"
+    if _lacks_runtime(machine, version):
+        return "Unable to load DLL 'duckdb' or one of its dependencies"
     directory = _read(machine, config)["Db"]
     is_denied = machine.path(directory).exists() and not rights.local_service_writes(machine, directory)
     if service["account"] != "LocalSystem" and is_denied:
@@ -265,6 +282,11 @@ def _launch_node(machine: Machine, name: str, service: Service) -> str:
     target.write_text(yaml.safe_dump(_local(machine, _read(machine, config))), encoding="utf-8")
     _spawn(service, [str(software.node(machine.folder / "run", version)), "--config", str(target)], folder)
     return ""
+
+
+def _lacks_runtime(machine: Machine, version: str) -> bool:
+    """The DuckDB of these series imports the Visual C++ runtime (read, and not seen)."""
+    return version.startswith(("25.1.", "26.0.")) and not machine.setting("has_runtime")
 
 
 def _spawn(service: Service, command: list[str], folder: Path) -> None:
@@ -298,7 +320,7 @@ def _launch_wrapper(machine: Machine, name: str, service: Service) -> str:
     folder.mkdir(parents=True, exist_ok=True)
     (folder / "node.yaml").write_text(yaml.safe_dump(_local(machine, options)), encoding="utf-8")
     node = [str(software.node(machine.folder / "run", version)), "--config", str(folder / "node.yaml")]
-    fails = is_denied or machine.setting("fails_in") in (version, name)
+    fails = is_denied or _lacks_runtime(machine, version) or machine.setting("fails_in") in (version, name)
     supervisor = (sys.executable, "-S", str(Path(__file__).with_name("supervisor.py")))
     delay_s = values.get("AppRestartDelay", 1500) / 1000
     _spawn(service, [*supervisor, str(delay_s), *(["false"] if fails else node)], folder)
@@ -308,7 +330,7 @@ def _launch_wrapper(machine: Machine, name: str, service: Service) -> str:
 
 
 # KurrentDB issue 5255: from 24.10.6 and 25.1.0 on.
-NODE_SERVICES = ("24.10.6", "24.10.14", "25.1.0", "26.1.0")
+NODE_SERVICES = ("24.10.6", "24.10.14", "25.1.0", "26.0.3", "26.1.0")
 
 # Popen objects are kept, so that ended children are waited for.
 CHILDREN: list[subprocess.Popen[bytes]] = []

@@ -34,9 +34,13 @@ class Killed(BaseException):
 
 
 class Direct:
-    """Stands where the action plugin does. ``left``: how many more scripts are sent before the kill."""
+    """Stands where the action plugin does. ``left``: how many more scripts are sent before the kill.
 
-    def __init__(self, machine: Machine, session: subprocess.Popen[str] | None = None) -> None:
+    The machine gets the ``drives`` that it lacks; by default those of the vendor's page.
+    """
+
+    def __init__(self, machine: Machine, session: subprocess.Popen[str] | None = None, drives: str = "CD") -> None:
+        Machine(machine.folder, drives)
         self.machine, self._session = machine, session
         self.left = float("inf")
         self.sent: list[str] = []
@@ -45,6 +49,9 @@ class Direct:
 
     def host(self, *, check_mode: bool = False) -> Host:
         return Host(t.cast("t.Any", self), "win1", check_mode)
+
+    def _find_needle(self, _directory: str, path: str) -> str:
+        return path
 
     def _count(self, text: str) -> None:
         self.left -= 1

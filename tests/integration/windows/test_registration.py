@@ -33,7 +33,7 @@ class Node:
         self.ip = ip
         self._play_context = types.SimpleNamespace(no_log=False, remote_addr=ip)
         self._connection = types.SimpleNamespace(transport="winrm", _play_context=self._play_context)
-        self.machine = Machine(folder)
+        self.machine = Machine(folder, "CD")
         self.set()
         for version, program in PROGRAMS.items():
             self.machine.make_directory(f"c:\\e s\\{version}")

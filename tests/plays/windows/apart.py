@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The machines of examples/vendor-page as stand-ins, and a controller that shares no network stack with them.
 
-The test and the machines get a network namespace, the controller another one; a veth pair joins the two.
+The test and the machines get a network namespace, the controller another one; a veth pair joins the two. To the
+controller, a port without a listener is silent.
 """
 
 from __future__ import annotations
@@ -12,6 +13,7 @@ import hashlib
 import json
 import os
 import pathlib
+import shutil
 import subprocess
 import threading
 import typing as t
@@ -34,6 +36,10 @@ OPEN_5 = {"eventstore_database_options": {"DisableFirstLevelHttpAuthorization": 
 OPEN_20 = {"eventstore_database_options": {"EnableAtomPubOverHttp": True}, "eventstore_tls": "insecure"}
 CLONE_NEWNET = 0x40000000
 # Keeps a new namespace until its input ends.
+# The firewall of Windows sends no reset for a port without a listener (stealth mode, Microsoft's KB 2586744).
+STEALTH = """table ip stealth { chain out { type filter hook output priority 0;
+    oifname machines tcp flags & rst == rst tcp sequence 0 drop; }; }
+"""
 HOLDER = ("unshare", "--net", "sh", "-c", "echo; cat")
 
 
@@ -60,6 +66,9 @@ def networks() -> t.Iterator[list[str]]:
         pair = f"link add machines type veth peer name controller netns {holder.pid}"
         ip("link set lo up", pair, *addresses, "link set machines up")
         ip("link set lo up", f"address add {NET}.2/24 dev controller", "link set controller up", inside=inside)
+        if not shutil.which("nft"):
+            pytest.skip("nft is missing; it is in the package nftables")
+        subprocess.run(["nft", "-f", "-"], input=STEALTH, text=True, check=True)  # noqa: S607
         yield inside
 
 

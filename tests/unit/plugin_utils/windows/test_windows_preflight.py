@@ -7,6 +7,7 @@ import itertools
 import ntpath
 import types
 import typing as t
+from unittest.mock import ANY
 
 import pytest
 
@@ -90,6 +91,7 @@ FINE: dict[str, list[Step]] = {
     "manager": [],
     "addresses": [ran(*network.ADDRESSES, out=ROUTES)],
     "listeners": listeners(),
+    "ports": [rows(script.list_firewall_profiles())],
     "directories": [],
     "space": [free("d"), free("c")],
     "files": [content(path, None) for path in CONFIG.values()],
@@ -103,7 +105,7 @@ FINE: dict[str, list[Step]] = {
 }
 RUNS = [state("RUNNING", service="es-cluster1"), registry("es-cluster1", ImagePath=f'"{MANAGER}" -x')]
 RUNS += [process(812, "es-cluster1")]
-INSTALLED = {"program": [kind(PROGRAM, "FILE")], "manager": [kind(MANAGER, "FILE")], "space": [free("d")]}
+INSTALLED = {"program": [kind(PROGRAM, "FILE")], "manager": [kind(MANAGER, "FILE")]}
 
 
 @pytest.fixture(autouse=True)
@@ -118,6 +120,9 @@ def controller(monkeypatch: pytest.MonkeyPatch) -> list[float]:
             readings.append(readings[-1] + durations.pop(0))
         return readings[-1]
 
+    # These have their tests in integration/windows/test_fresh_server.py.
+    monkeypatch.setattr(preflight.index_directory, "check_index", lambda *_arguments: [])
+    monkeypatch.setattr(host_module.Host, "find_file", lambda _host, path: path)
     monkeypatch.setattr(host_module, "time", types.SimpleNamespace(time=read))
     return durations
 
@@ -128,13 +133,17 @@ def look(given: dict[str, t.Any], **answers: list[Step]) -> dict[str, t.Any]:
     }
     written = [content(f"d:\\es-data\\{name}", None) for name in ("epoch.chk", "writer.chk", "truncate.chk")]
     steps = {**FINE, "directories": list(directories.values()), "data": written, **answers}
+    if steps["service"] != FINE["service"]:  # only a new machine is asked for its open ports
+        steps["ports"] = []
+    elif "firewall" in answers:
+        steps["ports"], steps["firewall"] = answers["firewall"], []
     with Scripted(*(step for name in FINE for step in steps[name]), check_mode="firewall" in answers) as there:
         return preflight.inspect(there, given)
 
 
 def test_a_machine_that_can_run_its_part_has_no_problem() -> None:
     assert look(planned()) == {
-        **{"changed": False, "problems": [], "notes": [], "full_disks": [], "running": []},
+        **{"changed": False, "problems": [], "notes": [], "warnings": [ANY], "full_disks": [], "running": []},
         "software_installed": False,
         "nodes": [
             {
@@ -340,7 +349,9 @@ def test_what_the_services_account_could_replace_is_noted(sddl: str, is_told: bo
     ],
 )
 def test_a_firewall_that_may_block_a_new_cluster_is_noted(clients: list[str] | None, answer: Step, told: str) -> None:
-    done = look(planned(eventstore_firewall_clients=clients), firewall=[answer])
+    is_closed = told != ""  # unless a rule of the operator opens the ports
+    own_rule = rows(script.list_firewall_openings(), ("TCP", "1000-40000", "", "Any"))
+    done = look(planned(eventstore_firewall_clients=clients), firewall=[answer, *[own_rule] * is_closed])
     assert (done["problems"], [told in note for note in done["notes"]]) == ([], [True] * bool(told))
 
 
