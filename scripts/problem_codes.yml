@@ -632,6 +632,13 @@ codes:
     remedy: >-
       Run the playbook with `--become`, or correct the permissions of the file.
 
+  firewall-closed:
+    severity: [preflight]
+    meaning: >-
+      The firewall of a new Windows machine is on in all profiles, and no rule opens some of the planned ports.
+    remedy: >-
+      Set `eventstore_firewall_clients`, or open the ports yourself. If group policy ignores local rules, open them
+      there.
   foreign-data:
     severity: [preflight]
     meaning: >-
@@ -924,14 +931,20 @@ codes:
       Put the files there, readable by the account of the service. Or remove the options, and put the certificates into
       `eventstore_certificates`.
 
+  no-connection-library:
+    severity: [preflight]
+    meaning: >-
+      The controller lacks the Python package of Ansible's connection to Windows, `pywinrm` for `winrm` or `pypsrp` for
+      `psrp`.
+    remedy: >-
+      Install the package for the Python that runs Ansible; the message has the command.
   no-drive:
     severity: [preflight]
     meaning: >-
-      A Windows machine does not have the drive that the data or the software are to be on, or the drive cannot be
-      queried.
+      A Windows machine does not have a drive that data, index, logs, configuration or software are to be on, or the
+      drive cannot be used. By default data and logs are on `d:`.
     remedy: >-
-      Bring the drive online, or set `eventstore_data_dir` or `eventstore_root` to another drive.
-
+      Bring the drive online, or set the variables that the message names to another drive.
   no-exec:
     severity: [preflight]
     meaning: >-
@@ -996,11 +1009,11 @@ codes:
   no-manager:
     severity: [preflight]
     meaning: >-
-      The software on a Windows machine does not contain the vendor's manager, which runs the nodes there. In contrast,
-      [no-managers] is a contradiction in the inventory.
+      The software of a Windows machine, or its archive, does not contain the vendor's manager, which runs the nodes
+      there. In contrast, [no-managers] is a contradiction in the inventory.
     remedy: >-
-      Install the vendor's commercial archive, which contains the manager.
-
+      Use the vendor's commercial archive, which contains the manager. Or let NSSM run the nodes: set
+      `eventstore_cluster_mode: nodes` and `eventstore_windows_wrapper`.
   no-managers:
     severity: [inventory]
     meaning: >-
@@ -1052,6 +1065,13 @@ codes:
     remedy: >-
       Set `eventstore_archive` to the path or URL of the vendor's Debian package, which is unpacked on any distribution.
 
+  no-runtime:
+    severity: [preflight]
+    meaning: >-
+      KurrentDB 25.1 and 26.0 need the Visual C++ runtime on Windows, and neither the machine nor the archive has
+      `vcruntime140_1.dll`.
+    remedy: >-
+      Install Microsoft's Visual C++ Redistributable for x64 on the machine, or plan 26.1.0 or later.
   no-seed:
     severity: [inventory]
     meaning: >-

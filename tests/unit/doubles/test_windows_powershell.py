@@ -126,9 +126,9 @@ def test_no_text_is_made_elsewhere() -> None:
     on_posix = {"plugins/action/es_backup.py", "plugins/action/es_restore.py"}
     assert names - on_posix == {"plugins/plugin_utils/windows/host.py"}
     yaml = [path for room in ("roles", "playbooks") for path in (ROOT / room).rglob("*.yml")]
-    assert [
-        path for path in yaml if re.search(r"builtin\.raw|win_shell|win_command|powershell", path.read_text())
-    ] == []
+    assert [path for path in yaml if re.search("win_shell|win_command|powershell", path.read_text())] == []
+    # That one asks Linux machines whether they answer.
+    assert [path.name for path in yaml if "builtin.raw" in path.read_text()] == ["check_group.yml"]
 
 
 @pytest.mark.parametrize(
