@@ -173,6 +173,13 @@ codes:
       Restart the leader's services, so that another node is elected. Playbook `move_leader` does that for these
       versions.
 
+  cannot-start:
+    severity: [start]
+    meaning: >-
+      The program of a service would not come up: its file or account is missing, a port or the database is in use, or a
+      certificate cannot be loaded. A running service is not stopped then.
+    remedy: >-
+      Correct each cause that the message names, and run the playbook again.
   certificate-denied:
     severity: [preflight]
     meaning: >-
@@ -1575,12 +1582,12 @@ codes:
       If the backup is right and the cluster is not, restore all machines: run the playbook without `--limit`.
 
   restore-unfinished:
-    severity: [unhealthy]
+    severity: [unhealthy, start]
     meaning: >-
-      A restore has replaced data and released the nodes, but has not seen the cluster healthy. It still runs, or has
-      failed.
+      A restore has begun to replace data, and has not seen the cluster healthy. It still runs, or has failed. A node
+      with a part of the new data is not started.
     remedy: >-
-      Run the command of the message. It keeps the events that were written since the nodes started.
+      Run the command that playbook `status` shows. It keeps the events that were written since the nodes started.
   restored-before:
     severity: [refusal]
     meaning: >-

@@ -22,6 +22,29 @@ HEAD_BYTES = 1024  # of the first chunk, enough for the header and the record
 _RECORD = struct.Struct("<iBBqqBBqi")
 
 
+class NodeData(t.NamedTuple):
+    """What a playbook has seen of a node's data. ``has_data`` is None if its machine or its disk is away.
+
+    ``database``: the identity; empty if it cannot be read, as of encrypted chunks.
+    """
+
+    has_data: bool | None = None
+    database: str = ""
+    history: str = ANY_HISTORY
+
+    @classmethod
+    def parse(cls, described: object) -> NodeData:
+        """Read a value of the option ``cluster.data``, which ``describe`` makes."""
+        if not isinstance(described, str):
+            return cls(None if described is None else bool(described))
+        database, _slash, history = described.partition("/")
+        return cls(bool(described), database, history or ANY_HISTORY)
+
+    def differs_from(self, other: NodeData) -> bool:
+        """Tell whether two nodes are known to have another origin or another history."""
+        return len({self.database, other.database} - {""}) > 1 or len({self.history, other.history} - {ANY_HISTORY}) > 1
+
+
 def read_database_id(head: bytes, log_end: int) -> str:
     """Read the database's id from its first chunk; empty if that is encrypted, damaged or has only the first epoch.
 
@@ -48,14 +71,12 @@ def describe(node: t.Mapping[str, t.Any]) -> str | bool | None:
 
 def extract_history(description: str) -> str:
     """Take the history from what ``describe`` gives."""
-    return description.partition("/")[2] or ANY_HISTORY
+    return NodeData.parse(description).history
 
 
 def are_different(one: str, other: str) -> bool:
     """Tell whether two nodes, as ``describe`` gives them, are known to have another origin or another history."""
-    origins = {description.partition("/")[0] for description in (one, other)} - {""}
-    histories = {extract_history(one), extract_history(other)} - {ANY_HISTORY}
-    return len(origins) > 1 or len(histories) > 1
+    return NodeData.parse(one).differs_from(NodeData.parse(other))
 
 
 def index_seen_nodes(looks: t.Mapping[str, t.Mapping[str, t.Any]]) -> dict[str, t.Any]:
@@ -69,6 +90,7 @@ __all__ = [
     "HEAD_BYTES",
     "ORIGINAL",
     "TWO",
+    "NodeData",
     "are_different",
     "describe",
     "extract_history",

@@ -12,7 +12,6 @@ from __future__ import annotations
 
 import os
 import typing as t
-from dataclasses import dataclass, field
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers
@@ -22,6 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import E
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate, locations
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import process_tree
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import EMPTY_HINT
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.last_data import (
     DIRECTORY_SUFFIX as NOTE_SUFFIX,
 )
@@ -30,46 +30,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.starting.last_d
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.last_data import note_directory as note
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.last_data import read_directory as noted
-
-EMPTY_HINT = (
-    "To start a machine without its data and replicate from scratch, if the other nodes have quorum: -e "
-    "start_empty=<host>"
-)
-
-
-@dataclass(frozen=True)
-class Place:
-    """The directories in which a node looks for its data. ``option``: the option or variable that sets ``db``.
-
-    ``config``: its file, empty if it has none. ``effective``: all its options, if they are known.
-    """
-
-    config: str
-    db: str
-    index: str
-    in_memory: bool
-    option: str
-    votes: bool = True
-    effective: layers.Effective | None = field(default=None, compare=False, repr=False)
-
-    @property
-    def name(self) -> str:
-        return os.path.basename(self.config).partition(".")[0]
-
-
-def make_place(effective: layers.Effective, config: str) -> Place:
-    """Return the directories in which a node with these options looks for its data."""
-    db = effective["Db"]
-    is_replica = "ReadOnlyReplica" in effective and effective.value("ReadOnlyReplica")
-    return Place(
-        config=config,
-        db=str(db.value),
-        index=str(effective.value("Index") or os.path.join(str(db.value), "index")),
-        in_memory=bool(effective.value("MemDb")),
-        option="EVENTSTORE_DB" if db.source == layers.ENVIRONMENT else "Db",
-        votes=effective.value("ClusterSize") > 1 and not is_replica,
-        effective=effective,
-    )
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.place import Place, make_place
 
 
 def list_directories(effective: layers.Effective, home: Path = Path()) -> tuple[Path, ...]:
@@ -129,7 +90,7 @@ def read_noted_beside(config: str) -> set[str]:
 
 def follow(node: Place) -> None:
     """Note the new directory of data that were moved. Call it before a start: the unit's check reads the note."""
-    if noted(node.config) and not node.in_memory and find(node.db) and not losses(node):
+    if _recall_directory(node) and not node.in_memory and find(node.db) and not losses(node):
         note(node.config, os.path.realpath(node.db))
 
 
@@ -138,7 +99,16 @@ def follow(node: Place) -> None:
 
 def losses(node: Place, used: t.Iterable[str | None] = ()) -> list[Problem]:
     """Report the data that the node would be started without. ``used``: other directories that may have had some."""
-    was = noted(node.config)
+    return find_losses(node, _recall_directory(node), used)
+
+
+def _recall_directory(node: Place) -> str | None:
+    """Return where the node had its data. A note that was emptied still says that it had some."""
+    return noted(node.config) or (node.db if note_path(node.config).exists() else None)
+
+
+def find_losses(node: Place, was: str | None, used: t.Iterable[str | None] = ()) -> list[Problem]:
+    """Report the data that a node would be started without, which had its database in ``was``."""
     had = list(dict.fromkeys(filter(None, [was, *used])))
     here = None if node.in_memory else find(node.db)
     there = [data for data in map(find, had) if data]
@@ -153,7 +123,7 @@ def has_data(node: Place) -> bool | None:
     found = None if node.in_memory else find(node.db)
     if found:  # a node that never had a leader has files, and nothing in them
         return found.writer > 0
-    return None if noted(node.config) else False
+    return None if _recall_directory(node) else False
 
 
 def require_own(config: str, db: str, index: str, *, refused: str) -> None:
@@ -223,10 +193,12 @@ def _report_missing(node: Place, was: str) -> Problem:
 
 
 __all__ = [
+    "EMPTY_HINT",
     "NOTE_SUFFIX",
     "Data",
     "Place",
     "find",
+    "find_losses",
     "find_open_databases",
     "follow",
     "has_data",

@@ -147,11 +147,10 @@ def check_own(hold: Hold | None, owner: str, where: str) -> Problem | None:
 # -- what the operator is told -----------------------------------------------------------------------------------------
 
 
-def explain(hold: Hold, node: str = "", *, owner: str = "") -> Problem:
-    """Say who holds a node, where no other node is known. ``owner``: who asks, if the hold names no machine."""
-    machines = [name.split(":", 2)[2] for name in (hold.owner, owner) if name.count(":") >= 2]
-    abandon = Remedy("To abandon it", Playbook("start", {"release_hold": next(iter(machines), "<host>")}))
-    return _report_hold(hold, node, [abandon])
+def explain(hold: Hold, node: str = "", machine: str = "") -> Problem:
+    """Say who holds a node, where no other node is known."""
+    machine = machine or "".join(hold.owner.split(":", 2)[2:]) or "<host>"
+    return _report_hold(hold, node, [Remedy("To abandon it", Playbook("start", {"release_hold": machine}))])
 
 
 def find_holds(

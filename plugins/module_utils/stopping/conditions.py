@@ -73,13 +73,13 @@ def find_refusals(
     ``whole``: a majority is not enough, as the machine will be away for long: no other node may be away.
     """
     case = Case(history, stop, sizes)
-    stops_voter = any(_votes(node) for node in case.stopped) or not case.stopped
+    stops_voter = any(votes(node) for node in case.stopped) or not case.stopped
     asked = CONDITIONS if stops_voter else REPLICA_CONDITIONS
     found = [problem for condition in asked for problem in condition(case)]
     return found or ([*_no_other_is_away(case)] if whole else [])
 
 
-def _votes(node: ServerView) -> bool:
+def votes(node: ServerView) -> bool:
     """Tell whether a node counts for a quorum, or did before it fell silent; True if that is unknown."""
     return not node.member or node.member.is_voting
 
@@ -117,7 +117,7 @@ def check_surplus(
     cut of the network at that moment has left two leaders, and 115 to 296 acknowledged events were lost (measured).
     ``before``: the ClusterSize with which it runs until its restart. A node that does not say its own has the same.
     """
-    others = [node for node in cluster.nodes if node.is_alive and _votes(node) and not node.addresses & own]
+    others = [node for node in cluster.nodes if node.is_alive and votes(node) and not node.addresses & own]
     theirs = [sizes.get(node.key, before or cluster_size) for node in others]
     common = count_common_nodes([*theirs, cluster_size])
     # A state that is unsafe already has to be left by such restarts.
@@ -304,4 +304,5 @@ __all__ = [
     "find_stopped_nodes",
     "make_fingerprint",
     "missing",
+    "votes",
 ]
