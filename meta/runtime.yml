@@ -12,6 +12,7 @@ action_groups:
     - es_clone
     - es_collect
     - es_config
+    - es_cut
     - es_data
     - es_default_acl
     - es_definitions

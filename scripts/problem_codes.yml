@@ -1466,6 +1466,22 @@ codes:
       For a cluster without TLS, set `eventstore_tls: insecure`, or omit `tls` in the module. If only this node runs
       without TLS, correct its configuration: it cannot join nodes that use TLS.
 
+  point-not-in-log:
+    severity: [refusal]
+    meaning: >-
+      No log on the machines or the controller has the point in `restore_until`. It is before the first record, after
+      the last one, or in a span that an earlier restore has replaced and of which no log is left.
+    remedy: >-
+      Playbook `backups` shows the spans of time that can be restored. Choose a time in one of them, or restore a whole
+      backup with `backup_name`. With both, `eventstore_backup_receive` brings that backup back and it is cut.
+  point-scavenged:
+    severity: [refusal]
+    meaning: >-
+      A scavenge may have removed events that the database still had at the point in `restore_until`. A node would start
+      without them, and report no error.
+    remedy: >-
+      Choose a time in the spans that playbook `backups` shows, or bring back a backup that was made between the point
+      and the scavenge. If that backup has scavenged chunks too, the same machine needs one from before the point.
   port-clash:
     severity: [inventory]
     meaning: >-

@@ -8,7 +8,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.module_utils.log import deletions
-from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import Point, format_time
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import Point
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.records import (
     COMMIT,
     COMMITTED,
@@ -74,20 +74,25 @@ def _bracket(log: Log, samples: t.Mapping[int, int], time: int) -> set[tuple[int
     return {(before, first_late), (last_early, after)}
 
 
+def find_position(log: Log, point: Point) -> int:
+    """Return the position of a point; ConfigError for a time that the log passes more than once."""
+    if not point.is_time:
+        return point.value
+    first, last = find_crossing(log, point.value)
+    if first != last:
+        raise ConfigError(
+            f"the clock has stepped back, so the log passes {point} more than once: first at position {first}, last "
+            f"at {last}",
+            where=str(log.directory),
+            hint="Give a position in place of the time",
+            codes=[AMBIGUOUS],
+        )
+    return first
+
+
 def find_cut(log: Log, point: Point) -> int:
     """Return where a log ends that has only what was written before the point; its own end if that is all of it."""
-    position = point.value
-    if point.is_time:
-        position, last = find_crossing(log, point.value)
-        if position != last:
-            raise ConfigError(
-                f"the clock has stepped back, so the log passes {format_time(point.value)} more than once: first at "
-                f"position {position}, last at {last}",
-                where=str(log.directory),
-                hint="Give a position in place of the time",
-                codes=[AMBIGUOUS],
-            )
-    record = log.find_next(position)
+    record = log.find_next(find_position(log, point))
     if record:
         return _find_start_of_write(log, record)
     last_record = log.find_previous(log.end)
@@ -142,4 +147,4 @@ def _find_reopening_write(log: Log, metadata: Record) -> int:
     return start if was_deleted else metadata.position
 
 
-__all__ = ["AMBIGUOUS", "Crossing", "find_crossing", "find_cut"]
+__all__ = ["AMBIGUOUS", "Crossing", "find_crossing", "find_cut", "find_position"]

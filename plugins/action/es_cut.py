@@ -1,0 +1,86 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The controller half of es_cut: decides from what the machines have found, and treats its own backups as theirs."""
+
+from __future__ import annotations
+
+import os
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.action import es_restore
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import choosing, losses, spans, task
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import HostError
+from ansible_collections.eventstore.cluster.plugins.modules.es_cut import ARGUMENTS, RULES
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result, TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+
+
+class ActionModule(es_restore.ActionModule):
+    """Runs the steps of es_cut on a POSIX host or on the controller."""
+
+    _params: Result
+
+    @property
+    def source(self) -> tuple[str, str]:
+        return self._params["cluster"], self._params["data"][0]
+
+    def act(self) -> Result:
+        self._params = self.read_arguments(ARGUMENTS, **RULES)
+        task.read_point(self._params)
+        here = {"choose": self._choose, "advise": self._advise, "show_spans": self._show_spans}
+        try:
+            return here.get(self._params["step"], super().act)()
+        except OSError as error:
+            raise TaskFailure(f"{error.filename} on the controller: {error.strerror}") from None
+
+    def run_on_posix(self) -> Result:
+        step, check = self._params["step"], bool(self._task.check_mode)
+        if step == "derive" and not self._params["offer"]["machine"]:
+            made = task.derive(self._locate_here(), check=check)
+            self._task.args["backup"] = made["backup"]
+            return made if check else {**super().run_on_posix(), **made}  # which sends it to this machine
+        result = HostAction.run_on_posix(self)
+        if step == "remove" and self._params["fetch"] and self.host == self.variables["ansible_play_hosts"][0]:
+            result["changed"] = task.remove(self._locate_here(), check=check)["changed"] or result.get("changed")
+        return result
+
+    def on_windows(self, host: Host) -> Result:
+        if self._params["until"] is not None:
+            raise HostError(
+                "restore_until is not offered on Windows",
+                where=host.name,
+                hint=f"{choosing.REFUSED}. Restore a whole backup, with backup_name alone",
+            )
+        return {"changed": False}
+
+    def _locate_here(self) -> Result:
+        """Return the arguments with which a step works on the backups of the controller."""
+        return {**self._params, "path": os.path.abspath(os.path.expanduser(self._params["fetch"])), "data": []}
+
+    def _collect(self, key: str, step: t.Callable[[Result], Result]) -> dict[str, Result]:
+        """Return the results of a step by machine, and that of the controller; none where the machines run Windows."""
+        hostvars, name = self.variables["hostvars"], self._params["registered"]
+        registered = {str(host): hostvars[host].get(name, {}) for host in self.variables["ansible_play_hosts"]}
+        results = {host: result for host, result in registered.items() if key in result}
+        return {**results, "": step(self._locate_here())} if results and self._params["fetch"] else results
+
+    def _choose(self) -> Result:
+        results = self._collect("survey", task.survey)
+        if not results:
+            return {"changed": False, "lines": ["To say what a restore discards is not offered on Windows"]}
+        return task.choose(self._params, results)
+
+    def _advise(self) -> Result:
+        return self._show(losses.advise_clients(self._params["shared"]))
+
+    def _show_spans(self) -> Result:
+        results = self._collect("spans", task.find_spans)
+        found = [span for result in results.values() for span in result["spans"]]
+        return self._show(spans.format_spans(found) if results else ["restore_until is not offered on Windows"])
+
+    def _show(self, lines: list[str]) -> Result:
+        for line in lines:
+            show(line)
+        return {"changed": False, "lines": lines}

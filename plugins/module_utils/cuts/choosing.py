@@ -1,0 +1,113 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Chooses the log that is cut, from the surveys of all machines. Does no I/O.
+
+A time means the database as it was then, whichever restores came later. A position means the log that was written last.
+"""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.sources import ASIDE, BACKUP, list_forks
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Remedy, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import Point, format_time
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.surveying import Offer, Survey
+
+NOT_IN_LOG, SCAVENGED = "point-not-in-log", "point-scavenged"
+REFUSED = "Nothing was restored"
+_SPANS = Remedy("To see the spans of time that can be restored", Playbook("backups"))
+
+
+def collect_offers(surveys: t.Mapping[str, Survey]) -> list[Offer]:
+    """Return the offers of all machines, each with its machine."""
+    offers: list[Offer] = []
+    for machine, survey in surveys.items():
+        for offer in survey["offers"]:
+            offers.append(offer.copy())
+            offers[-1]["machine"] = machine
+    return offers
+
+
+def choose(surveys: t.Mapping[str, Survey], point: Point, unfinished: str = "") -> Offer:
+    """Return the offer to take, or raise ServiceError. ``surveys``: by machine; the controller has an empty name.
+
+    ``unfinished``: the history of this very restore, which an interrupted run has given to some nodes.
+    """
+    offers = [offer for offer in collect_offers(surveys) if not unfinished or offer["history"] != unfinished]
+    histories = {name for survey in surveys.values() for name in survey["histories"]}
+    unread = [
+        f"{machine or 'controller'}: {error}" for machine, survey in surveys.items() for error in survey["unread"]
+    ]
+    if not offers:
+        raise _refuse(f"no log was found that could be cut at {point}", unread)
+    if point.is_time:
+        witnesses = _list_witnesses(offers, histories, point, unread)
+        best = max(witnesses, key=lambda offer: (offer["reaches"], offer["progress"]))
+    else:
+        best = max(offers, key=lambda offer: (offer["last_time"], offer["progress"]))
+        if point.value > best["progress"][1]:
+            raise _refuse(f"{point} is beyond the newest log, which ends at {best['progress'][1]}", unread)
+        witnesses = [offer for offer in offers if point.value <= offer["progress"][1]]
+    if not best["epoch"]:
+        raise _refuse(f"the log begins after {point}", unread)
+    # Another log can end in bytes that an election has removed.
+    agreeing = [
+        each for each in witnesses if each["epoch"] == best["epoch"] and each["kept"]["end"] <= best["kept"]["end"]
+    ]
+    whole = [offer for offer in agreeing if offer["is_whole"]]
+    if not whole:
+        raise ServiceError(
+            f"a scavenge may have removed events that the database had at {point}, and a node would start without them",
+            where=describe_source(best),
+            hint=f"{REFUSED}. It takes a backup from between that point and the scavenge. If that is scavenged too, "
+            "the same machine needs one from before the point",
+            codes=[SCAVENGED],
+            remedies=[_SPANS],
+        )
+    chosen = max(whole, key=lambda offer: (offer["base_end"], bool(offer["machine"]), offer["kind"] == BACKUP))
+    # A node that has seen a higher proposal would refuse to elect any of the new history.
+    chosen["proposal"] = max(
+        each["proposal"] for each in offers if each["kept"]["database"] == chosen["kept"]["database"]
+    )
+    return chosen
+
+
+def _list_witnesses(
+    offers: t.Sequence[Offer], histories: t.Collection[str], point: Point, unread: list[str]
+) -> list[Offer]:
+    """Return the logs that show the database as it was at a time: those of the history that was last written before."""
+    newest = max(offers, key=lambda offer: offer["time_before"])
+    is_past = any(offer["reaches"] for offer in offers)
+    witnesses = []
+    for offer in offers:
+        is_newest = offer["time_before"] == newest["time_before"]
+        is_same = (
+            offer["history"] == newest["history"] != "" and offer["kept"]["database"] == newest["kept"]["database"]
+        )
+        forks = list_forks(offer["history"], histories)
+        has_hole = any(offer["time_before"] < fork <= offer["election_after"] for fork in forks)
+        is_final = offer["kind"] == ASIDE and is_newest and is_past  # no more was written to it
+        if (is_newest or is_same) and (offer["reaches"] or is_final) and not has_hole:
+            witnesses.append(offer)
+    if witnesses:
+        return witnesses
+    last = f"The last record that is known before it is of {format_time(max(0, newest['time_before']))}"
+    if is_past:
+        raise _refuse(f"no log is left of the database as it was at {point}: a restore has replaced it. {last}", unread)
+    raise _refuse(f"no log has a record at or after {point}. {last}", unread)
+
+
+def _refuse(problem: str, unread: t.Sequence[str]) -> ServiceError:
+    more = f". Not read: {unread[-1]}" if unread else ""
+    return ServiceError(problem + more, hint=REFUSED, codes=[NOT_IN_LOG], remedies=[_SPANS])
+
+
+def describe_source(offer: Offer) -> str:
+    """Name the log of an offer, and where it is."""
+    return f"{'backup ' if offer['kind'] == BACKUP else ''}{offer['name']} on {offer['machine'] or 'the controller'}"
+
+
+__all__ = ["REFUSED", "choose", "collect_offers", "describe_source"]

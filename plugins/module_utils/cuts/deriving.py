@@ -1,0 +1,161 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Derives an ordinary backup that ends at a cut, and removes such backups after their restore.
+
+Left out, as measured: the donor's index, which a scavenge cleans even if it rewrites no chunk, and ``scavenging.db``,
+with which the next scavenge would apply the deletions that were undone.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import stat
+import typing as t
+import zlib
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import database, identity
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, disk, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB, INDEX
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import joining
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.choosing import REFUSED
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.sources import BACKUP, Source
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.surveying import PROPOSAL
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import format_second
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import history
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.surveying import Offer
+    from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import Chunk
+
+
+def plan_backup(offer: Offer, cluster: str, target: str, version: str) -> store.Backup:
+    """Return the backup of ``cluster``, without files, that an offer gives for a restore of the cluster ``target``.
+
+    Its name says which bytes it has, so a run that follows an interrupted one finds it.
+    """
+    end = offer["kept"]["end"]
+    return store.Backup(
+        cluster=cluster,
+        node=f"cut-{end}-{zlib.crc32(offer['epoch'].encode()):08x}-for-{target}",
+        version=version,
+        time=format_second(offer["time_before"]).replace("-", "").replace(":", ""),
+        position=end,
+        history=offer["history"],
+        cut_of=offer["name"],
+    )
+
+
+def derive(backups: store.Store, new: store.Backup, offer: Offer, sources: t.Iterable[Source]) -> bool:
+    """Fill and finish the new backup, unless the store has it; return whether it was made."""
+    there = backups.find(new.name)
+    if there and not (backups.noted(new.name, store.FAILED) and backups.remove(there)):
+        return False
+    by_name = {source.name: source for source in sources}
+    donor, base = by_name.get(offer["name"]), by_name.get(offer["base"])
+    with contextlib.ExitStack() as held:
+        for source in (base, donor):
+            if source and source.kind == BACKUP:
+                held.enter_context(store.keep_in_use(source.directory.parent))
+        if donor is None or (offer["base"] and base is None) or not _is_unchanged(offer, base, donor):
+            raise ServiceError(
+                "a scavenge, an election or the removal of a backup has changed the logs since the cut was found",
+                where=offer["name"],
+                hint=f"{REFUSED}. Run the playbook again",
+            )
+        backups.create()
+        with backups.begun(new):
+            _Deriver(new, base, donor).fill(offer["proposal"])
+            copying.require_whole(new)
+            backups.finish(new)
+    return True
+
+
+def _is_unchanged(offer: Offer, base: Source | None, donor: Source) -> bool:
+    cut = offer["kept"]["end"]
+    epoch = donor.log.find_epoch(cut)
+    is_same = epoch is not None and epoch.id == offer["epoch"] and cut <= donor.log.end
+    return is_same and joining.is_whole(base.log if base else None, donor.log, cut)
+
+
+def remove_cuts(backups: store.Store, target: str, *, check: bool) -> list[str]:
+    """Remove the backups that were derived for restores of the cluster ``target``, and return their names."""
+    cuts = [entry for entry in backups.all() if entry.cut_of and entry.node.partition("-for-")[2] == target]
+    return [entry.name for entry in cuts if check or backups.remove(entry)]
+
+
+class _Deriver:
+    """Puts the files of one cut together."""
+
+    def __init__(self, new: store.Backup, base: Source | None, donor: Source) -> None:
+        self._new, self._base, self._donor = new, base, donor
+        self._donor_backup = store.load(donor.directory.parent) if donor.kind == BACKUP else None
+        mark = history.read_mark(str(donor.directory))
+        new.version = self._donor_backup.version if self._donor_backup else mark.version if mark else new.version
+
+    def fill(self, proposal: int) -> None:
+        log, cut = self._donor.log, self._new.position
+        seam = joining.find_seam(self._base.log if self._base else None, log)
+        donated = [chunk for chunk in log.chunks if seam <= chunk.start < cut]
+        if self._base:
+            base = store.load(self._base.directory.parent)
+            names = [f"{DB}/{chunk.path.name}" for chunk in self._base.log.chunks if chunk.end <= seam]
+            for name in (*names, *(name for name in base.files if name.startswith(f"{INDEX}/"))):
+                self._share(base, name)
+        if not self._donor_backup:
+            copying.require_space(self._new.path, sum(chunk.path.stat().st_size for chunk in donated))
+        for chunk in donated:
+            name = f"{DB}/{chunk.path.name}"
+            if chunk.end > cut:
+                self._copy_beginning(chunk, name)
+            elif self._donor_backup:
+                self._share(self._donor_backup, name)
+            else:
+                self._new.files[name] = disk.copy_file(chunk.path, self._new.path / name, chunk.path.stat().st_size)
+        epoch = log.find_epoch(cut)
+        self._new.epoch = epoch.position if epoch else -1  # an older one would let a number be used twice
+        positions = {database.CHASER: cut, database.EPOCH: self._new.epoch, database.TRUNCATE: -1, database.WRITER: cut}
+        for name, value in {**({PROPOSAL: proposal} if proposal >= 0 else {}), **positions}.items():
+            self._write_checkpoint(name, value)
+
+    def _share(self, backup: store.Backup, name: str) -> None:
+        """Take a file of a backup with its checksum, which the verification compares."""
+        file = self._new.files[name] = _find_file(backup, name)
+        try:
+            os.link(backup.path / name, self._new.path / name)
+        except OSError:  # the file system has no links, or no more of them
+            copying.require_space(self._new.path, file.used)
+            if disk.copy_file(backup.path / name, self._new.path / name, file.used) != file:
+                raise copying.report_damage(name, backup.path) from None
+
+    def _copy_beginning(self, chunk: Chunk, name: str) -> None:
+        """Copy the chunk with the cut, as the file that a node goes on writing: of full size, and without a footer."""
+        backup, target = self._donor_backup, self._new.path / name
+        if backup and not disk.is_sound(chunk.path, _find_file(backup, name)):
+            raise copying.report_damage(name, backup.path)
+        file = disk.copy_file(chunk.path, target, identity.HEADER_BYTES + self._new.position - chunk.start)
+        target.chmod(stat.S_IMODE(target.stat().st_mode) | stat.S_IWUSR)  # a complete chunk is read-only
+        with open(target, "r+b") as stream:
+            stream.truncate(chunk.active_bytes)
+            os.fsync(stream.fileno())
+        self._new.files[name] = file._replace(size=chunk.active_bytes)
+
+    def _write_checkpoint(self, name: str, value: int) -> None:
+        """Write a position with the owner of the donor's, under whose account the backup is verified."""
+        content, target = value.to_bytes(8, "little", signed=True), self._new.path / DB / name
+        disk.copy_file(self._donor.directory / database.WRITER, target, 0)
+        with open(target, "r+b") as stream:
+            stream.write(content)
+            stream.flush()
+            os.fsync(stream.fileno())
+        self._new.files[f"{DB}/{name}"] = disk.File(len(content), len(content), zlib.crc32(content))
+
+
+def _find_file(backup: store.Backup, name: str) -> disk.File:
+    if name not in backup.files:
+        raise ServiceError(f"{store.MANIFEST} does not list {name}", where=str(backup.path), hint="Use another backup")
+    return backup.files[name]
+
+
+__all__ = ["derive", "plan_backup", "remove_cuts"]

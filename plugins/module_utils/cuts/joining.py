@@ -1,0 +1,68 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Decides which chunks make a log that ends at a cut and has every event that the database had then.
+
+The donor is a log that goes beyond the cut. The base is a backup that ends before it: no later scavenge has touched its
+chunks, and its index knows no event that is cut off. Measured on 3.4.0 to 26.1.0.
+"""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.records import SCAVENGE_POINTS
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
+
+
+def is_beginning(base: Log, donor: Log) -> bool:
+    """Tell whether the donor has gone on from the base's end, and no election or restore has removed its last bytes."""
+    if not base.epochs or base.start or base.end > donor.end or base.chunks[0].size != donor.chunks[0].size:
+        return False
+    return donor.find_epoch(base.end) == base.epochs[-1]
+
+
+def find_seam(base: Log | None, donor: Log) -> int:
+    """Return the position up to which the files come from the base. There a file of the donor begins."""
+    starts = {chunk.start for chunk in donor.chunks}
+    complete = [chunk.end for chunk in base.chunks if chunk.end <= base.end] if base else []
+    return max(starts.intersection(complete), default=0)
+
+
+def find_safe_start(donor: Log) -> int | None:
+    """Return the position from which on a cut misses only events that were hidden before it; None if there is none.
+
+    From 22.10 on, a scavenge decides by the log up to its scavenge point, which ends a chunk. Earlier servers decide by
+    their index, and leave no such trace. A node that copies the log can have scavenged chunks, and not yet their point.
+    """
+    for chunk in reversed(donor.chunks):
+        last = donor.find_previous(chunk.end)
+        if last and last.position >= chunk.start and last.stream == SCAVENGE_POINTS:
+            return last.end
+        if chunk.is_scavenged:
+            return None
+    return 0
+
+
+def find_first_scavenged(donor: Log, seam: int) -> int | None:
+    """Return where the first scavenged chunk begins that would come from the donor."""
+    return next((chunk.start for chunk in donor.chunks if chunk.is_scavenged and chunk.start >= seam), None)
+
+
+def is_whole(base: Log | None, donor: Log, cut: int) -> bool:
+    """Tell whether no scavenge can have removed an event that the database still showed at the cut.
+
+    Nothing else would tell: with a donor that was scavenged after the cut, a node started with 190 of 311 events.
+    """
+    seam = find_seam(base, donor)
+    if donor.start > seam:  # the rest is in an archive
+        return False
+    scavenged = find_first_scavenged(donor, seam)
+    if scavenged is None or cut <= scavenged or cut == donor.end:
+        return True
+    safe, last = find_safe_start(donor), donor.find_chunk(cut)
+    return safe is not None and safe <= cut and not (last and last.is_scavenged and last.start < cut)
+
+
+__all__ = ["find_first_scavenged", "find_safe_start", "find_seam", "is_beginning", "is_whole"]

@@ -1,0 +1,77 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Lists the logs of a machine that a cut can come from: backups, the nodes' own, and those that restores put aside."""
+
+from __future__ import annotations
+
+import functools
+import typing as t
+from dataclasses import dataclass
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import database, identity
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import store
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import read_time
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import history
+
+BACKUP, NODE, ASIDE = "backup", "node", "aside"
+
+
+@dataclass(frozen=True)
+class Source:
+    """A log in ``directory``. ``name``: of the backup, or that directory. ``history``: empty if it is not known."""
+
+    kind: str
+    name: str
+    directory: Path
+    history: str
+
+    @functools.cached_property
+    def log(self) -> Log:
+        return Log(self.directory)
+
+
+def list_sources(backups: store.Store, data: t.Iterable[str], named: str = "") -> list[Source]:
+    """List the copies of nodes in a store, and the logs in these data directories.
+
+    A backup that has failed a check, or is itself a cut, counts only if it is ``named``.
+    """
+    sources = [
+        Source(BACKUP, entry.name, entry.path / DB, _keep_known(entry.history))
+        for entry in backups.all()
+        if entry.name == named or not (entry.cut_of or backups.noted(entry.name, store.FAILED))
+    ]
+    for db in map(Path, data):
+        asides = [path for path in sorted(db.glob(f"{database.ASIDE}*")) if not path.is_symlink()]
+        for directory in (*asides, db):
+            if (directory / database.WRITER).exists():
+                mark = history.read_mark(str(directory))
+                kind, name = NODE if directory == db else ASIDE, mark.history if mark else identity.ORIGINAL
+                sources.append(Source(kind, str(directory), directory, _keep_known(name)))
+    return sources
+
+
+def _keep_known(name: str) -> str:
+    return "" if name == identity.ANY_HISTORY else name
+
+
+def read_restore_time(name: str) -> int | None:
+    """Return when the restore began that a history is named after; None for any other history."""
+    return read_time(name.rpartition("@")[2])
+
+
+def list_forks(own: str, histories: t.Iterable[str]) -> list[int]:
+    """Return the times of the restores, of those that began these histories, which a log of ``own`` can have seen.
+
+    Such a log has a hole: nothing in it tells what the database had between the end of the backup and that restore.
+    """
+    own_time = read_restore_time(own)
+    if own and own_time is None:
+        return []
+    times = {time for time in map(read_restore_time, histories) if time is not None}
+    return sorted(time for time in times if own_time is None or time <= own_time)
+
+
+__all__ = ["ASIDE", "BACKUP", "NODE", "Source", "list_forks", "list_sources", "read_restore_time"]

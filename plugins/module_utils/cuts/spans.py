@@ -1,0 +1,88 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Finds the spans of time to which the logs of a machine can take a cluster back."""
+
+from __future__ import annotations
+
+import contextlib
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import joining
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.sources import Source, list_forks
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.surveying import list_bases
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import SECOND, format_second
+
+
+class Span(t.TypedDict):
+    """Each time ``after`` one, and up to another, in ticks, can be restored."""
+
+    database: str
+    after: int
+    until: int
+
+
+def find_spans(sources: t.Sequence[Source]) -> list[Span]:
+    """Return the spans of all logs that can be read."""
+    spans: list[Span] = []
+    for source in sources:
+        with contextlib.suppress(FormatError):  # an encrypted log has none
+            spans += _find_spans_of(source, sources) if source.log.epochs and not source.log.start else []
+    return merge(spans)
+
+
+def _find_spans_of(source: Source, sources: t.Sequence[Source]) -> list[Span]:
+    donor = source.log
+    # The time after which a span begins, and the position at which it ends.
+    ranges = [(donor.epochs[0].time, joining.find_first_scavenged(donor, 0))]
+    for base in list_bases(sources, donor):
+        last, seam = base.log.find_previous(base.log.end), joining.find_seam(base.log, donor)
+        if last:
+            ranges.append((last.time, joining.find_first_scavenged(donor, seam)))
+    safe = joining.find_safe_start(donor)
+    if safe and (point := donor.find_previous(safe)):
+        ranges.append((point.time, None))
+    holes, spans = _list_holes(source, sources), []
+    for start, end in ranges:
+        last = donor.find_previous(donor.end if end is None else end)
+        after, until = start, last.time if last else start
+        for hole_start, hole_end in holes:
+            spans.append(Span(database=donor.epochs[0].id, after=after, until=min(until, hole_start)))
+            after = max(after, hole_end)
+        spans.append(Span(database=donor.epochs[0].id, after=after, until=until))
+    return spans
+
+
+def _list_holes(source: Source, sources: t.Sequence[Source]) -> list[tuple[int, int]]:
+    """List the times between the end of a restored backup and the first election after its restore."""
+    holes = []
+    for fork in list_forks(source.history, [other.history for other in sources]):
+        epoch = next((epoch for epoch in source.log.epochs if epoch.time >= fork), None)
+        before = source.log.find_previous(epoch.position) if epoch else None
+        if epoch and before and before.time < fork:
+            holes.append((before.time, epoch.time))
+    return holes
+
+
+def merge(spans: t.Iterable[Span]) -> list[Span]:
+    """Join the spans of one database that overlap, and leave out the empty ones; the oldest first."""
+    merged: list[Span] = []
+    for span in sorted(spans, key=lambda each: (each["database"], each["after"])):
+        if merged and merged[-1]["database"] == span["database"] and span["after"] <= merged[-1]["until"]:
+            merged[-1]["until"] = max(merged[-1]["until"], span["until"])
+        elif span["after"] < span["until"]:
+            merged.append(span.copy())
+    return sorted(merged, key=lambda each: each["after"])
+
+
+def format_spans(spans: t.Iterable[Span]) -> list[str]:
+    """Return a line for each span that has a whole second, with the first and the last one."""
+    lines = [
+        f"  {format_second(span['after'] + SECOND)} to {format_second(span['until'])}  database {span['database'][:8]}"
+        for span in merge(spans)
+        if span["after"] // SECOND < span["until"] // SECOND
+    ]
+    return ["restore_until can be any time from", *lines] if lines else ["restore_until has no log that it could cut"]
+
+
+__all__ = ["Span", "find_spans", "format_spans", "merge"]

@@ -1,0 +1,136 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Says for each log of a machine where it would be cut, as plain data from which the controller chooses."""
+
+from __future__ import annotations
+
+import contextlib
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import joining
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.sources import BACKUP, Source
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, FormatError
+from ansible_collections.eventstore.cluster.plugins.module_utils.log import finding
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import Point
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import read_checkpoint
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.records import EPOCH
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.summary import EventFacts, describe_event
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
+
+PROPOSAL = "proposal.chk"
+KEPT_EPOCHS = 200
+
+
+class Kept(t.TypedDict):
+    """A log after a restore: its ``end``, its ``last`` event, and the IDs of its first and its newest epochs."""
+
+    end: int
+    last: EventFacts | None
+    database: str
+    epochs: dict[str, int]
+
+
+class Offer(t.TypedDict):
+    """What one log has of a point. Times are ticks, and -1 where there is no such record.
+
+    ``reaches``: it has a record at or after the point. ``time_before``: of the last one before. ``election_after``: the
+    time of the first one after, if that is an epoch. ``progress``: the number of its last epoch, and its end.
+    ``epoch``: the ID of the one in force at the cut. ``base``: the backup that fits best, or empty.
+    """
+
+    machine: str
+    kind: str
+    name: str
+    history: str
+    progress: list[int]
+    last_time: int
+    proposal: int
+    reaches: bool
+    time_before: int
+    election_after: int
+    epoch: str
+    base: str
+    base_end: int
+    is_whole: bool
+    kept: Kept
+
+
+class Survey(t.TypedDict):
+    """The offers of a machine, the errors of the logs that cannot be read, and the histories of all."""
+
+    offers: list[Offer]
+    unread: list[str]
+    histories: list[str]
+
+
+def survey(sources: t.Sequence[Source], point: Point | None, named: str) -> Survey:
+    """Survey all logs, or only the ``named`` backup. Without a point, a log is kept up to its end."""
+    found = Survey(offers=[], unread=[], histories=sorted({source.history for source in sources}))
+    for source in sources:
+        if named in ("", source.name):
+            try:
+                found["offers"] += [_make_offer(source, sources, point)] if source.log.epochs else []
+            except (FormatError, OSError) as error:
+                found["unread"].append(str(error))
+    return found
+
+
+def describe_kept(log: Log, end: int) -> Kept:
+    """Describe a log as it is when it is cut at ``end``."""
+    last, epochs = log.find_last_event(end), [epoch for epoch in log.epochs if epoch.position < end]
+    return Kept(
+        end=end,
+        last=describe_event(last) if last else None,
+        database=log.epochs[0].id,
+        epochs={epoch.id: epoch.position for epoch in epochs[-KEPT_EPOCHS:]},
+    )
+
+
+def _make_offer(source: Source, sources: t.Sequence[Source], point: Point | None) -> Offer:
+    log = source.log
+    position = finding.find_position(log, point) if point else log.end
+    cut = finding.find_cut(log, Point(position, is_time=False)) if point else log.end
+    before, after, last = log.find_previous(position), log.find_next(position), log.find_previous(log.end)
+    base, epoch = _choose_base(sources, log, point, cut) if point else None, log.find_epoch(cut)
+    proposal = read_checkpoint(source.directory, PROPOSAL)
+    return Offer(
+        machine="",
+        kind=source.kind,
+        name=source.name,
+        history=source.history,
+        progress=[log.epochs[-1].number, log.end],
+        last_time=last.time if last else -1,
+        proposal=-1 if proposal is None else proposal,
+        reaches=after is not None,
+        time_before=before.time if before else -1,
+        election_after=after.time if after and after.kind == EPOCH else -1,
+        epoch=epoch.id if epoch else "",
+        base=base.name if base else "",
+        base_end=base.log.end if base else 0,
+        is_whole=joining.is_whole(base.log if base else None, log, cut),
+        kept=describe_kept(log, cut),
+    )
+
+
+def list_bases(sources: t.Iterable[Source], donor: Log) -> list[Source]:
+    """List the backups from which the donor has gone on."""
+    bases = []
+    for source in sources:
+        with contextlib.suppress(EventStoreError):  # one that cannot be read is no base
+            if source.kind == BACKUP and joining.is_beginning(source.log, donor):
+                bases.append(source)
+    return bases
+
+
+def _choose_base(sources: t.Iterable[Source], donor: Log, point: Point, cut: int) -> Source | None:
+    """Return the longest backup that ends before the point. Where the donor is scavenged, only the base tells that."""
+    for base in sorted(list_bases(sources, donor), key=lambda source: source.log.end, reverse=True):
+        last = base.log.find_previous(base.log.end)
+        if last and base.log.end <= cut and (last.time if point.is_time else last.position) < point.value:
+            return base
+    return None
+
+
+__all__ = ["PROPOSAL", "Kept", "Offer", "Survey", "describe_kept", "list_bases", "survey"]

@@ -1,0 +1,103 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""The steps of es_cut. Each takes the arguments of the module, and returns its result."""
+
+from __future__ import annotations
+
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import database
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import store
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import (
+    choosing,
+    deriving,
+    losses,
+    spans,
+    surveying,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.sources import list_sources
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import Point, parse_point
+
+Params = t.Mapping[str, t.Any]
+Result = dict[str, t.Any]
+
+
+def read_point(params: Params) -> Point | None:
+    """Read the point that the operator has typed; None for the restore of a whole backup."""
+    return None if params["until"] is None else parse_point(params["until"], where="restore_until")
+
+
+def _open_store(params: Params) -> store.Store:
+    return store.Store(params["path"], params["cluster"])
+
+
+def survey(params: Params) -> Result:
+    """Say what the logs of this machine have of the point, and how far its nodes are."""
+    point, named = read_point(params), params["backup"]
+    own = params["data"] if params["cluster"] == params["target"] else []
+    found = surveying.survey(list_sources(_open_store(params), own, named) if point or named else [], point, named)
+    nodes = [[data.epoch, data.log_end, data.directory] for data in map(database.find, params["data"]) if data]
+    return {"changed": False, "survey": found, "nodes": nodes}
+
+
+def choose(params: Params, results: t.Mapping[str, Result]) -> Result:
+    """Choose the log to cut, and the node whose log is compared with it. ``results``: of ``survey``, by machine."""
+    point, surveys = read_point(params), {machine: result["survey"] for machine, result in results.items()}
+    if point:
+        offer = choosing.choose(surveys, point, params["history"])
+        base = f", and backup {offer['base']}" if offer["base"] not in ("", offer["name"]) else ""
+        lines = [
+            f"{params['target']} gets the log before {point}, which ends at position {offer['kept']['end']}",
+            f"It comes from {choosing.describe_source(offer)}{base}",
+            *(
+                []
+                if offer["base"]
+                else ["No earlier backup fits, so each node builds its index anew, which takes time"]
+            ),
+        ]
+    elif offers := choosing.collect_offers(surveys):
+        offer = offers[0]
+        lines = [f"{params['target']} gets backup {offer['name']}, which ends at position {offer['kept']['end']}"]
+    else:
+        unread = [error for found in surveys.values() for error in found["unread"]]
+        reason = unread[0] if unread else f"no machine has backup {params['backup']} yet"
+        return {"changed": False, "lines": [f"What this restore discards is not known: {reason}"]}
+    lines.append(losses.format_kept(offer["kept"]))
+    nodes = [(*node, machine) for machine, result in results.items() for node in result["nodes"]]
+    if not nodes:
+        return {"changed": False, "offer": offer, "lines": [*lines, "Dropped: nothing, as no node has data"]}
+    _epoch, _end, directory, machine = max(nodes)
+    return {"changed": False, "offer": offer, "lines": lines, "longest": {"machine": machine, "directory": directory}}
+
+
+def compare(params: Params) -> Result:
+    """Say what the restore drops of the log of a node."""
+    kept = params["offer"]["kept"]
+    loss = losses.measure(Path(params["data"][0]), kept)
+    return {"changed": False, "lines": losses.format_loss(loss, kept), "shared": loss["shared"]}
+
+
+def derive(params: Params, *, check: bool) -> Result:
+    """Make the backup that ends at the cut."""
+    backups, offer = _open_store(params), params["offer"]
+    new = deriving.plan_backup(offer, params["cluster"], params["target"], params["version"])
+    if check:
+        return {"changed": backups.find(new.name) is None, "backup": new.name}
+    sources = list_sources(backups, params["data"], offer["name"])
+    return {"changed": deriving.derive(backups, new, offer, sources), "backup": new.name}
+
+
+def remove(params: Params, *, check: bool) -> Result:
+    """Remove the backups that ``derive`` has made, or that were sent here, from the stores of both clusters."""
+    stores = [store.Store(params["path"], name) for name in {params["cluster"], params["target"]}]
+    removed = [name for backups in stores for name in deriving.remove_cuts(backups, params["target"], check=check)]
+    return {"changed": bool(removed)}
+
+
+def find_spans(params: Params) -> Result:
+    """Say to which times the logs of this machine reach."""
+    return {"changed": False, "spans": spans.find_spans(list_sources(_open_store(params), params["data"]))}
+
+
+__all__ = ["choose", "compare", "derive", "find_spans", "read_point", "remove", "survey"]

@@ -1,0 +1,174 @@
+#!/usr/bin/python
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: es_cut
+short_description: Internal - Say what a restore discards, and derive a backup that ends at a point in time
+version_added: 2.3.0
+description:
+  - Does the steps of the playbooks C(eventstore.cluster.restore), C(clone) and C(backups) that read a log.
+  - The logs are the backups in O(path) and O(fetch), those of the nodes, and those that restores have put aside.
+  - On Windows no log is read, and O(until) is refused.
+extends_documentation_fragment:
+  - eventstore.cluster.attributes
+attributes:
+  diff_mode: {support: none}
+options:
+  step:
+    description: What to do. Only V(derive) and V(remove) change files, and never those of a node.
+    type: str
+    required: true
+    choices:
+      survey: Says what each log of the machine has of O(until), or describes O(backup).
+      choose: Chooses a log from the surveys in O(registered). Runs on the controller.
+      compare: Says what the restore of O(offer) drops of the log in the first directory of O(data).
+      derive: Makes the backup of O(offer) in O(path).
+      remove: Removes the backups that V(derive) has made for O(target).
+      advise: Prints what clients must do after the restore. Runs on the controller.
+      find_spans: Says to which times the logs of the machine reach.
+      show_spans: Prints the spans in O(registered). Runs on the controller.
+  cluster:
+    description: The name of the cluster whose backups are read.
+    type: str
+    required: true
+  target:
+    description: The name of the cluster that is restored. Its nodes' logs are cut only if it is O(cluster).
+    type: str
+    default: ""
+  path:
+    description: The directory for backups, as for M(eventstore.cluster.es_backup).
+    type: path
+    default: /var/backups/eventstore
+  fetch:
+    description: A directory on the controller with backups.
+    type: str
+  data:
+    description: The C(Db) of each node of the machine.
+    type: list
+    elements: path
+    default: []
+  until:
+    description: A time with a zone, or a position. All that was written before it is kept.
+    type: str
+  backup:
+    description: The name of a backup. With O(until), only this one is cut.
+    type: str
+    default: ""
+  history:
+    description: The name of this restore. Logs that an interrupted run of it has put in place are left out.
+    type: str
+    default: ""
+  registered:
+    description: The variable in which each machine has registered the step before.
+    type: str
+  offer:
+    description: RV(offer) of the step V(choose).
+    type: dict
+  shared:
+    description: RV(shared) of the step V(compare).
+    type: int
+  version:
+    description: The version of the nodes, for a log that does not say which one wrote it.
+    type: str
+    default: ""
+"""
+
+EXAMPLES = r"""
+- name: Find the point in the logs of each machine
+  eventstore.cluster.es_cut:
+    step: survey
+    cluster: orders
+    target: orders
+    data: [/var/lib/eventstore]
+    until: "2026-12-18T14:05:00Z"
+  register: surveyed
+
+- name: Choose one of them
+  eventstore.cluster.es_cut:
+    step: choose
+    cluster: orders
+    target: orders
+    until: "2026-12-18T14:05:00Z"
+    registered: surveyed
+  run_once: true
+"""
+
+RETURN = r"""
+lines:
+  description: What the operator is told.
+  returned: by the steps V(choose), V(compare), V(advise) and V(show_spans)
+  type: list
+  elements: str
+offer:
+  description: The log to cut, with its C(machine), which is empty for the controller, and what is C(kept) of it.
+  returned: by the step V(choose), if the log can be read
+  type: dict
+longest:
+  description: The C(machine) and the C(directory) of the node that has the newest log.
+  returned: with RV(offer), if a node has data
+  type: dict
+shared:
+  description: The position up to which the node's log stays as it is. Null if that is not known.
+  returned: by the step V(compare)
+  type: int
+backup:
+  description: The name of the derived backup.
+  returned: by the step V(derive)
+  type: str
+  sample: 20261218T140459Z-cut-73418-5e1f00c2-for-orders
+"""
+
+import typing as t
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import store
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import task
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
+
+STEPS = ["survey", "choose", "compare", "derive", "remove", "advise", "find_spans", "show_spans"]
+ARGUMENTS: dict[str, dict[str, t.Any]] = {
+    "step": {"type": "str", "required": True, "choices": STEPS},
+    "cluster": {"type": "str", "required": True},
+    "target": {"type": "str", "default": ""},
+    "path": {"type": "path", "default": store.DIRECTORY},
+    "data": {"type": "list", "elements": "path", "default": []},
+    "until": {"type": "str"},
+    "backup": {"type": "str", "default": ""},
+    "offer": {"type": "dict"},
+    "version": {"type": "str", "default": ""},
+    # Read by the action plugin.
+    "fetch": {"type": "str"},
+    "history": {"type": "str", "default": ""},
+    "registered": {"type": "str"},
+    "shared": {"type": "int"},
+}
+RULES: dict[str, t.Any] = {
+    "required_if": [
+        ("step", "choose", ["registered"]),
+        ("step", "show_spans", ["registered"]),
+        ("step", "compare", ["offer"]),
+        ("step", "derive", ["offer"]),
+    ]
+}
+
+
+def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
+    """Do one of the steps that run on a machine, and return the result of the module."""
+    if params["step"] == "derive":
+        return task.derive(params, check=check)
+    if params["step"] == "remove":
+        return task.remove(params, check=check)
+    return {"survey": task.survey, "compare": task.compare, "find_spans": task.find_spans}[params["step"]](params)
+
+
+def main() -> None:
+    module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True, **RULES)
+    finish(module, lambda: run(module.params, check=module.check_mode))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,301 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""From the logs of a machine to the backup that ends at a point: what is chosen, refused, derived and said."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import typing as t
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import spans, task
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import format_time
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import open_log
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import history
+from tests.doubles import logs
+from tests.doubles.logs import NOON, SECOND
+
+BEFORE_DELETIONS = {
+    "3.4.0": "2026-12-26T15:41:01.1999030Z",
+    "4.1.4": "2026-12-26T15:35:16.6000950Z",
+    "24.10.14-to-26.1.0": "2026-12-26T16:18:41.3809747Z",
+    "26.1.0": "2026-12-26T16:18:46.6188402Z",
+}
+
+
+class Machine:
+    """A machine with a store of backups, and perhaps a node."""
+
+    def __init__(self, folder: Path) -> None:
+        self.db, self.backups = folder / "data", store.Store(str(folder / "backups"), "orders")
+        self.params: dict[str, t.Any] = {"path": str(folder / "backups"), "data": [str(self.db)], "version": "26.1.0"}
+        self.params |= {"cluster": "orders", "target": "orders", "backup": "", "history": "", "until": None}
+
+    def back_up(self, db: Path, of_history: str = "") -> store.Backup:
+        time = f"2026121{len(self.backups.all())}T000000Z"
+        backup = store.Backup("orders", "es1/database", "26.1.0", time, history=of_history)
+        self.backups.create()
+        copying.fill(self.backups, backup, str(db), str(db / "index"), None, lambda: None)
+        return backup
+
+    def give(self, db: Path, name: str = "", of_history: str = "") -> None:
+        """Give the node this log, or put it aside under a name."""
+        shutil.copytree(db, self.db / name, dirs_exist_ok=True)
+        if of_history:
+            history.record("", str(self.db / name), history.make_mark(of_history, "26.1.0"))
+
+    def choose(self, until: object, *others: Machine, **more: str) -> dict[str, t.Any]:
+        asked = {"until": None if until is None else str(until), **more}
+        machines = {f"es{number}": machine for number, machine in enumerate((self, *others), start=1)}
+        surveys = {name: task.survey(machine.params | asked) for name, machine in machines.items()}
+        return task.choose(self.params | asked, surveys)
+
+    def derive(self, until: object) -> store.Backup:
+        made = task.derive(self.params | {"offer": self.choose(until)["offer"]}, check=False)
+        return store.load(self.backups.path / made["backup"])
+
+    def preview(self, until: object, **more: str) -> list[str]:
+        chosen = self.choose(until, **more)
+        return [*chosen["lines"], *task.compare(self.params | {"offer": chosen["offer"]})["lines"]]
+
+    def list_spans(self) -> list[str]:
+        return [line.split("  ")[1] for line in spans.format_spans(task.find_spans(self.params)["spans"])[1:]]
+
+
+@pytest.fixture(autouse=True)
+def _wait_for_no_disk(monkeypatch: pytest.MonkeyPatch) -> None:
+    """These tests copy thousands of small files."""
+    for name in ("fsync", "fdatasync"):
+        monkeypatch.setattr(os, name, lambda _descriptor: None)
+
+
+@pytest.fixture
+def machine(tmp_path: Path) -> Machine:
+    return Machine(tmp_path)
+
+
+def real(server: str, copy: str) -> Path:
+    return logs.unpack(server) / copy / "db"
+
+
+def at(seconds: float) -> str:
+    return format_time(NOON + int(seconds * SECOND))
+
+
+def read_checkpoint(db: Path, name: str) -> int:
+    return int.from_bytes((db / f"{name}.chk").read_bytes(), "little", signed=True)
+
+
+def list_streams(backup: store.Backup) -> list[str]:
+    return [event.stream.decode() for event in open_log(backup.path).read_events()]
+
+
+@pytest.mark.parametrize(("server", "cut"), logs.list_cuts(), ids=lambda it: it if isinstance(it, str) else it["name"])
+def test_each_cut_that_a_server_has_confirmed_is_derived(machine: Machine, server: str, cut: dict[str, t.Any]) -> None:
+    base = machine.back_up(real(server, cut["base"])) if cut["base"] else None
+    machine.give(real(server, cut["donor"]))
+    derived = machine.derive(cut["point"])
+    db = derived.path / "db"
+    positions = [read_checkpoint(db, name) for name in ("writer", "chaser", "epoch", "truncate")]
+    assert positions == [cut["cut"], cut["cut"], cut["epoch"], -1]
+    events = list(open_log(db).read_events())
+    assert (len(events), f"{events[-1].number}@{events[-1].stream.decode()}") == (cut["events"], cut["last"])
+    copying.require_sound(derived)
+    index = sorted(os.listdir(derived.path / "index"))
+    assert index == (sorted(os.listdir(base.path / "index")) if base else [])
+    assert not {"scavenging", "stream-existence", "kurrent.ddb"} & {*index, *os.listdir(db)}
+
+
+@pytest.mark.parametrize("server", logs.SERVERS)
+def test_a_complete_chunk_becomes_one_that_a_node_can_go_on_writing(machine: Machine, server: str) -> None:
+    machine.give(real(server, "after"))
+    for chunk in machine.db.glob("chunk-*"):
+        chunk.chmod(0o444)
+    machine.back_up(machine.db)
+    shutil.rmtree(machine.db)
+    derived = machine.derive(1500)
+    (chunk,) = (derived.path / "db").glob("chunk-*")
+    content, active = chunk.read_bytes(), max(real(server, "after").glob("chunk-*"))
+    assert (len(content), chunk.stat().st_mode & 0o200) == (active.stat().st_size, 0o200)
+    assert not content[128 + derived.position :].strip(b"\0")
+
+
+def test_the_highest_proposal_is_taken(machine: Machine) -> None:
+    machine.back_up(real("26.1.0", "after"))
+    machine.give(real("26.1.0", "later"))
+    derived = machine.derive(BEFORE_DELETIONS["26.1.0"])
+    assert read_checkpoint(derived.path / "db", "proposal") == read_checkpoint(machine.db, "proposal") == 4
+
+
+@pytest.mark.parametrize("server", logs.SERVERS)
+def test_a_point_before_a_scavenge_needs_a_backup_from_between_them(machine: Machine, server: str) -> None:
+    machine.give(real(server, "scavenged"))
+    for _attempt in ("alone", "with a base"):
+        with pytest.raises(ServiceError, match="a scavenge may have removed") as raised:
+            machine.choose(BEFORE_DELETIONS[server])
+        assert raised.value.codes == ("point-scavenged",)
+        machine.back_up(real(server, "before"))
+    after = machine.back_up(real(server, "after"))
+    assert machine.choose(BEFORE_DELETIONS[server])["offer"]["name"] == after.name
+
+
+@pytest.mark.parametrize("server", logs.SERVERS)
+def test_no_time_gives_fewer_events_than_the_database_had_and_the_spans_say_which_work(
+    machine: Machine, server: str
+) -> None:
+    machine.back_up(real(server, "before"))
+    machine.give(real(server, "scavenged"))
+    found = task.find_spans(machine.params)["spans"]
+    outcomes = set()
+    for event in list(open_log(real(server, "after")).read_events())[3::18]:
+        try:
+            end = machine.choose(format_time(event.time))["offer"]["kept"]["end"]
+        except ServiceError:
+            end = None
+        is_listed = any(span["after"] < event.time <= span["until"] for span in found)
+        assert is_listed == (end is not None) or end == 65536  # where the first scavenged chunk begins
+        if end is not None:
+            derived = machine.derive(format_time(event.time))
+            assert len(list_streams(derived)) == len(list(open_log(real(server, "after")).read_events(0, end)))
+        outcomes.add(is_listed)
+    assert outcomes == {True, False}
+
+
+def test_the_preview_names_what_is_kept_dropped_and_undone(machine: Machine) -> None:
+    base = machine.back_up(real("26.1.0", "before"))
+    machine.give(real("26.1.0", "after"))
+    lines = machine.preview(BEFORE_DELETIONS["26.1.0"])
+    assert lines[1] == f"It comes from {machine.db} on es1, and backup {base.name}"
+    assert lines[2].startswith("Last event kept:     12@orders-2 ")
+    assert lines[3].startswith("First event dropped: 9223372036854775807@hard ($streamDeleted)")
+    dropped = logs.read_lines(logs.unpack("26.1.0") / "after/all.jsonl")
+    assert lines[4].startswith(f"Dropped: 8 events in {len({event['stream'] for event in dropped[-8:]})} streams")
+    assert [line.split()[-1] for line in lines[5:]] == ["5", "stream", "hard", "soft", "capped", "trimmed", "bulk"]
+    assert f"Dropped: {319 - 186} events" in "".join(machine.preview(None, backup=base.name))
+
+
+def test_a_log_that_cannot_be_read_keeps_no_backup_from_being_restored(machine: Machine) -> None:
+    machine.give(real("26.1.0", "after"))
+    plain = machine.back_up(machine.db)
+    for chunk in machine.db.glob("chunk-*"):
+        chunk.write_bytes(chunk.read_bytes()[:35] + b"\x01" + chunk.read_bytes()[36:])
+    assert "is encrypted" in machine.preview(None, backup=plain.name)[-1]
+    assert "is encrypted" in machine.choose(None, backup=machine.back_up(machine.db).name)["lines"][0]
+    machine.backups.remove(plain)
+    with pytest.raises(ServiceError, match="is encrypted"):
+        machine.choose(100)
+
+
+def test_a_backup_of_another_database_drops_all(machine: Machine) -> None:
+    machine.give(real("4.1.4", "after"))
+    assert "another database" in machine.preview(None, backup=machine.back_up(real("3.4.0", "after")).name)[-1]
+
+
+RESTORED = "log~x@20261218T120100Z"
+
+
+@pytest.fixture
+def forked(tmp_path: Path) -> tuple[Path, Path, Path]:
+    """A log at second 5; its first history up to second 10; and a second one, from a restore at second 60."""
+    first = logs.Writer(tmp_path / "first")
+    first.elect()
+    for _count in range(4):
+        first.write(b"common")
+    base, second = first.fork(tmp_path / "base"), first.fork(tmp_path / "second")
+    second.time = NOON + 70 * SECOND
+    second.elect()
+    for _count in range(5):
+        first.write(b"first")
+        second.write(b"second")
+    return base.close(), first.close(), second.close()
+
+
+def test_a_time_means_the_history_of_that_time(machine: Machine, forked: tuple[Path, Path, Path]) -> None:
+    base, first, second = forked
+    machine.back_up(base, "original")
+    machine.give(first, "before-restore-20261218T120100Z")
+    machine.give(second, of_history=RESTORED)
+    assert list_streams(machine.derive(at(7))) == ["common"] * 4 + ["first"] * 2
+    assert list_streams(machine.derive(at(30))) == ["common"] * 4 + ["first"] * 5
+    assert list_streams(machine.derive(at(73))) == ["common"] * 4 + ["second"] * 2
+    assert list_streams(machine.derive(read_checkpoint(first, "writer")))[-1] == "second"
+    lines = "\n".join(machine.preview(at(7)))
+    assert "Dropped: 5 events in 1 stream" in lines
+    assert "Comes back" in lines
+    assert machine.list_spans() == [f"{at(1)[:19]}Z to {at(9)[:19]}Z", f"{at(71)[:19]}Z to {at(75)[:19]}Z"]
+
+
+def test_a_time_of_a_lost_history_is_refused(machine: Machine, forked: tuple[Path, Path, Path]) -> None:
+    machine.back_up(forked[0], "original")
+    machine.give(forked[2], of_history=RESTORED)
+    with pytest.raises(ServiceError, match="a restore has replaced it") as raised:
+        machine.choose(at(7))
+    assert raised.value.codes == ("point-not-in-log",)
+    assert list_streams(machine.derive(at(3))) == ["common"] * 2
+
+
+def test_a_backup_of_another_history_is_no_base(machine: Machine, forked: tuple[Path, Path, Path]) -> None:
+    machine.back_up(forked[1])
+    machine.give(forked[2], of_history=RESTORED)
+    assert machine.choose(at(75))["offer"]["base"] == ""
+
+
+def test_a_run_after_an_interruption_cuts_the_former_log(machine: Machine, forked: tuple[Path, Path, Path]) -> None:
+    machine.give(forked[1], "before-restore-20261218T120100Z")
+    machine.give(forked[2], of_history=RESTORED)
+    assert "before-restore" in machine.choose(800, history=RESTORED)["offer"]["name"]
+
+
+def test_bytes_that_an_election_has_removed_are_not_restored(tmp_path: Path, forked: tuple[Path, Path, Path]) -> None:
+    deposed, leader = Machine(tmp_path / "es1"), Machine(tmp_path / "es2")
+    deposed.back_up(forked[0])  # so that it would be preferred
+    deposed.give(forked[1])
+    leader.give(forked[2])
+    offer = deposed.choose(at(7), leader)["offer"]
+    assert (offer["machine"], offer["kept"]["last"]["stream"]) == ("es2", "common")
+
+
+@pytest.mark.parametrize(
+    ("until", "said"),
+    [(at(-1), "begins after"), (0, "begins after"), (at(11), "no log has a record"), (9999, "beyond")],
+)
+def test_a_point_outside_the_log_is_not_rounded(
+    machine: Machine, forked: tuple[Path, Path, Path], until: object, said: str
+) -> None:
+    machine.give(forked[1])
+    with pytest.raises(ServiceError, match=said):
+        machine.choose(until)
+
+
+def test_a_time_without_a_zone_is_refused(machine: Machine) -> None:
+    with pytest.raises(ConfigError, match="restore_until: expected a time with a zone"):
+        machine.choose("2026-12-18T14:05")
+
+
+def test_a_scavenge_between_the_choice_and_the_copy_is_noticed(machine: Machine) -> None:
+    machine.give(real("26.1.0", "after"))
+    offer = machine.choose(BEFORE_DELETIONS["26.1.0"])["offer"]
+    machine.give(real("26.1.0", "scavenged"))
+    with pytest.raises(ServiceError, match="has changed the logs"):
+        task.derive(machine.params | {"offer": offer}, check=False)
+
+
+def test_damage_of_the_donor_is_not_given_a_new_checksum(machine: Machine) -> None:
+    chunk = machine.back_up(real("3.4.0", "after")).path / "db/chunk-000006.000000"
+    chunk.write_bytes(chunk.read_bytes().replace(b"orders-0", b"orders-9", 1))
+    with pytest.raises(ServiceError, match="is damaged"):
+        machine.derive(397312)
+
+
+def test_a_cut_is_made_once_and_only_cuts_are_removed(machine: Machine) -> None:
+    donor = machine.back_up(real("3.4.0", "after"))
+    asked = machine.params | {"offer": machine.choose(397312)["offer"]}
+    assert [task.derive(asked, check=check)["changed"] for check in (True, False, True, False)] == [1, 1, 0, 0]
+    assert not task.remove(asked | {"target": "staging"}, check=False)["changed"]
+    assert task.remove(asked, check=False)["changed"]
+    assert [entry.name for entry in machine.backups.all()] == [donor.name]
+    copying.require_sound(donor)
