@@ -151,9 +151,11 @@ def reach(action: Action, host: str) -> End | None:
     """Return another machine of the inventory as a source; None unless OpenSSH gives a stream from it."""
     try:
         login = Login(host, action.variables["hostvars"])
-        connection = login.connection() if login.is_remote_posix else None
+        connection: t.Any = login.connection() if login.is_remote_posix else None
         if not internals.is_openssh(connection):
             return None
+        if connection.get_option("password"):  # only Ansible can give it, and so open the shared connection
+            connection.exec_command("true", sudoable=False)
         stream = channels.open_stream(connection, login.become(), login.python)
     except (ServiceError, AnsibleError, LookupError) as error:
         show(f"{action.host}: the backup comes by way of the controller's disk. A stream from {host} failed: {error}")

@@ -33,6 +33,8 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.limits i
 MIB = 1024 * 1024
 # A machine reports each few MiB of its work, so only a full sync of a slow disk is silent for long.
 SILENCE_S = 180.0
+# So much is worth a login of its own, without compression.
+OWN_LOGIN_BYTES = 16 * MIB
 
 _READY = b"es-transfer is ready"
 # A terminal would change the bytes. The words are apart, so that no error that quotes the command has them.
@@ -103,10 +105,14 @@ class Stream:
         # The prompt for a password comes on stderr, where ssh has its own messages.
         self._argv = [*argv, "/bin/sh -c " + shlex.quote(f"exec 2>&1; {command}")]
         self._become, self._login_s = become, login_s
+        # Ansible's ssh compresses by default, which is slower than most networks. A shared connection cannot stop that.
+        program, *words = self._argv
+        plain = [word for word in words if word != b"-C"]
+        self._plain_argv = [program, "-o", "ControlPath=none", *plain] if plain != words else None
 
     def run(self, request: Message, payload: t.Iterable[bytes] = ()) -> Output:
-        with contextlib.closing(_Process(self._argv)) as process:
-            self._log_in(process)
+        size = sum(length or 0 for _path, _start, length in request.get("parts", ()))
+        with contextlib.closing(self._start(size)) as process:
             for block in itertools.chain([_encode(request)], payload):
                 is_taken = process.write(block)
                 yield from process.take_messages()
@@ -116,7 +122,22 @@ class Stream:
                 process.read(SILENCE_S)
                 yield from process.take_messages()
 
-    def _log_in(self, process: _Process) -> None:
+    def _start(self, size: int) -> _Process:
+        if self._plain_argv and size >= OWN_LOGIN_BYTES:
+            try:
+                return self._log_in(self._plain_argv)
+            except Interrupted:  # it needs a password or a second factor, which the shared connection has had
+                self._plain_argv = None
+        return self._log_in(self._argv)
+
+    def _log_in(self, argv: t.Sequence[t.Any]) -> _Process:
+        with contextlib.ExitStack() as on_failure:
+            process = on_failure.enter_context(contextlib.closing(_Process(argv)))
+            self._await_program(process)
+            on_failure.pop_all()
+        return process
+
+    def _await_program(self, process: _Process) -> None:
         """Wait until the program runs, and give the password of become if it is asked for."""
         has_answered = False
         while _READY not in process.came:

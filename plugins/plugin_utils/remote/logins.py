@@ -76,7 +76,7 @@ class Login:
         plugin = become_loader.get(method)
         if plugin is None:
             raise LookupError(f"there is no become plugin {method}")
-        keywords = {name: self._scope.keyword(name) for name in _BECOME_KEYWORDS}
+        keywords = {name: self._scope.keyword(name) or None for name in _BECOME_KEYWORDS}  # empty if not set
         self._set_options("become", plugin, {**keywords, "become_pass": self._scope.context.become_pass or None})
         return plugin
 

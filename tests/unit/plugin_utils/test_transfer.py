@@ -255,6 +255,20 @@ def test_a_machine_whose_ssh_ends_in_a_file_gets_the_rest(backup, tmp_path):
     assert source.given < 2 * backup.size
 
 
+@pytest.mark.parametrize(("own_login", "logins"), [(":", ["-o", "-o"]), ("exit 255", ["-o", "-C", "-C"])])
+def test_much_goes_without_compression_if_ssh_can_log_in_alone(backup, tmp_path, monkeypatch, own_login, logins):
+    monkeypatch.setattr(channels, "OWN_LOGIN_BYTES", MIB)
+    ssh = tmp_path / "ssh"
+    ssh.write_text(f'#!/bin/sh\necho "$1" >>$0.log; [ "$1" = -C ] || {own_login}; for last; do :; done; eval "$last"\n')
+    ssh.chmod(0o755)
+    connection = OpenSSH()
+    connection._build_command = lambda *_arguments: [ssh, b"-C"]
+    source = Counted(lambda: channels.open_stream(connection, None, PYTHON))
+    for length in (MIB, MIB, 1):
+        assert sum(map(len, source.read([transfer.Part(str(backup.path / FIRST), 0, length)]))) == length
+    assert (tmp_path / "ssh.log").read_text().split() == ["-C", *logins, "-C"]
+
+
 def test_a_silent_machine_ends_the_transfer(monkeypatch):
     monkeypatch.setattr(channels, "SILENCE_S", 0.1)
     with pytest.raises(channels.Interrupted, match="no answer within"):
