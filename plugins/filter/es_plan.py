@@ -14,6 +14,7 @@ from jinja2 import Undefined
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import TopologyError
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.group import warn_of_default_name
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.prefixes import warn_of_prefixes
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.requested_version import note_assumed_version
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.variables import (
@@ -111,6 +112,8 @@ def _read_variables(host: str, hostvars: t.Mapping[str, t.Mapping[str, t.Any]]) 
     if host not in hostvars:
         raise TopologyError(f"there is no host {host!r} in the inventory", hint="Use host names of the inventory")
     variables = hostvars[host]
+    for warning in warn_of_prefixes(variables):
+        Display().warning(warning)
     # The plan needs neither secrets nor definitions, and the template, file or vault behind one may be out of reach.
     unread = SECRETS | DEFINITIONS
     wanted = [

@@ -25,6 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.certificates.se
     join_certificates,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import build_settings
+from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import is_name
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.server_traits import RELEASES
@@ -147,7 +148,9 @@ class Folder:
         shared = next(
             (certificates.common_name(given.certificate) for given in self._nodes.values()), checks.COMMON_NAME
         )
-        names = [*dict.fromkeys([*node.names, *node.client_names])]
+        # People ask by the name in the inventory. The nodes do not need it, so no certificate is replaced for it.
+        is_named = is_name(host) and not certificates.limits_names(self._signer)
+        names = [*dict.fromkeys([*node.names, *node.client_names, *([host] if is_named else [])])]
         pair = certificates.sign(self._signer, key, names, node.reserved_name or shared)
         for problem in checks.find_certificate_problems(self._describe_cluster(host, pair.certificate)):
             if problem.code not in checks.ADVICE:

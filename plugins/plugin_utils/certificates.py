@@ -207,6 +207,11 @@ def sign(authority: x509.Certificate, key: t.Any, names: t.Sequence[str], common
     return _sign_pair(builder, key, own)
 
 
+def limits_names(authority: x509.Certificate) -> bool:
+    """Tell whether a CA may sign for some names only: one other name makes the whole certificate invalid."""
+    return _find_extension(authority, x509.NameConstraints) is not None
+
+
 def create_authority(name: str) -> Pair:
     """Create a root certificate and its key, for operators who have no CA."""
     key = rsa.generate_private_key(65537, 3072)
@@ -277,6 +282,7 @@ __all__ = [
     "common_name",
     "create_authority",
     "format_pem",
+    "limits_names",
     "load_private_key",
     "parse_certificate",
     "require_cryptography",

@@ -137,6 +137,18 @@ def test_the_targets_of_prometheus_are_the_addresses_with_metrics(tmp_path, mode
     assert entry["labels"] == {"cluster": "cluster1"}
 
 
+@pytest.mark.parametrize(
+    ("variables", "said"),
+    [
+        ({}, "Set eventstore_exporter_port"),
+        pytest.param({"eventstore_exporter_prot": 1}, "prot", marks=pytest.mark.slow),
+    ],
+)
+def test_prometheus_gets_no_empty_list_of_targets(tmp_path, variables, said):
+    done = run(tmp_path, "examples/prometheus/targets.yml", "-e", f"targets_file={tmp_path}/targets.json", **variables)
+    assert (done.returncode, said in done.stdout, (tmp_path / "targets.json").exists()) == (2, True, False)
+
+
 def test_prometheus_asks_nodes_with_tls_by_the_names_in_their_certificates(tmp_path):
     path = tmp_path / "targets.json"
     modern = {"eventstore_version": "26.1.2", "eventstore_advertise_host": "{{ inventory_hostname }}.example.test"}

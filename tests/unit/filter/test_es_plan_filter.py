@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import pytest
 from ansible.errors import AnsibleFilterError
+from ansible.utils.display import Display
 from jinja2 import StrictUndefined
 
 from ansible_collections.eventstore.cluster.plugins.filter.es_plan import FilterModule
@@ -40,6 +41,13 @@ def test_other_variables_are_not_even_looked_at():
         raise AssertionError
 
     assert es_plan(HOSTS, hostvars(my_secret=explode, ansible_facts=explode))["problems"] == []
+
+
+def test_a_variable_with_the_prefix_of_the_product_is_named(monkeypatch):
+    warnings = []
+    monkeypatch.setattr(Display(), "warning", warnings.append)
+    es_plan(HOSTS, hostvars(kurrentdb_backup_schedule="daily"))
+    assert any("kurrentdb_backup_schedule" in text and "eventstore_backup_schedule" in text for text in warnings)
 
 
 def fail():
