@@ -63,6 +63,13 @@ elsewhere:
   type: list
   elements: str
   version_added: 2.1.0
+containers:
+  description: If RV(servers) is empty, a sentence for each database node that runs in a container, with the directory
+    of its data.
+  returned: without O(nodes)
+  type: list
+  elements: str
+  version_added: 2.3.0
 stopped:
   description: Other services that are enabled and do not run their node, with the directory of its data.
   returned: without O(nodes)
@@ -83,6 +90,7 @@ servers:
     - From its unit it has C(directives) (limits, dependencies and other settings that a unit of this collection lacks),
       C(variables) (names of further variables that may hold secrets), C(dependants) (units that cannot run without it)
       and C(followers) (units that start it or wait for it). C(real) has the targets of C(Db), C(Index) and C(Log).
+    - C(shared) says why that unit is not the node's own, as cron or a supervisor is not; otherwise it is empty.
   returned: without O(nodes)
   type: list
   elements: dict
@@ -108,15 +116,18 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.checks.prefligh
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish, require_yaml
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import lost_log
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.planned import find_second_services
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import report_stopped_services
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.search import find
+from ansible_collections.eventstore.cluster.plugins.module_utils.take_over.find_servers import (
+    report_stopped_services,
+    search_servers,
+)
 
 
 def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     """Find the servers with an address, or inspect the planned nodes."""
     nodes = params["nodes"]
     if nodes is None:
-        return {"changed": False, **find(params["ip"], search=params["search"]), "stopped": report_stopped_services()}
+        found = search_servers(params["ip"], search=params["search"])
+        return {"changed": False, **found, "stopped": report_stopped_services()}
     lost = [problem for node in nodes for problem in lost_log.check_node(node["config"])]
     return {
         "changed": False,

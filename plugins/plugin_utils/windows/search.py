@@ -32,7 +32,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import explain_bad_path
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.packaged import split_environment
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import readiness, running, search
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import readiness
+from ansible_collections.eventstore.cluster.plugins.module_utils.take_over.find_servers import (
+    ANSWER_S,
+    PATH_OPTIONS,
+    collect_addresses,
+    search_servers,
+    select_options,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import (
     answers,
@@ -90,7 +97,7 @@ class Node:
     def given(self) -> Facts:
         """The options that are no defaults."""
         sources = {setting.source for setting in self.effective.values()} - {layers.DEFAULT}
-        return running.select_options(self.effective, sources)
+        return select_options(self.effective, sources)
 
     @property
     def options(self) -> Facts:
@@ -101,13 +108,13 @@ class Node:
 
 def _is_path(name: str, value: object) -> bool:
     is_searched = name == "LogConfig" and not ntpath.dirname(str(value))  # in several directories
-    return bool(running.PATH_OPTIONS.fullmatch(name) and value and isinstance(value, str) and not is_searched)
+    return bool(PATH_OPTIONS.fullmatch(name) and value and isinstance(value, str) and not is_searched)
 
 
 def find_servers(host: Host, ip: str, *, anywhere: bool) -> Facts:
     """Return the result of es_servers. ``anywhere``: as its option search."""
     machine = Machine(host)
-    found = search.find(ip, search=anywhere, list_servers=machine.list_servers)
+    found = search_servers(ip, search=anywhere, list_servers=machine.list_servers)
     return {"changed": False, **found, "stopped": machine.report_stopped_services()}
 
 
@@ -138,11 +145,11 @@ class Machine:
         self._read_text = functools.cache(functools.partial(read_file_text, host))
 
     def list_servers(self, ip: str, elsewhere: list[str] | None = None) -> list[t.Any]:
-        """Do as ``service.running.servers``."""
+        """Do as ``find_servers.list_local_servers``."""
         nodes, managers = [], {}
         for start in self._starts:
             readings = self._list_readings(start)
-            addresses = running.collect_addresses(readings[0].given)
+            addresses = collect_addresses(readings[0].given)
             if ip not in addresses:
                 (elsewhere if elsewhere is not None else []).append(min(filter(None, addresses), default=""))
                 continue
@@ -260,7 +267,7 @@ class Machine:
                     reasons[str(error)] = None
             return ""
 
-        version = wait_until(ask, bool, timeout_s=running.ANSWER_S if held else 0).last
+        version = wait_until(ask, bool, timeout_s=ANSWER_S if held else 0).last
         if not version:
             raise ServiceError(
                 f"the node does not tell its version: {'; '.join(reasons)}",
@@ -299,7 +306,7 @@ class Machine:
         """Describe a server that playbook site can go on with: a node, or the manager that has started it."""
         options = self._read_mapping(config)
         if kind == "database":
-            options |= running.select_options(node.effective, [layers.COMMAND_LINE])
+            options |= select_options(node.effective, [layers.COMMAND_LINE])
         listed = options.get("WatchdogConfig")
         entries = watchdog.parse(self._read_text(listed) or "", where=listed) if listed else []
         return self._describe(node, options) | {

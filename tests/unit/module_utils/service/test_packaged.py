@@ -22,9 +22,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service import 
     planned,
     process_tree,
     readiness,
-    running,
     systemd,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.take_over import find_servers
 
 UNIT = """[Service]
 ExecStart=/bin/bash -c 'echo $$$ > /run/eventstore/eventstore.pid; exec /usr/bin/eventstored'
@@ -215,12 +215,12 @@ def test_a_service_for_the_data_of_a_node_that_runs_in_another_one_is_not_to_be_
     )
     machine = package.machine(eventstore_data_dir=str(db))
     assert {problem.code for problem in planned.find_service_conflicts(machine)} == {"packaged-data"}
-    assert len(running.report_stopped_services()) == 2
+    assert len(find_servers.report_stopped_services()) == 2
     with node_on(db, monkeypatch):
         (problem,) = planned.find_service_conflicts(machine)
         assert problem.code == "second-service"
         assert problem.hint.startswith("Run systemctl disable orders.service. ")
-        assert running.report_stopped_services() == []
+        assert find_servers.report_stopped_services() == []
 
 
 def test_a_start_is_refused_for_the_reasons_of_preflight_only(
@@ -245,7 +245,9 @@ def test_a_node_of_others_is_described_by_what_it_has_printed(
     monkeypatch.setattr(
         readiness, "inspect", lambda *_words, **_more: readiness.Readiness(answer={"version": "24.10.4"})
     )
-    monkeypatch.setattr(running.programs, "said", lambda *_words, **_more: "")  # no journal, and no package manager
+    monkeypatch.setattr(
+        find_servers.programs, "said", lambda *_words, **_more: ""
+    )  # no journal, and no package manager
     with node_on(package.path / "old", monkeypatch):
         (pid,) = packaged.nodes()
         monkeypatch.setattr(procfs, "all_pids", lambda: iter([pid]))
@@ -253,7 +255,7 @@ def test_a_node_of_others_is_described_by_what_it_has_printed(
         (log / "log20261224.json").write_text(json.dumps(entry) + "\n")
         printed = whatif.read(dump.read_text())
         assert printed is not None
-        (found,) = running.servers(str(printed.value("NodeIp")))
+        (found,) = find_servers.list_local_servers(str(printed.value("NodeIp")))
     assert (found["name"], found["kind"]) == ("eventstore", "database")
     assert found["options"]["ClusterSize"] == 3
     assert found["options"]["Db"] == printed.value("Db")
@@ -315,12 +317,12 @@ def test_a_stopped_node_has_the_directory_of_its_file_of_variables(package: Pack
 
 
 def test_a_node_that_does_not_run_is_named(package: Package) -> None:
-    assert running.report_stopped_services() == []  # disabled: no one misses it
+    assert find_servers.report_stopped_services() == []  # disabled: no one misses it
     package.state["UnitFileState"] = "enabled"
-    (said,) = running.report_stopped_services()
+    (said,) = find_servers.report_stopped_services()
     assert said.endswith(f"does not run its node, which has its data in {package.path}/old")
     (package.path / "old/writer.chk").unlink()
-    assert running.report_stopped_services() == []
+    assert find_servers.report_stopped_services() == []
 
 
 def test_the_package_of_a_file_is_known_on_machines_with_rpm(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:

@@ -12,7 +12,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import running
+from ansible_collections.eventstore.cluster.plugins.module_utils.take_over import find_servers
 from tests.doubles.certificates import authority
 
 # All processes of the computer are looked at, and another run of these tests may have some.
@@ -44,7 +44,7 @@ def test_a_secret_of_a_command_line_is_in_no_text(start, tmp_path):
     config = tmp_path / "database.yaml"
     config.write_text(f"IntIp: {IP}\n")
     pid = start("--config", config, "--certificate-password", SECRET, f"--extra-token={SECRET}")
-    (server,) = running.servers(IP)
+    (server,) = find_servers.list_local_servers(IP)
     assert server["command"][2:] == [
         *("--config", str(config), "--certificate-password", "********", "--extra-token=********")
     ]
@@ -58,7 +58,7 @@ def test_a_secret_of_a_section_is_named_and_not_told(start, tmp_path):
     sections = f"Licensing: {{LicenseKey: {SECRET}}}\nOAuth: {{Issuer: 'https://idp.test', ClientSecret: {SECRET}}}\n"
     config.write_text(f"NodeIp: {IP}\nReplicationIp: {IP}\nClusterSecret: {SECRET}\n{sections}")
     start("--config", config)
-    (server,) = running.servers(IP)
+    (server,) = find_servers.list_local_servers(IP)
     assert SECRET not in str(server)
     assert server["options"]["OAuth"] == {"Issuer": "https://idp.test"}
     assert server["secrets"] == ["ClusterSecret", "Licensing:LicenseKey", "OAuth:ClientSecret"]
@@ -71,7 +71,7 @@ def test_a_node_without_db_has_its_data_where_it_has_them_open(start, tmp_path, 
     (tmp_path / "kurrentdb").mkdir()
     with open(tmp_path / "kurrentdb/writer.chk", "wb") as data:
         start("--config", config, pass_fds=[data.fileno()])
-    (server,) = running.servers(IP)
+    (server,) = find_servers.list_local_servers(IP)
     assert server["options"]["Db"] == db.format(tmp_path)
 
 
@@ -79,7 +79,7 @@ def test_an_option_of_the_command_line_wins_over_the_file(start, tmp_path):
     config = tmp_path / "database.yaml"
     config.write_text(f"IntIp: {NET}.2\nStatsPeriodSec: 60\n")
     start("--config", config, "--int-ip", IP, "--gossip-seed", f"{NET}.3:2112", env={"EVENTSTORE_MEM_DB": "1"})
-    (server,) = running.servers(IP)
+    (server,) = find_servers.list_local_servers(IP)
     assert server["options"] == {"IntIp": IP, "StatsPeriodSec": 60, "GossipSeed": [f"{NET}.3:2112"]}
     assert server["environment"] == {"EVENTSTORE_MEM_DB": "1"}
 
@@ -94,7 +94,7 @@ def test_an_account_without_a_name_goes_by_its_number(start, tmp_path):
             path.chmod(mode | 0o005)
             paths.callback(path.chmod, mode)
         start("--config", config, user=NOBODYS, group=NOBODYS)
-        (server,) = running.servers(IP)
+        (server,) = find_servers.list_local_servers(IP)
     assert (server["user"], server["group"]) == (str(NOBODYS), str(NOBODYS))
 
 
@@ -104,7 +104,7 @@ def test_the_file_of_another_program_is_passed_over(start, tmp_path, text):
     if text is not None:
         config.write_text(text)
     start("--config", config)
-    assert running.servers(IP) == []
+    assert find_servers.list_local_servers(IP) == []
 
 
 def test_a_server_that_ends_meanwhile_is_left_out(start, tmp_path, monkeypatch):
@@ -121,13 +121,13 @@ def test_a_server_that_ends_meanwhile_is_left_out(start, tmp_path, monkeypatch):
         return real(pid)
 
     monkeypatch.setattr(procfs, "environment", end)
-    assert running.servers(IP) == []
+    assert find_servers.list_local_servers(IP) == []
 
 
 def test_a_file_that_cannot_be_read_is_named(start, tmp_path):
     start("--config", tmp_path)
     with pytest.raises(ServiceError, match=f"{tmp_path}: cannot be read: Is a directory"):
-        running.servers(IP)
+        find_servers.list_local_servers(IP)
 
 
 def test_a_process_that_no_test_started_is_not_looked_for():
@@ -136,4 +136,4 @@ def test_a_process_that_no_test_started_is_not_looked_for():
 
 def test_a_ca_that_a_directory_has_twice_is_given_once():
     one, other = (authority(name).certificate_pem.decode() for name in ("one", "other"))
-    assert running._drop_duplicates(one + other + one) == one + other
+    assert find_servers._drop_duplicates(one + other + one) == one + other

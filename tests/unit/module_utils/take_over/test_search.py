@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import running, search
+from ansible_collections.eventstore.cluster.plugins.module_utils.take_over import find_servers
 
 
 @pytest.mark.parametrize(
@@ -26,6 +26,6 @@ def test_they_are_found_or_their_addresses_are_named(monkeypatch, ip, searches, 
             others += [address for address in addresses if address != wanted]
         return [address for address in addresses if address == wanted]
 
-    monkeypatch.setattr(running, "servers", at)
-    found = search.find(ip, search=searches)
+    monkeypatch.setattr(find_servers, "list_local_servers", at)
+    found = find_servers.search_servers(ip, search=searches)
     assert (found["servers"], found["elsewhere"]) == (servers, elsewhere)

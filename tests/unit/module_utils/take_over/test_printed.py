@@ -11,7 +11,8 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import whatif
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import process_tree, running
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import process_tree
+from ansible_collections.eventstore.cluster.plugins.module_utils.take_over import find_servers
 
 DUMPS = Path(__file__).parents[1] / "config/whatif"
 
@@ -55,10 +56,10 @@ def test_the_files_of_the_log_have_the_list_where_the_journal_has_not(tmp_path: 
         '{"@mt": "MODIFIED OPTIONS:',
     ]
     (folder / "log20261224.json").write_text("".join(lines))
-    effective = running.read_printed_options(own, [str(tmp_path)])
+    effective = find_servers.read_printed_options(own, [str(tmp_path)])
     assert effective is not None
     assert effective.value("ClusterSize") == 5
-    assert running.read_printed_options(own, [str(tmp_path / "absent")]) is None
+    assert find_servers.read_printed_options(own, [str(tmp_path / "absent")]) is None
 
 
 def test_what_one_version_refuses_another_one_starts_with() -> None:

@@ -51,7 +51,40 @@ ANSWER_S = 20.0  # a node that starts, or a machine that is busy
 PATH_OPTIONS = re.compile("Db|Index|Log|.+(File|Path|Config)")
 
 
-def servers(ip: str, elsewhere: list[str] | None = None) -> list[RunningServer]:
+class Found(t.TypedDict):
+    """The servers that were found.
+
+    If there are none, ``elsewhere`` has the addresses of the machine's servers, and ``containers`` a sentence for each
+    node in a container.
+    """
+
+    servers: list[RunningServer]
+    elsewhere: list[str]
+    containers: list[str]
+
+
+def search_servers(ip: str, *, search: bool, list_servers: t.Callable[..., list[RunningServer]] | None = None) -> Found:
+    """Find the servers with ``ip``; with ``search``, fall back to the one address that the servers here have.
+
+    ``list_servers``: replaces ``list_local_servers`` for a Windows host.
+    """
+    seen: list[str] = []
+    is_linux = list_servers is None
+    list_servers = list_servers or list_local_servers
+    servers = list_servers(ip, seen)
+    # Each address of the loopback network is a machine of its own, as in the lab.
+    others = sorted({address for address in seen if not (ip.startswith("127.") and address.startswith("127."))})
+    if not servers and search and len(others) == 1 and others[0]:
+        servers = list_servers(others[0])
+    contained = packaged.list_contained_nodes() if is_linux and not servers else []
+    return {
+        "servers": servers,
+        "elsewhere": [] if servers else others,
+        "containers": [packaged.describe_contained_node(pid) for pid in contained],
+    }
+
+
+def list_local_servers(ip: str, elsewhere: list[str] | None = None) -> list[RunningServer]:
     """Find the servers that have the address ``ip``, managers last. The result has no secrets.
 
     ``elsewhere`` gets the address of each other server; an empty one for a service that has none in its options.
@@ -310,9 +343,11 @@ _LOGS = sorted({traits.log for traits in map(server_traits.traits, server_traits
 
 __all__ = [
     "PATH_OPTIONS",
+    "Found",
     "collect_addresses",
+    "list_local_servers",
     "read_printed_options",
     "report_stopped_services",
+    "search_servers",
     "select_options",
-    "servers",
 ]
