@@ -124,10 +124,12 @@ def test_no_playbook_ends_well_without_a_machine(playbook: Path) -> None:
         assert (first["ansible.builtin.import_playbook"], plays) == (f"{FORMER_NAMES[playbook.stem]}.yml", [])
         return
     assert first["ansible.builtin.import_playbook"] == "check_group.yml"
-    assert plays[0]["hosts"] == group
+    without_lost = " | eventstore.cluster.es_without_lost(hostvars | default({}))"
+    hosts = [play["hosts"].replace(without_lost, "") for play in plays if "hosts" in play]
+    assert hosts[0] == group
     made = {"rolling_last", "recover_first", "recover_last", "take_over_turns"}
     made.add(f"{group[:-2]}| eventstore.cluster.es_leader_last(groups, hostvars | default({{}})) }}}}")
-    assert {play["hosts"] for play in plays if "hosts" in play} <= {group, *made}
+    assert set(hosts) <= {group, *made}
 
 
 @pytest.mark.parametrize("playbook", sorted(ROOT.glob("playbooks/*.yml")), ids=lambda path: path.stem)
