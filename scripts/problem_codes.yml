@@ -914,6 +914,13 @@ codes:
       that the machine is up, that no firewall drops the packets, and that the process does not hang. If another program
       answers, correct the address and the port.
 
+  no-ca:
+    severity: [preflight]
+    meaning: >-
+      The nodes use TLS, and the controller does not have the folder `ca` of `eventstore_certificates`, so it cannot ask
+      them.
+    remedy: >-
+      Fetch the certificate of the CA from a machine with the command that the message shows. It is no secret.
   no-canary:
     severity: [failure]
     meaning: >-

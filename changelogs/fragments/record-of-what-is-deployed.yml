@@ -20,3 +20,4 @@ bugfixes:
   - The disabled service of a cluster's former name is no longer refused as ``other-cluster``.
   - The advice for ``foreign-data`` creates the account of the services if the machine has none, as after a reinstalled root disk.
   - roles rolling, services - after a failed turn, the message that a ``rescue`` gets ends with the problem codes again.
+  - A controller without the certificate of the cluster's CA is told how to fetch it from a machine (``no-ca``).

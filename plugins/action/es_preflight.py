@@ -62,6 +62,7 @@ class ActionModule(HostAction):
         running = es_running_plan(plan, hostvars)
         # In an upgrade, the file of a node can be that of its next version already.
         cluster = (running if given["other_version"] else follow_record(running, looks, given["playbook"]))["cluster"]
+        self._require_cas(cluster["tls"], looks)
         found = self.run_step("es_gossip_facts", {"cluster": cluster, "await_election": True})
         if not found.get("failed"):
             gossip = found["ansible_facts"]["es_gossip"]
@@ -74,6 +75,16 @@ class ActionModule(HostAction):
             elif problems:
                 raise TaskFailure("\n".join(format_problem_lines(problems)), codes=codes)
         return {**found, "warnings": warnings, "staging": staging}
+
+    def _require_cas(self, trust: t.Mapping[str, str] | None, looks: Result) -> None:
+        """Raise TaskFailure if the controller lacks the certificates of the CAs, and a machine has them."""
+        try:
+            if trust:
+                self._find_needle("files", trust["ca"])
+        except AnsibleError:
+            problem = certificate_files.advise_to_fetch_cas((trust or {})["ca"], looks)
+            if problem:  # else the query says what is missing
+                raise TaskFailure("\n".join(format_problem_lines([problem.facts()])), codes=[problem.code]) from None
 
     def _refuse_holds(self, operation: str, release_hold: str) -> None:
         """Raise TaskFailure if another operation, or another run of this one, keeps a node of the play stopped."""

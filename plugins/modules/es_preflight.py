@@ -185,6 +185,13 @@ deployed:
   returned: always
   type: dict
   version_added: 2.3.0
+ca_files:
+  description: The certificates of the CAs that the collection has installed on the machine.
+  returned: on Linux
+  type: list
+  elements: str
+  sample: [/etc/eventstore/certs/ca/ca.crt]
+  version_added: 2.3.0
 has_other_node:
   description: Whether a database node that is not one of the planned services listens on a planned port.
   returned: on Linux

@@ -466,6 +466,13 @@ def test_a_stray_file_next_to_the_data_is_no_problem_and_one_of_the_database_is_
     )
 
 
+def test_an_index_that_is_a_link_to_the_data_is_refused(machine, look, tmp_path):
+    (tmp_path / "data").mkdir()
+    (tmp_path / "index").symlink_to(tmp_path / "data")
+    given = machine(eventstore_database_options={"Index": str(tmp_path / "index")})
+    assert "unsafe-index" in [problem["code"] for problem in look(given)["problems"]]
+
+
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs root, to give files away")
 def test_data_that_outlived_their_account_get_commands_that_create_it(machine, look, tmp_path):
     data = tmp_path / "data"

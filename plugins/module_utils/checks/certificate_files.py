@@ -4,7 +4,9 @@
 
 from __future__ import annotations
 
+import glob
 import os
+import shlex
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
@@ -28,6 +30,32 @@ def check_certificate_files(machine: InspectedMachine) -> t.Iterator[Problem]:
         )
 
 
+def list_ca_files(machine: InspectedMachine) -> list[str]:
+    """List the certificates of the CAs that the collection has installed on this machine."""
+    if not machine["certificates"]:
+        return []
+    return sorted(glob.glob(os.path.join(glob.escape(machine["certificates"]["directory"]), "ca", "*")))
+
+
+def advise_to_fetch_cas(directory: str, looks: t.Mapping[str, t.Mapping[str, t.Any]]) -> Problem | None:
+    """Say how a controller without ``directory`` gets the certificates of the CAs; None if no machine has them."""
+    for host, look in looks.items():
+        commands = []
+        for path in look.get("ca_files", ()):
+            arguments = shlex.join([f"src={path}", f"dest={directory}/", "flat=true"])
+            commands.append(
+                f"`{shlex.join(['ansible', host, '--become', '-m', 'ansible.builtin.fetch', '-a', arguments])}`"
+            )
+        if commands:
+            return Problem(
+                "no-ca",
+                f"the controller has no {directory}, and cannot ask the nodes without the certificate of their CA",
+                "Nothing was changed. Set eventstore_certificates to the folder that has it. Or take it from a machine,"
+                f" with your inventory, and run the playbook again: {', then '.join(commands)}",
+            )
+    return None
+
+
 def _is_missing(path: str) -> bool:
     try:
         os.stat(path)
@@ -36,4 +64,4 @@ def _is_missing(path: str) -> bool:
     return False
 
 
-__all__ = ["OPTIONS", "check_certificate_files"]
+__all__ = ["OPTIONS", "advise_to_fetch_cas", "check_certificate_files", "list_ca_files"]

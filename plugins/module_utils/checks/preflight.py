@@ -132,6 +132,7 @@ def inspect(machine: InspectedMachine, *, controller_time: float | None = None) 
         "others": planned.find_foreign_services(machine),
         "has_other_node": any(problem.code == "port-taken" for problem in problems) and peers.has_other_node(machine),
         "deployed": record,
+        "ca_files": certificate_files.list_ca_files(machine),
         "staged_files": [path for config in running if os.path.isfile(path := config + in_use.STAGED_SUFFIX)],
         "last_versions": last_versions,
         "full_stop_mark": str(last_version.locate_full_stop_mark(machine)),

@@ -53,6 +53,7 @@ REFUSED: dict[str, frozenset[str]] = {
     "clone": _ALL,
     "move_data": _ALL - {DIRECTORY, LOG},
     "rolling_upgrade": _ALL - {LOG, NEW, UNKNOWN},
+    "scale": _OF_ALL_NODES | {ROLE},  # and replace
     "full_stop_upgrade": _UNPLANNED | {DIRECTORY, ROLE},
 }
 
@@ -220,6 +221,11 @@ def _advise(change: Change, playbook: str, plan: Plan) -> tuple[str, list[Remedy
             f"Put {change.server} back into eventstore_nodes. If it has left the cluster for good, disable and stop "
             "its service"
         ), []
+    if change.kind == ROLE and playbook == "scale":
+        return (
+            "Set eventstore_role back. Let the machine leave with this playbook, and add it again in its new role",
+            [],
+        )
     if change.kind == DIRECTORY:
         return back, [Remedy(finish, Playbook("move_data"))]
     if change.kind == NEW:

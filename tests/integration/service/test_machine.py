@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+from pathlib import Path
 
 import pytest
 
@@ -64,3 +65,16 @@ def test_no_service_starts_with_a_configuration_that_is_refused(place, run):
     assert result["failed"]
     assert "Lgo" in result["msg"]
     assert place.processes() == []
+
+
+def test_no_file_is_written_for_a_node_whose_hold_was_released(place, run_module):
+    config = place.database()["config"]
+    files = [{"path": config, "kind": "database", "options": {"Db": f"{place.path}/moved"}}]
+    steps = {"holds": {config: "ann@desk:7:node1"}, "es_config": {"version": "3.4.0", "files": files}}
+    given = {"parts": ["files"], "steps": json.dumps(steps)}
+    assert run_module("es_machine", given)["codes"] == ["hold-lost"]
+    assert "moved" not in Path(config).read_text()
+    hold = {"operation": "move_data", "owner": "ann@desk:7:node1", "since": "2026-01-01 00:00:00 UTC"}
+    Path(f"{config}.hold").write_text(json.dumps(hold))
+    assert run_module("es_machine", given)["changed"]
+    assert "moved" in Path(config).read_text()

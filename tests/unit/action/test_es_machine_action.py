@@ -238,3 +238,13 @@ def test_the_machine_of_the_leader_is_spared(run, leader, is_postponed):
 def test_a_machine_has_rejoined_only_when_the_cluster_is_stable(run):
     result, calls = run(["rejoin"], {"es_gossip_facts": REFUSED})
     assert (calls[0][1]["state"], calls[1][1]["until"], result["failed"]) == ("started", "steady", True)
+
+
+def test_the_files_of_a_held_node_are_written_together_with_the_check_of_the_hold(run, monkeypatch):
+    monkeypatch.setattr(es_machine, "find_hold_owner", lambda _host: "ann@desk:7:node1")
+    monkeypatch.setattr(es_machine.ActionModule, "apply_defaults", lambda _self, _name, arguments: arguments)
+    monkeypatch.setattr(es_machine.ActionModule, "run_module", MagicMock(return_value={"results": [{"changed": True}]}))
+    result, calls = run(["files"])
+    steps = json.loads(es_machine.ActionModule.run_module.call_args.args[0]["steps"])
+    assert steps["holds"] == {"/etc/eventstore/database.yaml": "ann@desk:7:node1"}
+    assert (result["changed"], calls, list(steps)) == (True, [], ["holds", "es_config"])

@@ -160,3 +160,18 @@ def test_the_machines_together_are_checked_with_the_answers_of_the_nodes(make_ac
         action.run(task_vars=known)
     assert error.value.result["codes"] == ["port-taken"]
     action._execute_module.assert_not_called()
+
+
+def test_a_controller_without_the_ca_is_told_to_fetch_it_from_a_machine(make_action):
+    given = {"eventstore_version": "26.1.0", "eventstore_discovery": "seeds"}
+    made = plan({f"node{n}": {"eventstore_int_ip": f"127.0.71.{n}", **given} for n in (1, 2, 3)})
+    hostvars = {host: {"preflight_look": {"problems": [], "nodes": []}} for host in made["hosts"]}
+    hostvars["node2"]["preflight_look"]["ca_files"] = ["/etc/eventstore/certs/ca/ca.crt"]
+    action = make_action({"together": {"only_version": True}})
+    action._find_needle = MagicMock(side_effect=AnsibleError("Could not find or access it"))
+    known = {"preflight_plan": made, "ansible_play_hosts_all": list(hostvars), "hostvars": hostvars}
+    with pytest.raises(AnsibleActionFail) as error:
+        action.run(task_vars=known)
+    assert error.value.result["codes"] == ["no-ca"]
+    fetch = "ansible node2 --become -m ansible.builtin.fetch -a"
+    assert f"{fetch} 'src=/etc/eventstore/certs/ca/ca.crt dest=certificates/ca/ flat=true'" in str(error.value)

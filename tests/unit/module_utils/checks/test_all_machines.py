@@ -78,6 +78,6 @@ def test_software_is_not_missing_where_a_take_over_brings_it():
     assert codes(node1={**look, "problems": [missing]}) == ["no-software"]  # taken over before
 
 
-@pytest.mark.parametrize("code", ["other-cluster", "second-service"])
+@pytest.mark.parametrize("code", ["other-cluster", "second-service", "log-deleted"])
 def test_no_node_starts_in_the_place_of_another_service(code):
     assert codes(node1={"problems": [{**TAKEN, "code": code}]}, only_version=True) == [code]

@@ -89,7 +89,7 @@ def gossip_of(
     return {"members": members, "views": views, "has_quorum": bool(leaders), "master": views[0] if views else None}
 
 
-# The arguments with which each playbook checks the machines; stop and remove ask only es_pending_changes.
+# The arguments with which each playbook checks the machines, in the order of the table. None: es_pending_changes.
 HOW: dict[str, dict[str, bool] | None] = {
     "site": {},
     "start": {"only_version": True},
@@ -103,6 +103,7 @@ HOW: dict[str, dict[str, bool] | None] = {
     "move_data": {"only_version": True},
     "rolling_upgrade": {"other_version": True},
     "full_stop_upgrade": {"other_version": True},
+    "scale": None,
 }
 
 
@@ -140,25 +141,26 @@ def change(name: str, version: str) -> t.Any:
 # The machine itself adds data-left-behind for site, and the sizes of running nodes cluster-size-changes.
 CODES = {"P": "pending-change", "T": "changes-together", "V": "other-version", "R": "role-changes"}
 TABLE = """
-          site start recover stop remove rolling_restart patch restore clone move_data rolling_upgrade full_stop_upgrade
-nothing   .    .     .       .    .      .               .     .       .     .         .               .
-harmless  .    .     .       .    .      .               .     .       .     .         .               .
-directory .    .     .       .    .      P               P     P       P     .         P               P
-index     .    .     .       .    .      P               P     P       P     .         P               P
-log       .    .     .       .    .      P               P     P       P     .         .               .
-version   V    V     V       .    .      V               V     V       V     V         .               .
-address   T    .     .       .    .      T               T     P       P     P         P               .
-port      T    .     .       .    .      T               T     P       P     P         P               .
-option    T    .     .       .    .      T               T     P       P     P         P               .
-name      P    P     P       P    P      P               P     P       P     P         P               P
-role      R    .     .       .    .      P               P     P       P     P         P               P
-leaving   .    .     .       P    P      P               P     P       P     P         P               P
-new       .    .     .       .    .      P               P     P       P     P         .               .
+          site start recover stop remove restart patch restore clone move_data roll_up full_up scale
+nothing   .    .     .       .    .      .       .     .       .     .         .       .       .
+harmless  .    .     .       .    .      .       .     .       .     .         .       .       .
+directory .    .     .       .    .      P       P     P       P     .         P       P       .
+index     .    .     .       .    .      P       P     P       P     .         P       P       .
+log       .    .     .       .    .      P       P     P       P     .         .       .       .
+version   V    V     V       .    .      V       V     V       V     V         .       .       .
+address   T    .     .       .    .      T       T     P       P     P         P       .       P
+port      T    .     .       .    .      T       T     P       P     P         P       .       P
+option    T    .     .       .    .      T       T     P       P     P         P       .       P
+name      P    P     P       P    P      P       P     P       P     P         P       P       .
+role      R    .     .       .    .      P       P     P       P     P         P       P       P
+leaving   .    .     .       P    P      P       P     P       P     P         P       P       .
+new       .    .     .       .    .      P       P     P       P     P         .       .       .
 """
 # A manager runs whichever nodes its list has, so the former name leaves no service behind.
-NAME_WITH_MANAGERS = ".    .     .       .    .      P               P     P       P     P         .               ."
+NAME_WITH_MANAGERS = ".    .     .       .    .      P       P     P       P     P         .       .       ."
 FINISHED_BY = {"directory": "move_data", "index": "move_data", "version": "rolling_upgrade", "leaving": "scale"}
-HEAD, *ROWS = (line.split() for line in TABLE.strip().splitlines())
+ROWS = [line.split() for line in TABLE.strip().splitlines()[1:]]
+HEAD = list(HOW)
 
 
 @pytest.mark.parametrize(
@@ -177,6 +179,8 @@ def test_each_playbook_with_each_pending_change(version, row):
     codes = {playbook: {problem["code"] for problem in problems} for playbook, problems in found.items()}
     assert codes == {playbook: {CODES[cell]} if cell != "." else set() for playbook, cell in zip(HEAD, cells)}
     way_out = "eventstore_nodes" if (version, name) == (MODERN, "name") else FINISHED_BY.get(name, "cluster.site")
+    if name == "role":
+        assert "add it again in its new role" in found.pop("scale")[0]["hint"]
     assert all(any(way_out in problem["hint"] for problem in problems) for problems in found.values() if problems)
 
 
