@@ -255,6 +255,10 @@ argument_specs:
       eventstore_backup_receive:
         description: Shell command that brings a backup back from there. The playbook C(restore) runs it on one machine if no machine has the backup. E(BACKUP)
           is an empty directory for the files of the backup, and E(NAME) its name.
+      eventstore_backup_list:
+        version_added: 2.3.0
+        description: Shell command that prints the names of the backups in other storage, in any text. The playbooks C(backups), C(restore) and C(clone) run it
+          on one machine, also in check mode.
       eventstore_clone_of:
         description: Name of the cluster of which this one is a copy, for example for staging. The playbook C(clone) replaces the data of this cluster only if
           this is set. From 24.6 on, the nodes then run without connectors and scheduled scavenges, because both would be those of the other cluster.
