@@ -30,7 +30,8 @@ ANSIBLE_COMPLAINS = re.compile(r"DEPRECATION WARNING|Callback dispatch|Failure u
 # Python takes the same code from the compiled files of the clone. So it cannot show that something is missing in what
 # is sent; the tests of site.yml can, which use a plain one.
 COMPILED = f"""#!{sys.executable}
-import sys
+import gc, sys
+gc.disable()
 sys.path.insert(0, {str(ROOT / "collections")!r})
 import ansible.module_utils.basic
 import ansible_collections.eventstore.cluster.plugins.module_utils

@@ -7,11 +7,13 @@ Ansible sends a module as an archive of sources, and to compile them takes longe
 from __future__ import annotations
 
 import _imp
+import gc
 import marshal
 import os
 import types
 import zipimport
 
+gc.set_threshold(100_000)  # a module ends before it has so many objects, and saves the search for cycles
 CACHE = "/var/cache/compile-once"
 _compile_source = zipimport._compile_source  # type: ignore[attr-defined]  # private, so the stubs lack it
 
