@@ -7,3 +7,6 @@ minor_changes:
 bugfixes:
   - replace - deploys a machine that was lost during a rolling upgrade in the new version. Before, no playbook could bring it back.
   - replace - no longer asks about nodes that ``scale`` has removed, if the new machine has the address of the lost one.
+  - recover - no longer says that former read-only replicas have every acknowledged write, and advises no new cluster beside a replica with data.
+  - Playbooks wait for a node that truncates its log, or advances in another way, beyond ``quorum_timeout``.
+  - upgrade_plan - names the releases that are still supported, instead of advising to run itself.

@@ -64,7 +64,7 @@ def check_events(cluster: Cluster) -> None:
 
     for machine, host in cluster.hosts.items():
         wait(f"{machine} has the newest event", functools.partial(has_newest, machine))
-        found[f"the disk of {machine}"] = logs.find_events(logs.read_log(host.locate(host.read_data_directory())))
+        found[f"the disk of {machine}"] = logs.read_events(host.locate(host.read_data_directory()))
     for finding in invariants.check_events(expected, found):
         raise Broken(*finding)
 

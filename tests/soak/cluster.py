@@ -23,12 +23,14 @@ NAME = "orders"
 DATA_DISK = "/var/lib/eventstore"
 WORK = Path("/run/soak")
 SECRET = "soak-store-password"  # noqa: S105 -- of no store
+# The stand-in starts without the link /usr/bin/python3, as a server starts without Python.
+PYTHON = str(Path("/usr/bin/python3").resolve())
 NEVER = "2099-01-01 02:30"  # the soak starts the jobs itself
 # Each upgrade takes the next one, and --each-task makes seven upgrades.
 VERSIONS = {
     "managers": ("5.0.4", "5.0.5", "5.0.6", "5.0.7", "5.0.8", "5.0.9", "5.0.10", "5.0.11"),
     "nodes": ("24.10.4", "24.10.14", "25.1.2", "26.1.0"),
-    "tls": ("24.10.14", "25.1.2", "26.0.2", "26.0.3", "26.0.4", "26.1.0", "26.1.1", "26.1.2"),
+    "tls": ("25.1.2", "25.1.4", "26.0.2", "26.0.3", "26.0.4", "26.1.0", "26.1.1", "26.1.2"),
 }
 VARIABLES = {
     "ansible_connection": "lab_machine",
@@ -65,6 +67,7 @@ class Cluster:
         self.unit = f"es-{NAME}" if setup == "managers" else f"es-{NAME}-database"
         self.hosts = {machine: Host(machine) for machine in MACHINES}
         self.variables: dict[str, t.Any] = {**VARIABLES, **OF_SETUP[setup]}
+        self.first_variables: dict[str, t.Any] = {}  # of the deployment
         self.members: dict[str, dict[str, t.Any]] = {machine: {} for machine in MACHINES}
         self.clients = Clients(None, "")
         self.numbers = itertools.count(1)
@@ -84,6 +87,7 @@ class Cluster:
         os.chdir(WORK)
         Path("update.yml").write_text(json.dumps(UPDATE))
         self.use_version(VERSIONS[self.setup][0])
+        self.first_variables = dict(self.variables)
         install(self.hosts.values())
         if self.setup == "tls":
             self.prepare("certificates", "-e", "new_ca=true")
@@ -107,7 +111,7 @@ class Cluster:
                 self.findings.append(finding)
 
     def use_version(self, version: str) -> None:
-        build(WORK, version=version, python="/usr/bin/python3")
+        build(WORK, version=version, python=PYTHON)
         self.variables["eventstore_version"] = version
 
     def begin(self, playbook: str, *arguments: str, gate: Gate | None = None, operator: str = "first") -> Run:

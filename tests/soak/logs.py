@@ -5,24 +5,32 @@ from __future__ import annotations
 
 import contextlib
 import json
-import re
 import shutil
+import sys
 import tempfile
 import uuid
 from pathlib import Path
 
-from lab.node.chunks import HEADER_BYTES
 from lab.node.log import FileLog
-from lab.node.raft import Entry, Kind
+from lab.node.raft import SERVER_LAYOUT, Entry, Kind
 from tests.soak.invariants import Backup
 
 
-def read_log(directory: Path) -> bytes:
-    return b"".join(chunk.read_bytes()[HEADER_BYTES:] for chunk in sorted(directory.glob("chunk-*.0*")))
+def read_events(directory: Path) -> frozenset[str]:
+    """Read the writer's events from the disk of a node, which may run."""
+    with tempfile.TemporaryDirectory() as scratch:
+        for file in [directory / "writer.chk", *sorted(directory.glob("chunk-*.0*"))]:  # the chunks go at least as far
+            shutil.copy(file, scratch)
+        with contextlib.closing(FileLog(Path(scratch))) as log:
+            return find_events(log)
 
 
-def find_events(log: bytes) -> frozenset[str]:
-    return frozenset(event.decode() for event in re.findall(rb'"eventId":"([-0-9a-f]{36})","eventType":"soak"', log))
+def find_events(log: FileLog) -> frozenset[str]:
+    found: set[str] = set()
+    for entry in log.read(1, sys.maxsize):
+        events = json.loads(entry.payload).get("events", ()) if entry.kind == Kind.EVENTS else ()
+        found.update(event["eventId"] for event in events if event["eventType"] == "soak")
+    return frozenset(found)
 
 
 def open_backup(machine: str, directory: Path) -> Backup:
@@ -32,7 +40,7 @@ def open_backup(machine: str, directory: Path) -> Backup:
         try:
             with contextlib.closing(FileLog(copy)) as log:
                 database = json.loads(log.read(1, 0)[0].payload)["epochId"]
-                return Backup(machine, directory.name, database, log.end, find_events(read_log(copy)))
+                return Backup(machine, directory.name, database, log.end, find_events(log))
         except Exception as error:  # whatever ends a node
             return Backup(machine, directory.name, damage=str(error).replace(scratch, "") or repr(error))
 
@@ -47,7 +55,7 @@ def open_backups(machine: str, directory: Path) -> list[Backup]:
 
 
 def write_other_database(directory: Path) -> None:
-    epoch = {"voters": [], "epochId": str(uuid.uuid4()), "prevEpochPosition": -1}
+    epoch = {"voters": [], "epochId": str(uuid.uuid4()), "prevEpochPosition": -1, **SERVER_LAYOUT}
     events = {"stream": "bills", "events": [{"eventId": str(uuid.uuid4()), "eventType": "billed", "data": {}}]}
     with contextlib.closing(FileLog(directory)) as log:
         log.append(

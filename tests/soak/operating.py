@@ -6,8 +6,10 @@ from __future__ import annotations
 import re
 import typing as t
 
+from tests.advice import Advice
 from tests.soak import invariants, troubles
 from tests.soak.cluster import Cluster
+from tests.soak.following import choose_advice, run_command
 from tests.soak.invariants import Broken, Finding, Undecided
 from tests.soak.runs import Gate, Run, watch
 from tests.soak.steps import MACHINES, Step
@@ -27,16 +29,22 @@ class Work(t.NamedTuple):
 
 
 def carry_out(cluster: Cluster, work: Work, step: Step | None = None) -> None:
-    """Bring the work to its end. With a ``step``, its troubles happen in the first run."""
+    """Bring the work to its end, as the messages advise. With a ``step``, its troubles happen in the first run."""
     code = _disturb(cluster, work, step) if step else cluster.play(work.playbook, *work.arguments)
     advised: tuple[str, ...] = ()
+    tried: list[Advice] = []
     for attempt in range(ATTEMPTS):
         if not code:
             break
         if attempt:  # for an election, a timer's job or the claim of a killed run
             watch(lambda: False, 10 * attempt)
         advised = find_lease(cluster.runs[-1].output) or advised
-        code = cluster.play(work.playbook, *work.arguments, *advised)
+        advice = choose_advice(cluster.runs[-1].output, tried, may_discard=False)
+        tried += [advice] if advice else []
+        for command in advice.commands if advice else ():
+            code = run_command(cluster, command)
+        if code or not advice or advice.commands[-1].playbook != work.playbook:
+            code = cluster.play(work.playbook, *work.arguments, *advised)
     if code:
         error = find_error(cluster.runs[-1])
         if TIME_OUT.search(error):

@@ -49,11 +49,11 @@ def restore_cluster(cluster: Cluster, backup: Backup, step: Step | None) -> Work
     since = len(cluster.clients.acks)
     work = Work("restore", ("-e", f"backup_name={backup.name}", *allow_outage(cluster)))
     carry_out(cluster, work, step)
-    _accept_restore(cluster, backup, since)
+    accept_restore(cluster, backup, since)
     return work
 
 
-def _accept_restore(cluster: Cluster, backup: Backup, since: int) -> None:
+def accept_restore(cluster: Cluster, backup: Backup, since: int) -> None:
     settle(cluster)
     first = invariants.find_new_history(cluster.clients.acks, since)
     if first is None:
@@ -102,7 +102,7 @@ def remove(cluster: Cluster, step: Step) -> None:
         for _ in range(cluster.variables["eventstore_backup_keep"]):
             back_up(cluster)
         carry_out(cluster, Work("restore", ("-e", f"backup_name={backup.name}", *allow_outage(cluster))))
-    _accept_restore(cluster, backup, since)
+    accept_restore(cluster, backup, since)
 
 
 def clone(cluster: Cluster, step: Step) -> None:

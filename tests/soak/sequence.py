@@ -12,7 +12,7 @@ import typing as t
 from pathlib import Path
 
 from tests.doubles.hosts.machines import LabError
-from tests.soak import checks, directories, faults, nights, restores, services
+from tests.soak import checks, directories, faults, losses, nights, restores, services
 from tests.soak.cluster import Cluster
 from tests.soak.invariants import Broken, Undecided
 from tests.soak.steps import MACHINES, Step, parse
@@ -40,6 +40,10 @@ PERFORMERS: dict[str, t.Callable[[Cluster, Step], None]] = {
     "reboot": faults.reboot,
     "full-disk": faults.fill_disk,
     "cut": faults.cut_network,
+    "lose": losses.lose,
+    "hamper": losses.hamper,
+    "colleague": losses.be_colleague,
+    "pending": losses.start_with_pending_change,
 }
 
 

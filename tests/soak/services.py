@@ -131,7 +131,7 @@ def replace(cluster: Cluster, step: Step) -> None:
     host.destroy()
     install([host])
     cluster.await_events(2)
-    work = Work("replace", ("-e", f"replace_lost={host.name}"), lambda _: bool(host.find_node()), (host.name,))
+    work = Work("replace", ("-e", f"lost={host.name}"), lambda _: bool(host.find_node()), (host.name,))
     carry_out(cluster, work, step)
 
 

@@ -8,7 +8,7 @@ import shlex
 import typing as t
 
 MACHINES = ("node1", "node2", "node3")
-SETUPS = ("tls", "managers", "nodes", "managers", "nodes")
+SETUPS = ("tls", "managers", "tls", "nodes")
 # These happen while a playbook is paused before a task. The last five are a second operator and the timers.
 TROUBLES = ("kill", "fail", "power-cut", "reboot", "cut", "full-disk", "site", "start", "stop", "restart", "night")
 
@@ -59,6 +59,10 @@ KINDS = {
     "reboot": Kind(1),
     "full-disk": Kind(1),
     "cut": Kind(1),
+    "lose": Kind(8, 0, ("data", "root-disk", "for-now", "in-upgrade", "majority", "all", "returns")),
+    "hamper": Kind(2, 0, ("full", "read-only", "no-python")),
+    "colleague": Kind(3, 0, ("site", "start", "rolling_restart")),
+    "pending": Kind(3, 0, ("data", "log", "recover")),
 }
 
 

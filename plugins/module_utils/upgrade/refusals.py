@@ -16,6 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     append_remedies,
     format_problem_lines,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.rules_quorum import QUORUM_UNKNOWN
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.lost import LOST, list_lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import list_planned_servers
@@ -204,7 +205,10 @@ def _check_staged_files(plan: Plan, looks: t.Mapping[str, Facts], hop: Facts) ->
 
 
 def _check_quorum(gossip: ClusterFacts, plan: Plan) -> t.Iterator[Reason]:
-    if not gossip["has_quorum"]:
+    if any(problem["code"] == QUORUM_UNKNOWN for problem in gossip["problems"]):
+        why = f"whether {plan['cluster_name']} has quorum is not known"
+        yield Reason(why, f"{Remedy('To see why no node can be asked', Playbook('status'))}.{_format_problems(gossip)}")
+    elif not gossip["has_quorum"]:
         recover = Playbook("recover", {LOST: ",".join(list_lost(plan))} if list_lost(plan) else {})
         hint = f"{Remedy('To start its nodes', recover)}.{_format_problems(gossip)}"
         yield Reason(f"{plan['cluster_name']} has no quorum", hint)

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.soak import nights, sequence, steps
+from tests.soak import losses, nights, sequence, steps
 from tests.soak.shrinking import shrink
 from tests.soak.steps import Step
 
@@ -21,11 +21,13 @@ def test_the_seeds_reach_every_step_trouble_and_setup() -> None:
     assert {(step.name, step.how) for step in drawn} == offered
     assert {trouble for step in drawn for trouble in step.troubles} == set(steps.TROUBLES)
     assert {steps.choose_setup(seed) for seed in range(1, 6)} == {"managers", "nodes", "tls"}
+    assert [steps.choose_setup(seed) for seed in range(100)].count("tls") == 50
 
 
 def test_every_step_can_be_performed() -> None:
     assert set(sequence.PERFORMERS) == set(steps.KINDS)
     assert set(nights.NIGHTS) == set(steps.KINDS["night"].hows)
+    assert set(losses.LOSSES) == set(steps.KINDS["lose"].hows)
 
 
 def test_what_is_printed_can_be_typed() -> None:

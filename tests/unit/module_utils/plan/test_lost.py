@@ -97,3 +97,13 @@ def test_a_wait_is_for_all_nodes_but_the_lost_ones(state, agreed, is_whole):
         for host, its in states.items()
     ]
     assert is_whole_without({"members": members, "has_quorum": True, "agreed": agreed}, ["es3"]) == is_whole
+
+
+@pytest.mark.parametrize(
+    ("probe", "is_refused"),
+    [({"changed": True}, True), ({"failed": True}, True), ({"changed": False}, False), (SILENT, False)],
+)
+def test_a_windows_machine_is_lost_unless_it_may_have_a_node(probe, is_refused):
+    made = {**PLAN, "hosts": {host: {**machine, "platform": "windows"} for host, machine in PLAN["hosts"].items()}}
+    hostvars = {"es1": {"lost": "es3"}, "es2": {}, "es3": {"check_windows_probe": probe}}
+    assert bool(es_lost(made, hostvars, "start", [])["problems"]) == is_refused

@@ -180,6 +180,8 @@ def running(*versions):
 @pytest.mark.parametrize(
     ("given", "commands"),
     [
+        (begin(gossip={**DOWN, "problems": [{**PROBLEM, "code": "quorum-unknown"}]}), ["status"]),
+        (begin(gossip=DOWN), ["recover"]),
         (begin(looks=TWO, asked=Asked(accept="4.1.4")), ["rolling_upgrade -e upgrade_accept=4.1.4 -e lost=node3"]),
         (
             begin(looks={**TWO, "node3": BARE}, gossip=running("4.1.4.0", "4.0.3.0")),

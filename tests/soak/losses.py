@@ -1,0 +1,228 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The drills of the guide to recovery. Each begins with the command of its row, and goes on as the messages say."""
+
+from __future__ import annotations
+
+import contextlib
+import shutil
+import typing as t
+
+from tests.advice import Command, read_advice
+from tests.soak.checks import settle
+from tests.soak.cluster import DATA_DISK, NAME, VERSIONS, WORK, Cluster
+from tests.soak.following import get_out
+from tests.soak.hosts import BACKUP_DISK, Host, install
+from tests.soak.invariants import Broken, Finding, Undecided
+from tests.soak.nights import back_up
+from tests.soak.restores import accept_restore
+from tests.soak.runs import Gate, wait, watch
+from tests.soak.services import STOP_CLUSTER
+from tests.soak.steps import MACHINES, Step
+from tests.soak.troubles import restart_machines
+
+JOIN_S = 30  # after a playbook has ended with 0
+# The parts of the root disk to which playbooks and nodes write. The disks of all machines share one file system, so
+# these get a small one of their own.
+WRITTEN = "/etc/eventstore /etc/systemd/system /var/log/eventstore /root /tmp"
+
+
+def lose(cluster: Cluster, step: Step) -> None:
+    host = cluster.find_host(step.on)
+    cluster.clients.excused.update(MACHINES)
+    LOSSES[step.how](cluster, host)
+
+
+def _lose_data(cluster: Cluster, host: Host) -> None:
+    directory = host.read_data_directory()
+    cluster.forget_files(host, f"{directory}/")
+    host.shell(f"systemctl stop {cluster.unit}; find {directory}/ -mindepth 1 -delete")
+    get_out(cluster, Command("start", ("-e", f"start_empty={host.name}")), _are_in_sync(cluster))
+
+
+def _lose_root_disk(cluster: Cluster, host: Host) -> None:
+    kept = WORK / f"disk-{next(cluster.numbers)}"
+    host.kill()
+    shutil.copytree(host.directory / "data", kept, symlinks=True)
+    _reinstall(cluster, [host])
+    shutil.copytree(kept, host.directory / "data", symlinks=True, dirs_exist_ok=True)
+    host.shell(f"find {DATA_DISK} -mindepth 1 -exec chown -h 4711:4711 {{}} +")  # the number of the former account
+    get_out(cluster, Command("site"), _are_in_sync(cluster))
+
+
+def _lose_one_for_now(cluster: Cluster, host: Host) -> None:
+    """Lose a machine while the others are stopped. Its successor comes later."""
+    others = [machine for machine in MACHINES if machine != host.name]
+    host.kill()
+    for machine in others:
+        cluster.hosts[machine].shell(f"systemctl stop {cluster.unit}")
+    get_out(cluster, Command("start", ("-e", f"lost={host.name}")), _are_in_sync(cluster, others))
+    cluster.await_events(2)
+    _bring_successor(cluster, host)
+
+
+def _lose_in_an_upgrade(cluster: Cluster, _host: Host) -> None:
+    versions = VERSIONS[cluster.setup]
+    version = versions[min(versions.index(cluster.variables["eventstore_version"]) + 1, len(versions) - 1)]
+    if version == cluster.variables["eventstore_version"]:
+        return
+    cluster.use_version(version)
+    upgrade = Command("rolling_upgrade", ("-e", f"upgrade_accept={version}"))
+    leader = cluster.find_host("leader")
+    second = [host for host in cluster.hosts.values() if host is not leader][-1]
+    run = cluster.begin(upgrade.playbook, *upgrade.arguments, gate=Gate("services of this machine are", second.name))
+    if not run.await_gate():
+        raise Undecided(f"the upgrade does not come to {second.name}: {run.folder}")
+    run.kill()
+    _reinstall(cluster, [second])
+
+    def is_upgraded() -> bool:
+        return all(f"/{version}/" in host.find_node() for host in cluster.hosts.values()) and _are_in_sync(cluster)()
+
+    get_out(cluster, upgrade, is_upgraded)
+
+
+def _lose_majority(cluster: Cluster, survivor: Host) -> None:
+    with cluster.clients.writing:  # else the last events may be lost, as the message says
+        last = cluster.clients.acks[-1].event
+        wait(f"{survivor.name} has the last event", lambda: last in cluster.clients.read(survivor.name))
+        _reinstall(cluster, [host for host in cluster.hosts.values() if host is not survivor])
+    get_out(cluster, Command("recover"), _are_in_sync(cluster), may_discard=True)
+
+
+def _lose_all(cluster: Cluster, late: Host) -> None:
+    """Lose all machines. Only a backup is left, and one of the new machines comes later."""
+    first = [machine for machine in MACHINES if machine != late.name]
+    with _restoring(cluster) as restore:
+        cluster.clients.excused.update(MACHINES)
+        late.kill()
+        _reinstall(cluster, [cluster.hosts[machine] for machine in first])
+        arguments = ("--limit", ",".join(first), "-e", "quorum_until=quorum", "-e", f"new_cluster={NAME}")
+        get_out(cluster, Command("site", arguments), _are_in_sync(cluster, first))
+        get_out(cluster, restore, _are_in_sync(cluster, first), may_discard=True)
+        _bring_successor(cluster, late)
+
+
+def _return_after_a_restore(cluster: Cluster, host: Host) -> None:
+    """Restore without a machine, which then boots with the data from before."""
+    others = [machine for machine in MACHINES if machine != host.name]
+    with _restoring(cluster) as restore:
+        cluster.clients.excused.update(MACHINES)
+        host.kill()
+        without = restore._replace(arguments=(*restore.arguments, "-e", f"lost={host.name}"))
+        get_out(cluster, without, _are_in_sync(cluster, others))
+        host.boot()
+        cluster.play("status")
+        if not any(host.name in advice.discards for advice in read_advice(cluster.runs[-1].output)):
+            cluster.note([Finding("advice", f"status does not name {host.name}, which was declared lost and is back")])
+        _reinstall(cluster, [host])
+        get_out(cluster, Command("replace", ("-e", f"lost={host.name}")), _are_in_sync(cluster))
+
+
+LOSSES: dict[str, t.Callable[[Cluster, Host], None]] = {
+    "data": _lose_data,
+    "root-disk": _lose_root_disk,
+    "for-now": _lose_one_for_now,
+    "in-upgrade": _lose_in_an_upgrade,
+    "majority": _lose_majority,
+    "all": _lose_all,
+    "returns": _return_after_a_restore,
+}
+
+
+def hamper(cluster: Cluster, step: Step) -> None:
+    """Take the use of its root disk or of its Python from a machine, let its node start so, and give it back."""
+    host = cluster.find_host(step.on)
+    cluster.clients.excused.add(host.name)
+    with (_without_python if step.how == "no-python" else _without_root_disk)(cluster, host, step.how):
+        cluster.await_events(2)
+        if not cluster.play("rolling_restart", "-e", f"rolling_all={NAME}") and step.how == "no-python":
+            cluster.note([Finding("exit-code", f"rolling_restart ends with 0, and {host.name} has no Python")])
+        cluster.play("status")
+        if f"{NAME} has quorum" not in " ".join(cluster.runs[-1].output.split()):
+            cluster.note([Finding("advice", f"status does not show the cluster beside {host.name}")])
+    get_out(cluster, Command("start"), _are_in_sync(cluster))
+
+
+@contextlib.contextmanager
+def _without_root_disk(cluster: Cluster, host: Host, how: str) -> t.Iterator[None]:
+    small = "/run/root-disk"
+    spoil = f"cat /dev/zero >{small}/full || true" if how == "full" else f"mount -o remount,ro {small}"
+    host.shell(
+        f"systemctl stop {cluster.unit}; mkdir {small}; mount -t tmpfs -o size=32m root {small}\n"
+        f"for path in {WRITTEN}; do\n"
+        f"  mkdir -p $path {small}$path; cp -aT $path {small}$path; mount --bind {small}$path $path\n"
+        "done\n"
+        f"{spoil}; systemctl start {cluster.unit} || true"
+    )
+    yield
+    host.shell(f"systemctl stop {cluster.unit}; umount -l {WRITTEN} {small}; rmdir {small}")
+
+
+@contextlib.contextmanager
+def _without_python(cluster: Cluster, host: Host, _how: str) -> t.Iterator[None]:
+    host.shell("mv /usr/bin/python3 /usr/bin/python3.gone")
+    restart_machines(cluster, [host], orderly=True)
+    if cluster.setup != "managers" and not _are_in_sync(cluster, [host.name])():  # the manager is a Python program
+        raise Broken("stays-down", f"the node of {host.name} needs the machine's Python to start at boot")
+    yield
+    host.shell("mv /usr/bin/python3.gone /usr/bin/python3")
+
+
+def be_colleague(cluster: Cluster, step: Step) -> None:
+    """Run a playbook on another controller, with the inventory of the first day. It may be refused."""
+    current, cluster.variables = cluster.variables, cluster.first_variables
+    arguments = ("-e", f"rolling_all={NAME}") if step.how == "rolling_restart" else ()
+    cluster.play(step.how, *arguments, operator="second")
+    cluster.variables = current
+    get_out(cluster, Command("site"), _are_in_sync(cluster))
+
+
+def start_with_pending_change(cluster: Cluster, step: Step) -> None:
+    """Start a stopped cluster while the inventory is ahead of the machines; then cut the power of all."""
+    current, number = cluster.variables, next(cluster.numbers)
+    name = "eventstore_log_dir" if step.how == "log" else "eventstore_data_dir"
+    cluster.variables = {**current, name: f"/srv/pending-{number}"}
+    cluster.clients.excused.update(MACHINES)
+    for host in cluster.hosts.values():
+        host.shell(f"systemctl stop {cluster.unit}")
+    get_out(cluster, Command("recover" if step.how == "recover" else "start"), _are_in_sync(cluster))
+    restart_machines(cluster, list(cluster.hosts.values()), orderly=False)
+    settle(cluster)
+    cluster.variables = current
+
+
+def _are_in_sync(cluster: Cluster, machines: t.Sequence[str] = MACHINES) -> t.Callable[[], bool]:
+    return lambda: watch(lambda: all(map(cluster.clients.is_in_sync, machines)), JOIN_S)
+
+
+def _reinstall(cluster: Cluster, hosts: t.Collection[Host]) -> None:
+    for host in hosts:
+        cluster.forget_files(host)
+        cluster.backups = [backup for backup in cluster.backups if backup.machine != host.name]
+        host.destroy()
+    install(hosts)
+
+
+def _bring_successor(cluster: Cluster, host: Host) -> None:
+    """Install a new machine, and run what the last playbook has named for that day."""
+    named = [advice.commands[0] for advice in read_advice(cluster.runs[-1].output)]
+    replace = next((command for command in named if command.playbook == "replace"), None)
+    if not replace:
+        raise Broken("advice", f"{cluster.runs[-1].folder.name} does not say how to replace {host.name}")
+    _reinstall(cluster, [host])
+    get_out(cluster, replace, _are_in_sync(cluster))
+
+
+@contextlib.contextmanager
+def _restoring(cluster: Cluster) -> t.Iterator[Command]:
+    """Bring a new backup to the controller, and yield the command that restores it. No client writes meanwhile."""
+    backup = back_up(cluster)
+    source = cluster.hosts[backup.machine].locate(f"{BACKUP_DISK}/{NAME}/{backup.name}")
+    shutil.copytree(source, WORK / "fetched" / NAME / backup.name)
+    cluster.variables["eventstore_backup_fetch"] = str(WORK / "fetched")
+    cluster.await_events(5)
+    with cluster.clients.writing:
+        since = len(cluster.clients.acks)
+        yield Command("restore", ("-e", f"backup_name={backup.name}", *STOP_CLUSTER))
+    del cluster.variables["eventstore_backup_fetch"]
+    accept_restore(cluster, backup, since)
