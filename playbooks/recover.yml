@@ -12,7 +12,7 @@
   hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_without_lost(hostvars | default({})) }}"
   strategy: ansible.builtin.linear
   gather_facts: false
-  vars:
+  vars: &recover
     preflight_playbook: recover
   tasks:
     - name: Check that a start does not change the version of a node
@@ -21,6 +21,11 @@
         tasks_from: machines
       vars:
         preflight_only_version: true
+
+    - name: Take the directories and addresses that the nodes use
+      ansible.builtin.import_role:
+        name: eventstore.cluster.preflight
+        tasks_from: follow
 
     - name: Read the log position of each node
       ansible.builtin.slurp:
@@ -62,6 +67,7 @@
   strategy: ansible.builtin.linear
   gather_facts: false
   serial: 1
+  vars: *recover
   tasks:
     - name: Start stopped services
       ansible.builtin.import_role: &start
@@ -72,6 +78,7 @@
   hosts: recover_first
   strategy: ansible.builtin.linear
   gather_facts: false
+  vars: *recover
   tasks:
     - name: Wait until the cluster has quorum
       ansible.builtin.import_role:
@@ -83,6 +90,7 @@
   strategy: ansible.builtin.linear
   gather_facts: false
   vars:
+    <<: *recover
     start_empty: "{{ inventory_hostname }}"
   tasks:
     - name: Start stopped services
@@ -92,6 +100,7 @@
   hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_without_lost(hostvars | default({})) }}"
   strategy: ansible.builtin.linear
   gather_facts: false
+  vars: *recover
   tasks:
     - name: Wait until the cluster has quorum
       ansible.builtin.import_role:

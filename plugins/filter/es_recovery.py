@@ -6,6 +6,7 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import collect_preflight_results
+from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.types import index_own_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports import recovery
@@ -63,7 +64,8 @@ def es_recovery(
         for seen in look["nodes"]:
             for name, content in seen.get("checkpoints", {}).items():
                 checkpoints.setdefault(host, {}).setdefault(str(seen["name"]), {})[str(name)] = str(content or "")
-    return recovery.plan_recovery(gossip, plan, checkpoints)
+    replicas = [name for name, node in index_own_nodes(looks).items() if node["role"] not in (None, "voting")]
+    return recovery.plan_recovery(gossip, plan, checkpoints, replicas)
 
 
 class FilterModule:

@@ -8,6 +8,7 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.checks import all_machines
 from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import collect_preflight_results
+from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.changes import check_pending_changes
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import GossipFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import scaling
@@ -75,6 +76,7 @@ def es_steps(
     outdated = scaling.list_outdated_machines(plan, gossip, nodes) if lost else []
     found = all_machines.check_all_machines(gossip, plan, staying, sizes_change=True)
     problems += [problem for problem in found if not outdated or problem["code"] != OTHER_VERSION]
+    problems = problems or [problem.facts() for problem in check_pending_changes("scale", plan, staying)]
     if problems:
         return {"problems": problems, "way": []}
     finish = Remedy("To finish the upgrade", Playbook("rolling_upgrade", {"upgrade_accept": plan["version"]}))

@@ -27,7 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types impo
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import quorum
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports.overview import is_hidden
-from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.joining import check_empty_nodes
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import check_empty_nodes
 
 # Machine -> node -> file -> its content in base64.
 Checkpoints = t.Mapping[str, t.Mapping[str, t.Mapping[str, str]]]

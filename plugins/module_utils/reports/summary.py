@@ -17,6 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     Remedy,
     format_problem_lines,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.clients import describe_connection
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.lost import LOST, advise_on_lost, list_lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan, list_voting_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import group_by_statement
@@ -68,6 +69,7 @@ def summarise_play(
         lines += outcome_lines
         if not check and not not_met:
             lines += _name_absent_nodes(gossip, left)
+            lines += describe_connection(plan) if done == "deployed" else []
     failure = ""
     if not_met:
         why = not_met.splitlines()[0]

@@ -8,7 +8,7 @@ import base64
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports.recovery import check_new_nodes, plan_recovery
-from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.joining import check_empty_nodes
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import check_empty_nodes
 
 HOSTS = ("a", "b", "c")
 PLAN = {
