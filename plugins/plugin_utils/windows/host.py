@@ -21,10 +21,9 @@ from ansible.utils.display import Display
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import HostError, Problem, Remedy, Shell
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import answers, script
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.fetching import suppress_logging
 
 if t.TYPE_CHECKING:
-    from ansible.plugins.action import ActionBase
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.internals import Base
 
 FILE, DIRECTORY, ABSENT = "FILE", "DIRECTORY", "ABSENT"
 _SHOWN = 2000
@@ -39,7 +38,7 @@ _LIBRARIES = {"winrm": ("winrm", "pywinrm"), "psrp": ("pypsrp", "pypsrp")}
 class Host:
     """A Windows host. ``commands``: the command lines that changed something, or would have in check mode."""
 
-    action: ActionBase
+    action: Base
     name: str
     check_mode: bool
     commands: list[str] = field(default_factory=list)
@@ -56,11 +55,11 @@ class Host:
     @property
     def address(self) -> str:
         """The address to which Ansible connects."""
-        return str(self.action._play_context.remote_addr)
+        return str(self.action.play_context.remote_addr)
 
     @property
     def _transport(self) -> str:
-        return str(self.action._connection.transport).rpartition(".")[2]
+        return str(self.action.connection.transport).rpartition(".")[2]
 
     def find_file(self, path: str) -> str:
         """Return the path of an operator's file on the controller; raise AnsibleError if there is none."""
@@ -73,7 +72,7 @@ class Host:
             text = f"the connection {self._transport} needs the Python package {package}, which the controller lacks"
             install = Shell("", f"{shlex.quote(sys.executable)} -m pip install {package}")
             raise HostError.of(Problem("no-connection-library", text, "", remedies=[Remedy("To install it", install)]))
-        if self.action._play_context.become:
+        if self.action.play_context.become:
             raise HostError(
                 "become has no effect on a Windows host",
                 where=self.name,
@@ -245,7 +244,7 @@ class Host:
         """Copy a file of the controller to the host."""
         self._known.clear()
         try:
-            self.action._transfer_file(source, script.check_path(path, where="path"))
+            self.action.transfer_file(source, script.check_path(path, where="path"))
         except AnsibleError as error:
             self.forget(path)
             raise HostError(f"cannot be written: {error}", where=path) from error
@@ -253,7 +252,7 @@ class Host:
     def put(self, path: str, content: bytes) -> None:
         """Write a file that no one reads yet."""
         self._known.clear()
-        self.action._transfer_data(script.check_path(path, where="path"), content)
+        self.action.transfer_data(script.check_path(path, where="path"), content)
 
     def make_directories(self, *paths: str) -> None:
         self.do(script.make_directories(*paths), where=", ".join(paths))
@@ -313,7 +312,7 @@ class Host:
         command = text if self._transport == "winrm" else encoded
         before = time.time()
         with self._hide_output():
-            answer: dict[str, t.Any] = self.action._low_level_execute_command(command, sudoable=False)
+            answer: dict[str, t.Any] = self.action.run_command(command, sudoable=False)
         self.asked = (before, time.time())
         printed = answers.split_outputs(answer["stdout"], len(parts), steps)
         if printed is None:
@@ -328,7 +327,7 @@ class Host:
         display = Display()
         if max(display.verbosity, getattr(display, "log_verbosity", 0)) < _VERBOSITY_OF_OUTPUT:
             return contextlib.nullcontext()
-        return suppress_logging(self.action._play_context, self.action._connection._play_context)
+        return self.action.suppress_logging()
 
     def _make_unanswered_error(self, what: str, printed: str) -> HostError:
         return HostError(

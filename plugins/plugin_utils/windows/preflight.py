@@ -52,6 +52,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import 
     index_directory,
     prerequisites,
     programs,
+    record,
     search,
 )
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import read_file_text
@@ -140,6 +141,7 @@ def _inspect(host: Host, machine: InspectedMachine) -> dict[str, t.Any]:
             }
             for node in machine["nodes"]
         ],
+        "deployed": record.read_record(host, machine),
         "last_versions": last_versions,
         "full_stop_mark": mark,
         "full_stop_begun": host.kind_of(mark) == FILE,
@@ -269,6 +271,7 @@ def _prefetch(host: Host, machine: InspectedMachine) -> None:
         *(script.query_permissions(path) for path in _list_trusted_directories(machine)),
         *map(script.query_free_bytes, prerequisites.group_paths_by_drive(machine)),
         *prerequisites.list_parts(machine),
+        *record.list_parts(machine),
         *(part for arguments in _list_index_arguments(machine) for part in index_directory.list_parts(*arguments)),
         *_list_parts_for_nodes(machine),
         *([script.resolve_addresses(machine["dns"]["name"])] if machine["dns"] else []),

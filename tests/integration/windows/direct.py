@@ -14,6 +14,7 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
 from tests.doubles.windows import powershell
+from tests.doubles.windows.action import WithoutTask
 from tests.doubles.windows.machine import Machine
 
 END = "end of the script"
@@ -33,7 +34,7 @@ class Killed(BaseException):
     """The controller is gone: nothing more reaches the host."""
 
 
-class Direct:
+class Direct(WithoutTask):
     """Stands where the action plugin does. ``left``: how many more scripts are sent before the kill.
 
     The machine gets the ``drives`` that it lacks; by default those of the vendor's page.

@@ -47,13 +47,15 @@ WAYS: dict[str, dict[str, t.Any]] = {
 class Windows:
     """One machine: a server in this process, and the folder with its state. It has the drives of the vendor's page."""
 
-    def __init__(self, folder: pathlib.Path, way: str, ip: str, *, drives: str = "CD", **settings: t.Any) -> None:
+    def __init__(
+        self, folder: pathlib.Path, way: str, ip: str, *, drives: str = "CD", user: str = USER, **settings: t.Any
+    ) -> None:
         self.ip = ip
         self.way = way
         self.machine = Machine(folder, drives)
         self.settings = {"addresses": [ip], **settings}
         self.set()
-        self.server = WindowsServer((ip, PORT), self.machine, USER, PASSWORD)
+        self.server = WindowsServer((ip, PORT), self.machine, user, PASSWORD)
 
     def set(self, **settings: t.Any) -> None:
         self.settings.update(settings)

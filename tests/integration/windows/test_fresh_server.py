@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import importlib.util
+import ntpath
 import pathlib
 import typing as t
 import zipfile
@@ -13,13 +14,13 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import HostError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.rules_quorum import settle_unknown_quorum
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.windows import answers
+from ansible_collections.eventstore.cluster.plugins.module_utils.windows import answers, foreign
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import (
     index_directory,
     preflight,
     prerequisites,
 )
-from tests.doubles.windows import services
+from tests.doubles.windows import registry, services
 from tests.doubles.windows.machine import Machine
 from tests.doubles.windows.software import NAMES
 from tests.integration.windows.direct import Direct, start_powershell
@@ -175,6 +176,39 @@ def test_powershell_finds_links_and_files(server: Server, tmp_path: pathlib.Path
         host = Direct(server.machine, session).host()
         assert host.ask_rows(links, 2, where="") == [[str(server.machine.path("c:\\link")), "data"]]
         assert "notes.txt" in answers.split_strings(host.ask(files, expected="PATHS", where=""))[0]
+
+
+def install_node(server: Server, service: str, config: str, text: str) -> None:
+    server.machine.make_directory(ntpath.dirname(config))
+    server.machine.put(config, text.encode())
+    services.install(server.machine, service, f"c:\\EventStore\\26.1.0\\KurrentDB.exe --config={config}", "", config)
+
+
+def test_the_record_has_what_the_next_start_would_read(server: Server) -> None:
+    assert server.look("26.1.0", **ON_C)["deployed"] == {"nodes": [], "managers": []}
+    install_node(server, "es-cluster1-database", "c:\\old\\database.yaml", f"Db: c:\\old\\data\nNodeIp: {IP}\n")
+    install_node(server, "es-cluster1-b-database", "c:\\b\\database.yaml", "Db: [\n")
+    registry.write(server.machine, foreign.MACHINE_VARIABLES, {"KURRENTDB_NODE_PORT": "2200"})
+    server.machine.make_directory("c:\\EventStore\\26.1.0\\config")
+    server.machine.put("c:\\EventStore\\26.1.0\\config\\a.json", b'{"KurrentDB": {"Archive": {"Enabled": true}}}')
+    server.set(foreign=[{"pid": 9, "parent": 1, "command": "c:\\x\\KurrentDB.exe --dev"}])
+    own, other, loose = server.look("26.1.0", **ON_C)["deployed"]["nodes"]
+    keys = ("is_ours", "running", "starts_at_boot", "version", "db", "address", "archive")
+    assert [own[key] for key in keys] == [True, False, True, "26.1.0", "c:\\old\\data", f"{IP}:2200", True]
+    assert [other[key] for key in keys] == [False, False, True, "26.1.0", None, None, None]
+    assert (loose["is_ours"], loose["running"], "process 9" in loose["unknown"]) == (False, True, True)
+
+
+def test_the_record_has_the_nodes_of_a_manager(server: Server) -> None:
+    server.machine.put("c:\\manager.yaml", b"EnableWatchdog: true\nWatchdogConfig: c:\\list\n")
+    server.machine.put("c:\\list", b"# --config c:\\first.yaml\r\n")
+    server.machine.put("c:\\first.yaml", b"Db: c:\\first\n")
+    line = f"{HOME}\\{NAMES[1]} -InstanceName es-cluster1 -ManagerConfig c:\\manager.yaml"
+    services.install(server.machine, "es-cluster1", line, "", "")
+    server.set(foreign=[{"pid": 9, "parent": 1, "command": f"{HOME}\\{NAMES[0]} --config c:\\first.yaml"}])
+    found = server.look("3.4.0", NAMES)["deployed"]
+    seen = [(one["name"], one["is_ours"], one["running"], one["db"]) for one in (*found["managers"], *found["nodes"])]
+    assert seen == [("manager", True, False, ""), ("first", True, True, "c:\\first")]  # it has outlived its manager
 
 
 def test_a_node_is_down_only_without_a_service_and_a_listener(server: Server) -> None:

@@ -15,6 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.task im
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.service import WindowsService
 from tests.doubles.windows import rights, services, shells, tasks
+from tests.doubles.windows.action import WithoutTask
 from tests.doubles.windows.machine import Machine
 from tests.lab_site import curl
 
@@ -26,7 +27,7 @@ TEXT = f"NodeIp: {IP}\nReplicationIp: {IP}\nInsecure: true\nDb: {DATA}\nLog: d:\
 UPGRADE = {"from": OLD, "executable": PROGRAMS[OLD], "files": [CONFIG], "revive": True}
 
 
-class Node:
+class Node(WithoutTask):
     """A machine with both versions; stands where the action plugin does."""
 
     def __init__(self, folder: pathlib.Path, ip: str = IP) -> None:

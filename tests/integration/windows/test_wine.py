@@ -23,6 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.windows import 
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.service import WindowsService
 from tests.doubles.windows import cmdlets, programs, shells
+from tests.doubles.windows.action import WithoutTask
 from tests.doubles.windows.machine import Machine, Refused
 from tests.doubles.windows.wine.prefix import WINE, WINESERVER, Prefix
 from tests.lab_site import wait_for
@@ -42,7 +43,7 @@ PROGRAM = "c:\\Event Store\\EventStore.WindowsManager.exe"
 CONFIG = "c:\\Event Store\\manager.yaml"
 
 
-class Wine(Prefix):
+class Wine(Prefix, WithoutTask):
     """A prefix with our program in it; stands where the action plugin does."""
 
     def __init__(self, folder: pathlib.Path) -> None:

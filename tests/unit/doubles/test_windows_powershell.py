@@ -121,10 +121,8 @@ def test_the_number_of_an_error_comes_with_it(machine: Machine) -> None:
 def test_no_text_is_made_elsewhere() -> None:
     """All that makes a text is in ``script`` and known here; one place sends it, and no playbook has one of its own."""
     assert {name for name in script.__all__ if inspect.isfunction(getattr(script, name))} == {*MADE, *NO_TEXT}
-    sent = [path for path in (ROOT / "plugins").rglob("*.py") if "_low_level_execute_command" in path.read_text()]
-    names = {path.relative_to(ROOT).as_posix() for path in sent}
-    on_posix = {"plugins/action/es_backup.py", "plugins/action/es_restore.py"}
-    assert names - on_posix == {"plugins/plugin_utils/windows/host.py"}
+    senders = [path for path in ROOT.glob("plugins/*/windows/*.py") if "run_command(" in path.read_text()]
+    assert senders == [ROOT / "plugins/plugin_utils/windows/host.py"]
     yaml = [path for room in ("roles", "playbooks") for path in (ROOT / room).rglob("*.yml")]
     assert [path for path in yaml if re.search("win_shell|win_command|powershell", path.read_text())] == []
     # That one asks Linux machines whether they answer.

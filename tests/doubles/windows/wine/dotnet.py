@@ -14,6 +14,7 @@ import types
 import typing as t
 from pathlib import Path, PureWindowsPath
 
+from tests.doubles.windows.action import WithoutTask
 from tests.doubles.windows.wine.prefix import WINE, WINESERVER, Prefix
 from tests.lab_site import wait_for
 
@@ -75,7 +76,7 @@ class Windows(Prefix):
                 process.kill()
 
 
-class Engine:
+class Engine(WithoutTask):
     """A process with the engine of PowerShell for Windows; stands where the action plugin does."""
 
     def __init__(self, windows: Windows, process: subprocess.Popen[bytes]) -> None:

@@ -13,6 +13,7 @@ from ansible.errors import AnsibleError
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import answers, script, services
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+from tests.doubles.windows.action import WithoutTask
 
 
 class Step(t.NamedTuple):
@@ -108,7 +109,7 @@ def parts_of(text: str) -> list[str]:
     return parts
 
 
-class Scripted:
+class Scripted(WithoutTask):
     """``with Scripted(step, …) as host:`` gives a ``Host``; stands where the action plugin does.
 
     The parts come one by one, in the order of the code: what is asked ahead changes nothing but the time it takes, and
