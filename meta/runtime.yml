@@ -21,6 +21,7 @@ action_groups:
     - es_firewall
     - es_gossip_facts
     - es_health
+    - es_inspect
     - es_jobs
     - es_machine
     - es_master

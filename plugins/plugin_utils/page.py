@@ -42,11 +42,19 @@ _TIME = "%Y-%m-%dT%H:%M:%SZ"
 
 def render(gossip: ClusterFacts, plan: Plan, *, asked: datetime, **more: t.Any) -> str:
     """Return the HTML report; the arguments are those of ``view``."""
+    return fill_template("page_html.j2", view(gossip, plan, asked=asked, **more))
+
+
+def fill_template(name: str, content: View) -> str:
+    """Place plain data in a template of this directory, and escape all of it."""
     environment = jinja2.Environment(
-        autoescape=True, undefined=jinja2.StrictUndefined, trim_blocks=True, lstrip_blocks=True
+        loader=jinja2.FileSystemLoader(Path(__file__).parent),
+        autoescape=True,
+        undefined=jinja2.StrictUndefined,
+        trim_blocks=True,
+        lstrip_blocks=True,
     )
-    template = Path(__file__).with_name("page_html.j2").read_text(encoding="utf-8")
-    return environment.from_string(template).render(view(gossip, plan, asked=asked, **more))
+    return environment.get_template(name).render(content)
 
 
 def view(
@@ -210,4 +218,4 @@ def _describe_restart(who: str, watched: Watched, began: datetime, offset_s: flo
     }
 
 
-__all__ = ["render", "view"]
+__all__ = ["fill_template", "render", "view"]

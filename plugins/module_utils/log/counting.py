@@ -8,7 +8,7 @@ import typing as t
 
 # One integer holds bytes and events, so that a count is one addition, and the largest sorts last.
 EVENT_BITS = 44
-MOST_NAMES, MOST_NAME_BYTES = 30_000, 2 * 1024 * 1024
+MOST_NAMES, MOST_NAME_BYTES = 20_000, 2 * 1024 * 1024
 KEPT_NAMES = 3000
 MOST_HASHES = 100_000
 
@@ -26,18 +26,18 @@ class Tally:
 
     def __init__(self) -> None:
         self._amounts: dict[bytes, int] = {}
-        self.missed = 0
+        self._name_bytes = self.missed = 0
 
     def add(self, amounts: t.Mapping[bytes, int]) -> None:
         """Add to each name its amount: ``bytes << EVENT_BITS | events``."""
         sums = {name: amounts[name] + self._amounts[name] for name in amounts.keys() & self._amounts.keys()}
         self._amounts.update(amounts)
         self._amounts.update(sums)
-        kept = KEPT_NAMES
-        while len(self._amounts) > MOST_NAMES or sum(map(len, self._amounts)) > MOST_NAME_BYTES:
-            kept = min(kept, len(self._amounts) // 2)
-            limit = sorted(self._amounts.values())[-kept - 1]
+        self._name_bytes += sum(map(len, amounts)) - sum(map(len, sums))
+        while len(self._amounts) > MOST_NAMES or self._name_bytes > MOST_NAME_BYTES:
+            limit = sorted(self._amounts.values())[-min(KEPT_NAMES, len(self._amounts) // 2) - 1]
             self._amounts = {name: amount for name, amount in self._amounts.items() if amount > limit}
+            self._name_bytes = sum(map(len, self._amounts))
             self.missed += limit >> EVENT_BITS
 
     def list_largest(self, count: int) -> list[Row]:

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import re
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
@@ -13,12 +14,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input
 METADATA = b"$$"  # before the name of the stream that they are about
 TRUNCATE_BEFORE = "$tb"
 HARD, SOFT = "hard delete", "soft delete"
+_LIMIT = re.compile(rb"tb|max")  # most metadata have none, and need not be parsed
 _LONGEST_BYTES = 256 * 1024  # of metadata that are parsed; JSON takes many times its size in memory
 
 
 def read_limits(record: Record) -> dict[str, int]:
     """Return the settings of a stream's metadata that hide events; none for any other record."""
-    if not record.stream.startswith(METADATA) or record.size > _LONGEST_BYTES:
+    if not record.stream.startswith(METADATA) or record.size > _LONGEST_BYTES or not _LIMIT.search(record.data):
         return {}
     try:
         content = parse_json(record.data)

@@ -26,6 +26,7 @@ LONGEST_BYTES = 16 * 1024 * 1024 + FRAME_BYTES  # TFConsts.cs
 POSITION_AT = 6  # behind the length, the kind and the version
 
 _unpack_length = struct.Struct("<i").unpack_from
+_new_tuple = tuple.__new__  # takes half the time of Record(...)
 _START = struct.Struct("<iBBq")
 # By version, up to the first byte of the stream's name: flags, transaction, offset in it, expected version.
 _PREPARES = (struct.Struct("<iBBqHqiiB"), struct.Struct("<iBBqHqiqB"))
@@ -123,7 +124,7 @@ def parse_record(block: bytes, at: int, length: int) -> Record:
         raise FormatError("a record has an impossible time or transaction")
     number = expected + 1 if flags & COMMITTED else offset
     fields = (PREPARE, position, length, time, flags, transaction, number, stream, name, size, block, id_at, data_at)
-    return tuple.__new__(Record, fields)
+    return _new_tuple(Record, fields)
 
 
 def _read_long_size(block: bytes, at: int) -> tuple[int, int]:

@@ -20,11 +20,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.log.records imp
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
 
-ROWS, LISTED = 20, 1000  # of the largest names; of deletions and of elections, the newest
+ROWS, LISTED = 50, 1000  # of the largest names; of deletions and of elections, the newest
 NAME_BYTES = 1000
 BARS = 120  # at most
 _BAR_SECONDS = (1, 2, 5, 10, 30, 60, 120, 300, 600, 1800, 3600, 3 * 3600, 6 * 3600, 12 * 3600, 86400)
-_BATCH_BYTES = 2 * 1024 * 1024  # of the log are counted exactly; the names in them cannot take more
+_AFTER_METADATA = b"$%"  # the first name that sorts behind those of metadata; a comparison is the fastest test
+_BATCH_BYTES = 4 * 1024 * 1024  # of the log are counted exactly; the names in them cannot take more
 
 
 class EventFacts(t.TypedDict):
@@ -157,11 +158,11 @@ class _Counter:
         """Count the events, and return the last one."""
         streams: dict[bytes, int] = {}
         types: dict[bytes, int] = {}
-        size = bar = bar_start = bar_end = 0
+        batch_end = bar = bar_start = bar_end = 0
         bars, event = self.bars, None
         for event in events:
-            length, time, stream, kind = event.length, event.time, event.stream, event.type
-            amount = length << EVENT_BITS | 1
+            time, stream, kind = event.time, event.stream, event.type
+            amount = event.length << EVENT_BITS | 1
             streams[stream] = streams.get(stream, 0) + amount
             types[kind] = types.get(kind, 0) + amount
             if not bar_start <= time < bar_end:
@@ -169,16 +170,15 @@ class _Counter:
                 bar_start = self.origin + bar * self.width
                 bar_end = bar_start + self.width
             bars[bar] += 1
-            if event.flags & DELETES or stream[:2] == deletions.METADATA:
+            if event.flags & DELETES or stream < _AFTER_METADATA:
                 self._note_deletion(event)
-            size += length
-            if size > _BATCH_BYTES:
-                self._add(streams, types, size)
-                streams, types, size = {}, {}, 0
-        self._add(streams, types, size)
+            if event.position > batch_end:
+                self._add(streams, types)
+                streams, types, batch_end = {}, {}, event.position + _BATCH_BYTES
+        self._add(streams, types)
         return event
 
-    def _add(self, streams: t.Mapping[bytes, int], types: t.Mapping[bytes, int], size: int) -> None:
+    def _add(self, streams: t.Mapping[bytes, int], types: t.Mapping[bytes, int]) -> None:
         categories: dict[bytes, int] = {}
         for stream, amount in streams.items():
             category = stream.partition(b"-")[0]  # as the projection $by_category does by default
@@ -187,7 +187,7 @@ class _Counter:
         self.categories.add(categories)
         self.types.add(types)
         self.distinct.add(streams)
-        self.size += size
+        self.size += sum(types.values()) >> EVENT_BITS
 
     def _note_deletion(self, event: Record) -> None:
         found = deletions.describe_deletion(event)

@@ -96,7 +96,9 @@ def _format_table(title: str, table: TableFacts, total: int, most: int | None) -
 
 __all__ = [
     "ALL",
+    "BRIEF_ROWS",
     "PARTS",
+    "SIZES",
     "format_amount",
     "format_count",
     "format_deletions",

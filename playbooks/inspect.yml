@@ -1,0 +1,44 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# Shows what the log holds: what was written by stream and type, which streams were deleted, and what fills the disk. Reads the files of the node with the newest
+# log; choose another machine with --limit. Changes nothing there, and needs no running server.
+#   -e since=<point> -e until=<point>  only this span; a point is a time with a zone, as 2026-12-18T14:05Z, or a position
+#   -e backup_name=<name>              a backup in place of a node's log, or latest
+#   -e show=deletions, -e show=sizes   one part in full
+#   -e stream=<name>                   only this stream
+#   -e export=<file>                   with stream: writes its events, with their data, to a new file on the controller, as JSON lines
+#   eventstore_report                  file on the controller for an HTML report, with a drawing of the writes over time
+- name: Check the plan
+  ansible.builtin.import_playbook: check_group.yml
+
+- name: Inspect the log
+  hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
+  strategy: ansible.builtin.linear
+  gather_facts: false
+  tasks:
+    - name: Look for the log on each machine
+      eventstore.cluster.es_inspect:
+        <<: &asked
+          cluster: "{{ preflight_plan.cluster_name }}"
+          data: "{{ preflight_plan.hosts[inventory_hostname].nodes | map(attribute='options.Db') }}"
+          path: "{{ eventstore_backup_dir | default(omit) }}"
+          backup: "{{ backup_name | default(omit) }}"
+          since: "{{ since | string if since is defined else omit }}"
+          until: "{{ until | string if until is defined else omit }}"
+          stream: "{{ stream | string if stream is defined else omit }}"
+          show: "{{ show | default(omit) }}"
+          export: "{{ export | default(omit) }}"
+        locate: true
+      ignore_unreachable: true # any other machine has the same log
+      register: inspect_found
+
+    - name: Read the log
+      eventstore.cluster.es_inspect:
+        <<: *asked
+        fetch: "{{ eventstore_backup_fetch | default('backups') if backup_name is defined and not inspect_having else omit }}"
+        report: "{{ eventstore_report | default(omit, true) }}"
+        backup_times: "{{ inspect_results | map(attribute='backups', default=[]) | flatten }}"
+      vars:
+        inspect_results: "{{ ansible_play_hosts | map('extract', hostvars, 'inspect_found') }}"
+        inspect_having: "{{ ansible_play_hosts | zip(inspect_results) | selectattr('1.rank', 'defined') | sort(attribute='1.rank') | map('first') }}"
+      when: inventory_hostname == (ansible_play_hosts[:1] + inspect_having) | last

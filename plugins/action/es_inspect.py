@@ -1,0 +1,85 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The controller half of es_inspect: prints the summary, and writes the export and the HTML report."""
+
+from __future__ import annotations
+
+import os
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import inspecting
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import HostError
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic, gate
+from ansible_collections.eventstore.cluster.plugins.module_utils.log import wording
+from ansible_collections.eventstore.cluster.plugins.modules.es_inspect import ARGUMENTS, RULES
+from ansible_collections.eventstore.cluster.plugins.plugin_utils import page_log
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result, TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+
+
+class ActionModule(HostAction):
+    """Runs the module es_inspect on a POSIX host, or does its work on a backup of the controller."""
+
+    _supports_async = False
+
+    def on_windows(self, host: Host) -> Result:
+        raise HostError(
+            "inspect is not offered on Windows",
+            where=host.name,
+            hint="Fetch a backup with eventstore_backup_fetch, and read it with es-manager.pyz inspect on Linux",
+        )
+
+    def run_on_posix(self) -> Result:
+        params = self.read_arguments(ARGUMENTS, **RULES)
+        inspecting.read_span(params)
+        if params["export"] and os.path.lexists(_expand(params["export"])):
+            raise TaskFailure(f"{_expand(params['export'])} exists. Nothing was read. Set export to another file")
+        if params["locate"]:
+            return self.run_module()
+        try:
+            return self._inspect(params)
+        except OSError as error:
+            raise TaskFailure(f"{error.filename} on the controller: {error.strerror}") from None
+
+    def _inspect(self, params: Result) -> Result:
+        result = self._read(params)
+        found = result["summary"]
+        place = f"{result['directory']} on {'the controller' if params['fetch'] else self.host}"
+        for line in (f"{params['cluster']}: {place}", *wording.format_summary(found, params["show"])):
+            show(line)
+        if params["report"]:
+            page = page_log.render(params["cluster"], place, found, params["backup_times"])
+            atomic.write(_expand(params["report"]), page.encode(), mode=0o644, durable=False)
+            show(f"HTML report written to {_expand(params['report'])}")
+        if params["export"] and not self._task.check_mode:
+            count = self._export(params, found["start"], found["end"])
+            show(f"{wording.format_count(count, 'event')} exported to {_expand(params['export'])}")
+        return {**result, "changed": bool(params["export"])}
+
+    def _read(self, params: Result, **more: t.Any) -> Result:
+        if params["fetch"]:
+            return inspecting.inspect({**params, **more, "path": _expand(params["fetch"]), "data": []})
+        result = self.run_module({**self._task.args, **more})
+        if result.get("failed"):
+            raise TaskFailure(str(result.get("msg")), codes=result.get("codes"))
+        return result
+
+    def _export(self, params: Result, position: int, end: int) -> int:
+        """Write the export, which gets its name when it is complete, and return the number of its events."""
+        path, count = _expand(params["export"]), 0
+        with atomic.staged(path, b"") as unfinished:
+            with open(unfinished, "ab") as stream:
+                while position < end:
+                    page = self._read(params, export_from=position, since=None, until=str(end))
+                    lines, position = inspecting.unpack_page(page["page"]), page["next"]
+                    stream.write(lines)
+                    count += lines.count(b"\n")
+            gate.move(Path(unfinished), Path(path))
+        return count
+
+
+def _expand(path: str) -> str:
+    return os.path.abspath(os.path.expanduser(path))

@@ -1,0 +1,86 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Reads the log of a node or a backup for an operator; this is the work of es_inspect."""
+
+from __future__ import annotations
+
+import base64
+import typing as t
+import zlib
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import database
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import store
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Remedy, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.log import exporting, summary, wording
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import Point, parse_point
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import open_log
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.records import COMMITTED
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
+
+Params = t.Mapping[str, t.Any]
+LATEST = "latest"
+PAGE_BYTES = 2 * 1024 * 1024  # of an export; a module's result is held in memory several times
+
+
+def read_span(params: Params) -> tuple[Point | None, Point | None]:
+    """Read ``since`` and ``until``."""
+    since, until = (
+        None if params[name] is None else parse_point(params[name], where=name) for name in ("since", "until")
+    )
+    return since, until
+
+
+def locate(params: Params) -> dict[str, t.Any]:
+    """Say which log this machine would read, with a ``rank`` that is highest on the machine with the newest one."""
+    entries = [entry for entry in store.Store(params["path"], params["cluster"]).all() if not entry.cut_of]
+    found: list[tuple[list[t.Any], str]]
+    if params["backup"] is None:
+        found = [([data.epoch, data.log_end], data.directory) for data in map(database.find, params["data"]) if data]
+    else:
+        found = [([entry.time], str(entry.path)) for entry in entries if params["backup"] in (entry.name, LATEST)]
+    located = dict(zip(("rank", "directory"), max(found))) if found else {}
+    return {"changed": False, "backups": [entry.time for entry in entries], **located}
+
+
+def inspect(params: Params) -> dict[str, t.Any]:
+    """Return the summary of the log; with ``export_from``, the next part of the export."""
+    directory = locate(params).get("directory")
+    if directory is None:
+        raise ServiceError(
+            f"found no backup {params['backup']}" if params["backup"] else "found no node with a log",
+            hint="Nothing was read",
+            remedies=[Remedy("To list the backups", Playbook("backups"))],
+        )
+    log = open_log(Path(directory))
+    start, end = summary.find_span(log, *read_span(params))
+    stream = None if params["stream"] is None else params["stream"].encode()
+    if params["export_from"] is not None:
+        return {"changed": False, **_export(log, stream, max(start, params["export_from"]), end)}
+    rows = summary.ROWS if params["show"] == wording.SIZES else wording.BRIEF_ROWS
+    found = summary.summarize(log, start, end, rows=rows, stream=stream)
+    return {"changed": False, "directory": directory, "summary": found}
+
+
+def _export(log: Log, stream: bytes | None, start: int, end: int) -> dict[str, t.Any]:
+    """Return a page of lines, packed so that no log of Ansible shows them, and the position of the next page."""
+    lines, following = bytearray(), end
+    for event in log.read_events(start, end):
+        if event.stream == stream:
+            lines += f"{exporting.format_event(event, with_data=True)}\n".encode()
+            if (
+                len(lines) >= PAGE_BYTES and event.flags & COMMITTED
+            ):  # the events of a transaction lie before its commit
+                following = event.end
+                break
+    return {"page": base64.b64encode(zlib.compress(lines, 1)).decode(), "next": following}
+
+
+def unpack_page(page: str) -> bytes:
+    """Return the lines in a page of an export."""
+    return zlib.decompress(base64.b64decode(page))
+
+
+__all__ = ["inspect", "locate", "read_span", "unpack_page"]

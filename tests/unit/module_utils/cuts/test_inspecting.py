@@ -1,0 +1,35 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""An export that comes in pages has each event of its stream once."""
+
+from __future__ import annotations
+
+import json
+import typing as t
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import inspecting
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from tests.doubles import logs
+
+
+def ask(**given: t.Any) -> dict[str, t.Any]:
+    data = [str(logs.unpack("3.4.0") / copy / "db") for copy in ("after", "before")]
+    unset = dict.fromkeys(("backup", "since", "until", "stream", "export_from"))
+    return inspecting.inspect({"cluster": "orders", "path": data[0], "data": data, "show": "all", **unset, **given})
+
+
+@pytest.mark.parametrize("stream", ["orders-0", "transaction-across"])
+def test_the_pages_of_an_export_have_the_events_of_the_newest_log(monkeypatch: pytest.MonkeyPatch, stream: str) -> None:
+    monkeypatch.setattr(inspecting, "PAGE_BYTES", 1)
+    position, end, lines = 0, ask()["summary"]["end"], b""
+    while position < end:
+        page = ask(stream=stream, export_from=position)
+        position, lines = page["next"], lines + inspecting.unpack_page(page["page"])
+    given = [event for event in logs.read_lines(logs.unpack("3.4.0") / "after/all.jsonl") if event["stream"] == stream]
+    assert [json.loads(line)["id"] for line in lines.splitlines()] == [event["id"] for event in given]
+
+
+def test_a_backup_that_is_missing_is_named() -> None:
+    with pytest.raises(ServiceError, match="found no backup yesterday"):
+        ask(backup="yesterday")
