@@ -154,8 +154,6 @@ def reach(action: Action, host: str) -> End | None:
         connection: t.Any = login.connection() if login.is_remote_posix else None
         if not internals.is_openssh(connection):
             return None
-        if connection.get_option("password"):  # only Ansible can give it, and so open the shared connection
-            connection.exec_command("true", sudoable=False)
         stream = channels.open_stream(connection, login.become(), login.python)
     except (ServiceError, AnsibleError, LookupError) as error:
         show(f"{action.host}: the backup comes by way of the controller's disk. A stream from {host} failed: {error}")

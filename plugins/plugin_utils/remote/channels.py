@@ -232,6 +232,8 @@ class _Process:
 
 def open_stream(connection: t.Any, become: t.Any, python: str) -> Stream:
     """Return a stream over a connection to OpenSSH that has answered once; raise ServiceError if there is none."""
+    if connection.get_option("password"):  # only Ansible can give it, and so open the shared connection
+        connection.exec_command("true", sudoable=False)
     if become and not constants.config.get_config_value("BECOME_ALLOW_SAME_USER"):
         user = connection.get_option("remote_user")
         become = None if user and user == become.get_option("become_user") else become
