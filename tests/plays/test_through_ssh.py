@@ -106,14 +106,22 @@ def test_a_task_for_the_controller_logs_in_as_the_play_and_each_host_say(operato
         }
     }
     play = {"hosts": "localhost", "gather_facts": False, "remote_user": "deploy", "tasks": [task]}
+    (operator.folder / "login.yml").write_text("ansible_private_key_file: /no/key")
+    operator.hosts["es2.example.test"] |= {"ansible_ssh_host": "es2.example.test", "ansible_host": "not.this.test"}
     status, said = operator.play(
-        {**play, "vars": {"eventstore_query_from": "machines", "ansible_ssh_extra_args": "-4"}}
+        {
+            **play,
+            "vars": {"eventstore_query_from": "machines", "ansible_ssh_extra_args": "-4"},
+            "vars_files": ["login.yml"],
+        },
+        ansible_ssh_common_args="-o ProxyJump={{ hostvars['es1.example.test'].eventstore_int_ip }}",
+        ansible_ssh_args="{{ omit }}",
     )
     assert status == 2
     assert "whether the cluster has quorum is not known" in said
     assert "es3.example.test: Permission denied (publickey)" in said
     (login,) = [line for line in operator.logins().splitlines() if "es2.example.test" in line]
-    assert {"Port=2202", 'User="deploy"', "-4"} <= set(login.split())
+    assert {"Port=2202", 'User="deploy"', "-4", f"ProxyJump={NET}.1", 'IdentityFile="/no/key"'} <= set(login.split())
 
 
 @pytest.mark.slow  # the test before
@@ -142,7 +150,9 @@ def test_module_defaults_reach_the_modules_that_a_role_runs(operator: Operator) 
         "eventstore.cluster.es_config": {"mode": "0600", "header": "Managed by {{ 'Ansible' }}", "owner": "{{ omit }}"}
     }
     play = {"hosts": "es1.example.test", "gather_facts": False, "module_defaults": defaults, "tasks": [role]}
-    status, said = operator.play(play, eventstore_config_dir=str(folder), eventstore_service_provider="process")
+    operator.hosts["es2.example.test"]["folder"] = str(folder)  # the plan reads hostvars in a variable, too
+    there = "{{ hostvars['es2.example.test'].folder }}"
+    status, said = operator.play(play, eventstore_config_dir=there, eventstore_service_provider="process")
     assert status == 0, said
     assert (folder / "database.yaml").stat().st_mode & 0o777 == 0o600
     assert (folder / "database.yaml").read_text().startswith("# Managed by Ansible\n")
