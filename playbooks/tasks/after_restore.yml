@@ -9,6 +9,7 @@
     path: "{{ eventstore_backup_dir | default(omit) }}"
     fetch: "{{ eventstore_backup_fetch | default('backups') }}"
   when: restore_until is defined
+  throttle: 1 # machines may share the directory
 
 - name: Say what clients must do
   eventstore.cluster.es_cut:

@@ -50,7 +50,7 @@ def main() -> int:
     cases = {
         "1,000 streams": (size, 1000, 256 * MIB, RECORD_BYTES),
         "a stream for each event": (size, sys.maxsize, 256 * MIB, RECORD_BYTES),
-        "4,000 chunks, as in 1 TiB": (4000 * 4096, 1000, 4096, RECORD_BYTES),
+        "20,000 chunks, as in 5 TiB": (20_000 * 4096, 1000, 4096, RECORD_BYTES),
     }
     is_met = True
     for name, case in cases.items():

@@ -21,6 +21,10 @@ REFUSED = "Nothing was restored"
 _SPANS = Remedy("To see the spans of time that can be restored", Playbook("backups"))
 
 
+class _Missing(Exception):
+    """No log has the point, for the reason in the message."""
+
+
 def collect_offers(surveys: t.Mapping[str, Survey]) -> list[Offer]:
     """Return the offers of all machines, each with its machine."""
     offers: list[Offer] = []
@@ -31,33 +35,73 @@ def collect_offers(surveys: t.Mapping[str, Survey]) -> list[Offer]:
     return offers
 
 
-def choose(surveys: t.Mapping[str, Survey], point: Point, unfinished: str = "") -> Offer:
+def choose(surveys: t.Mapping[str, Survey], point: Point, *, named: str = "", unfinished: str = "") -> Offer:
     """Return the offer to take, or raise ServiceError. ``surveys``: by machine; the controller has an empty name.
 
-    ``unfinished``: the history of this very restore, which an interrupted run has given to some nodes.
+    ``named``: the only backup that was surveyed. ``unfinished``: the history of this very restore, which an interrupted
+    run has given to some nodes.
     """
     offers = [offer for offer in collect_offers(surveys) if not unfinished or offer["history"] != unfinished]
     histories = {name for survey in surveys.values() for name in survey["histories"]}
-    unread = [
-        f"{machine or 'controller'}: {error}" for machine, survey in surveys.items() for error in survey["unread"]
-    ]
+    try:
+        best, witnesses = _find_witnesses(offers, histories, point)
+    except _Missing as missing:
+        unread = [f". Not read: {error}" for survey in surveys.values() for error in survey["unread"]]
+        only = f". Only backup {named} was looked at; without backup_name, all logs are" if named else ""
+        problem = f"{missing}{''.join(unread[-1:])}"
+        raise ServiceError(problem, hint=f"{REFUSED}{only}", codes=[NOT_IN_LOG], remedies=[_SPANS]) from None
+    chosen = _choose_whole(best, witnesses, point)
+    # A node that has seen a higher proposal would refuse to elect any of the new history.
+    related = [offer for offer in offers if offer["kept"]["database"] == chosen["kept"]["database"]]
+    chosen["proposal"] = max(offer["proposal"] for offer in related)
+    return chosen
+
+
+def _find_witnesses(offers: list[Offer], histories: t.Collection[str], point: Point) -> tuple[Offer, list[Offer]]:
+    """Return the log that decides what the database had at the point, and all logs that may have the same."""
     if not offers:
-        raise _refuse(f"no log was found that could be cut at {point}", unread)
+        raise _Missing(f"no log was found that could be cut at {point}")
     if point.is_time:
-        witnesses = _list_witnesses(offers, histories, point, unread)
+        witnesses = _list_witnesses_of_time(offers, histories, point)
         best = max(witnesses, key=lambda offer: (offer["reaches"], offer["progress"]))
     else:
         best = max(offers, key=lambda offer: (offer["last_time"], offer["progress"]))
         if point.value > best["progress"][1]:
-            raise _refuse(f"{point} is beyond the newest log, which ends at {best['progress'][1]}", unread)
+            raise _Missing(f"{point} is beyond the newest log, which ends at {best['progress'][1]}")
         witnesses = [offer for offer in offers if point.value <= offer["progress"][1]]
     if not best["epoch"]:
-        raise _refuse(f"the log begins after {point}", unread)
-    # Another log can end in bytes that an election has removed.
-    agreeing = [
-        each for each in witnesses if each["epoch"] == best["epoch"] and each["kept"]["end"] <= best["kept"]["end"]
+        raise _Missing(f"the log begins after {point}")
+    return best, witnesses
+
+
+def _list_witnesses_of_time(offers: list[Offer], histories: t.Collection[str], point: Point) -> list[Offer]:
+    """Return the logs that show the database as it was at a time: those of the history that was last written before."""
+    newest = max(offers, key=lambda offer: offer["time_before"])
+    is_past = any(offer["reaches"] for offer in offers)
+    witnesses = []
+    for offer in offers:
+        is_newest = offer["time_before"] == newest["time_before"]
+        is_same_database = offer["kept"]["database"] == newest["kept"]["database"]
+        is_same_history = is_same_database and offer["history"] == newest["history"] != ""
+        forks = list_forks(offer["history"], histories)
+        has_hole = any(offer["time_before"] < fork <= offer["election_after"] for fork in forks)
+        is_final = offer["kind"] == ASIDE and is_newest and is_past  # no more was written to it
+        if (is_newest or is_same_history) and (offer["reaches"] or is_final) and not has_hole:
+            witnesses.append(offer)
+    if witnesses:
+        return witnesses
+    last = f"The last record that is known before it is of {format_time(max(0, newest['time_before']))}"
+    if is_past:
+        raise _Missing(f"no log is left of the database as it was at {point}: a restore has replaced it. {last}")
+    raise _Missing(f"no log has a record at or after {point}. {last}")
+
+
+def _choose_whole(best: Offer, witnesses: t.Iterable[Offer], point: Point) -> Offer:
+    """Return the log that has the bytes of the best one, lacks no event, and takes the least work."""
+    epoch, end = best["epoch"], best["kept"]["end"]  # another log can have bytes that an election has removed
+    whole = [
+        offer for offer in witnesses if offer["is_whole"] and offer["epoch"] == epoch and offer["kept"]["end"] <= end
     ]
-    whole = [offer for offer in agreeing if offer["is_whole"]]
     if not whole:
         raise ServiceError(
             f"a scavenge may have removed events that the database had at {point}, and a node would start without them",
@@ -67,42 +111,7 @@ def choose(surveys: t.Mapping[str, Survey], point: Point, unfinished: str = "") 
             codes=[SCAVENGED],
             remedies=[_SPANS],
         )
-    chosen = max(whole, key=lambda offer: (offer["base_end"], bool(offer["machine"]), offer["kind"] == BACKUP))
-    # A node that has seen a higher proposal would refuse to elect any of the new history.
-    chosen["proposal"] = max(
-        each["proposal"] for each in offers if each["kept"]["database"] == chosen["kept"]["database"]
-    )
-    return chosen
-
-
-def _list_witnesses(
-    offers: t.Sequence[Offer], histories: t.Collection[str], point: Point, unread: list[str]
-) -> list[Offer]:
-    """Return the logs that show the database as it was at a time: those of the history that was last written before."""
-    newest = max(offers, key=lambda offer: offer["time_before"])
-    is_past = any(offer["reaches"] for offer in offers)
-    witnesses = []
-    for offer in offers:
-        is_newest = offer["time_before"] == newest["time_before"]
-        is_same = (
-            offer["history"] == newest["history"] != "" and offer["kept"]["database"] == newest["kept"]["database"]
-        )
-        forks = list_forks(offer["history"], histories)
-        has_hole = any(offer["time_before"] < fork <= offer["election_after"] for fork in forks)
-        is_final = offer["kind"] == ASIDE and is_newest and is_past  # no more was written to it
-        if (is_newest or is_same) and (offer["reaches"] or is_final) and not has_hole:
-            witnesses.append(offer)
-    if witnesses:
-        return witnesses
-    last = f"The last record that is known before it is of {format_time(max(0, newest['time_before']))}"
-    if is_past:
-        raise _refuse(f"no log is left of the database as it was at {point}: a restore has replaced it. {last}", unread)
-    raise _refuse(f"no log has a record at or after {point}. {last}", unread)
-
-
-def _refuse(problem: str, unread: t.Sequence[str]) -> ServiceError:
-    more = f". Not read: {unread[-1]}" if unread else ""
-    return ServiceError(problem + more, hint=REFUSED, codes=[NOT_IN_LOG], remedies=[_SPANS])
+    return max(whole, key=lambda offer: (offer["base_end"], bool(offer["machine"]), offer["kind"] == BACKUP))
 
 
 def describe_source(offer: Offer) -> str:

@@ -26,7 +26,7 @@ def is_beginning(base: Log, donor: Log) -> bool:
 def find_seam(base: Log | None, donor: Log) -> int:
     """Return the position up to which the files come from the base. There a file of the donor begins."""
     starts = {chunk.start for chunk in donor.chunks}
-    complete = [chunk.end for chunk in base.chunks if chunk.end <= base.end] if base else []
+    complete = [chunk.end for chunk in base.chunks if not base.is_active(chunk)] if base else []
     return max(starts.intersection(complete), default=0)
 
 

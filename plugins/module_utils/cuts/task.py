@@ -45,7 +45,7 @@ def choose(params: Params, results: t.Mapping[str, Result]) -> Result:
     """Choose the log to cut, and the node whose log is compared with it. ``results``: of ``survey``, by machine."""
     point, surveys = read_point(params), {machine: result["survey"] for machine, result in results.items()}
     if point:
-        offer = choosing.choose(surveys, point, params["history"])
+        offer = choosing.choose(surveys, point, named=params["backup"], unfinished=params["history"])
         base = f", and backup {offer['base']}" if offer["base"] not in ("", offer["name"]) else ""
         lines = [
             f"{params['target']} gets the log before {point}, which ends at position {offer['kept']['end']}",

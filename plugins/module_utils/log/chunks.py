@@ -116,12 +116,14 @@ class Reader:
         self._chunk, self._descriptor = chunk, descriptor
         self._entry, self._entries = _ENTRIES[0], 0
         room = os.fstat(descriptor).st_size - HEADER_BYTES
-        if log_end < chunk.end and not chunk.is_scavenged:  # what follows the log's end can be old or half written
+        footer = self._read(room - FOOTER_BYTES, FOOTER_BYTES) if room >= FOOTER_BYTES else bytes(FOOTER_BYTES)
+        # A chunk that is filled exactly stays without a footer until the next write (TFChunkDb.cs).
+        self.is_active = log_end < chunk.end or (log_end == chunk.end and not footer[0] & _COMPLETE)
+        if self.is_active and not chunk.is_scavenged:  # what follows the log's end can be old or half written
             self.used = log_end - chunk.start
             if self.used > room:
                 raise FormatError(f"expected {self.used} bytes of records, found {room}")
             return
-        footer = self._read(room - FOOTER_BYTES, FOOTER_BYTES) if room >= FOOTER_BYTES else bytes(FOOTER_BYTES)
         is_wide = bool(footer[0] & _WIDE_MAP)
         self.used, map_bytes = _FOOTERS[is_wide].unpack_from(footer)
         if not footer[0] & _COMPLETE or min(self.used, map_bytes) < 0 or self.used + map_bytes + FOOTER_BYTES > room:

@@ -23,7 +23,8 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
 
 AMBIGUOUS = "time-ambiguous"
-STEP_BYTES = 1024 * 1024  # between the records whose times are sampled
+SAMPLES = 64  # in one round
+STEP_BYTES = 1024 * 1024  # at least, between the records whose times are sampled
 MARGIN_BYTES = 2 * STEP_BYTES  # so far around the place of a time, each record is looked at
 
 
@@ -40,20 +41,22 @@ class Crossing(t.NamedTuple):
 def find_crossing(log: Log, time: int) -> Crossing:
     """Find a time, at a cost that hardly grows with the log.
 
-    A time is the clock of a leader, so it can step back, mostly at an election. That is seen at each epoch, at each
-    chunk's start, and in the neighbourhood of the place.
+    A time is the clock of a leader, so it can step back, mostly at an election. That is seen at each epoch, between
+    the samples, and in the neighbourhood of the place.
     """
-    samples = {}
-    for position in [chunk.start for chunk in log.chunks] + [epoch.position for epoch in log.epochs]:
-        if record := log.find_next(position):
-            samples[record.position] = record.time
-    for position in [epoch.position for epoch in log.epochs] + [log.end]:
+    elections = [epoch.position for epoch in log.epochs]
+    samples = {epoch.position: epoch.time for epoch in log.epochs}
+    for position in (*elections, log.end):
         if record := log.find_previous(position):
             samples[record.position] = record.time
-    for low, high in _bracket(log, samples, time):
-        while record := next(log.walk(low, high), None):
-            samples[record.position] = record.time
-            low = max(record.end, record.position + STEP_BYTES)
+    # Each round has finer steps, between the samples of the round before.
+    step = log.end
+    while step > STEP_BYTES:
+        step = max(STEP_BYTES, step // SAMPLES)
+        for low, high in _bracket(log, samples, time):
+            while record := next(log.walk(low, high), None):
+                samples[record.position] = record.time
+                low = max(record.end, record.position + step)
     first, last_early = log.end, -1
     for low, high in _bracket(log, samples, time):
         for record in log.walk(low - MARGIN_BYTES, high + 1 + MARGIN_BYTES):

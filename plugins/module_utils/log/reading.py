@@ -68,6 +68,13 @@ class Log:
         number = bisect.bisect_right(self._ends, position)
         return self.chunks[number] if number < len(self.chunks) else None
 
+    def is_active(self, chunk: Chunk) -> bool:
+        """Tell whether a node would go on writing to the file of a chunk."""
+        if chunk.end != self.end:
+            return chunk.end > self.end
+        with open_chunk(chunk, self.end) as reader:
+            return reader.is_active
+
     def walk(self, start: int = 0, end: int | None = None) -> t.Iterator[Record]:
         """Yield the records that begin from ``start`` up to, and not at, ``end``."""
         end = self.end if end is None else min(end, self.end)

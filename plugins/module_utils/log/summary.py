@@ -102,8 +102,7 @@ def find_span(log: Log, since: Point | None, until: Point | None) -> tuple[int, 
 
 def summarize(log: Log, start: int, end: int, *, rows: int = ROWS, stream: bytes | None = None) -> Summary:
     """Sum up the events that are committed between two positions. ``stream``: only this one, with its metadata."""
-    opening, closing = log.find_next(start), log.find_previous(end)
-    counter = _Counter(opening.time if opening else 0, closing.time if opening and closing else 0)
+    counter = _Counter(*_read_times(log, start, end))
     events = log.read_events(start, end)
     if stream is not None:
         events = (event for event in events if event.stream in (stream, deletions.METADATA + stream))
@@ -133,6 +132,12 @@ def summarize(log: Log, start: int, end: int, *, rows: int = ROWS, stream: bytes
         scavenged_until=max(scavenged, default=0),
         timeline={"start": format_time(counter.origin), "seconds": counter.width // SECOND, "events": counter.bars},
     )
+
+
+def _read_times(log: Log, start: int, end: int) -> tuple[int, int]:
+    """Return the times of the first and the last record between two positions."""
+    opening, closing = log.find_next(start), log.find_previous(end)
+    return (opening.time, closing.time) if opening and closing else (0, 0)
 
 
 def _tabulate(tally: Tally, count: int) -> TableFacts:

@@ -52,3 +52,9 @@ def test_an_error_is_one_line(arguments: list[str], code: int, said: str, capsys
     printed = capsys.readouterr()
     assert (printed.out, printed.err.count("\n")) == ("", 1)
     assert said in printed.err
+
+
+@pytest.mark.parametrize("copy", ["after", "scavenged"])
+def test_events_that_a_later_scavenge_may_have_removed_are_mentioned(copy: str, capsys: Captured) -> None:
+    assert main(["inspect", str(logs.unpack("26.1.0") / copy), "--events", "--until", "94321"]) == 0
+    assert ("scavenge may have removed" in capsys.readouterr().err) == (copy == "scavenged")

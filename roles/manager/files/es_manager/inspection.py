@@ -10,6 +10,7 @@ import sys
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import joining
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.log import exporting, finding, summary, wording
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import parse_point
@@ -67,6 +68,8 @@ def _inspect(given: argparse.Namespace) -> t.Iterator[str]:
         return
     if given.events and until:
         end = finding.find_cut(log, until)
+        if not joining.is_whole(None, log, end):
+            print(f"es-manager: a later scavenge may have removed events from before {until}", file=sys.stderr)
     for event in log.read_events(start, end):
         if stream in (None, event.stream):
             yield exporting.format_event(event, with_data=given.export)

@@ -299,3 +299,23 @@ def test_a_cut_is_made_once_and_only_cuts_are_removed(machine: Machine) -> None:
     assert task.remove(asked, check=False)["changed"]
     assert [entry.name for entry in machine.backups.all()] == [donor.name]
     copying.require_sound(donor)
+
+
+def test_a_chunk_that_the_base_has_filled_exactly_comes_from_the_donor(machine: Machine, tmp_path: Path) -> None:
+    writer = logs.Writer(tmp_path / "node", chunk_size=4096)
+    writer.elect()
+    start = writer.write(b"a", data=b"")
+    writer.write(b"b", data=bytes(4096 - writer.position - (writer.position - start)))
+    base = machine.back_up(writer.close())  # without a footer
+    cut = [writer.write(stream) for stream in (b"c", b"d")][-1]
+    machine.give(writer.close())
+    assert (base.position, machine.choose(cut)["offer"]["base"]) == (4096, base.name)
+    assert list_streams(machine.derive(cut)) == ["a", "b", "c"]
+
+
+def test_a_named_backup_is_the_only_one_that_is_cut(machine: Machine, forked: tuple[Path, Path, Path]) -> None:
+    base = machine.back_up(forked[0])
+    machine.give(forked[1])
+    assert machine.choose(at(3), backup=base.name)["offer"]["name"] == base.name
+    with pytest.raises(ServiceError, match="without backup_name, all logs are"):
+        machine.choose(at(7), backup=base.name)

@@ -51,6 +51,18 @@ def test_a_cut_is_where_the_server_has_confirmed_it(server: str, cut: dict[str, 
     )
 
 
+@pytest.mark.parametrize("server", logs.SERVERS)
+def test_no_position_gives_half_a_batch_or_an_epoch_without_its_information(server: str) -> None:
+    log = open_log(logs.unpack(server) / "after")
+    records = list(log.walk())
+    for number, record in enumerate(records[1:], start=1):
+        cut = finding.find_cut(log, Point(record.position, is_time=False))
+        kept = [earlier for earlier in records[:number] if earlier.position < cut]
+        assert records[len(kept)].position == cut
+        assert records[len(kept)].stream != b"$epoch-information"
+        assert not kept or kept[-1].flags & 0x24 != 0x20  # of a batch, and not its last
+
+
 def test_a_log_that_ends_inside_a_batch_is_cut_before_it(tmp_path: Path) -> None:
     writer = logs.Writer(tmp_path)
     writer.elect()
