@@ -20,7 +20,7 @@ from ansible.errors import AnsibleError
 from ansible_collections.eventstore.cluster.plugins.module_utils.certificates import installed, sets
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, EventStoreError, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import acl, script
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import ABSENT, DIRECTORY, Host
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import ABSENT, DIRECTORY, WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import Mirror, open_mirror
 
 # Python's ssl loads a key only from a file. Where the controller has this directory, no key reaches its disks.
@@ -36,12 +36,14 @@ class Task(t.NamedTuple):
     tmpdir: str
 
 
-def open_private_mirror(host: Host) -> t.ContextManager[Mirror]:
+def open_private_mirror(host: WindowsHost) -> t.ContextManager[Mirror]:
     """Do as ``open_mirror``, for keys."""
     return open_mirror(host, parent=_MEMORY if os.access(_MEMORY, os.W_OK) else None)
 
 
-def manage(host: Host, params: t.Mapping[str, t.Any], run: t.Callable[[t.Any], dict[str, t.Any]]) -> dict[str, t.Any]:
+def manage(
+    host: WindowsHost, params: t.Mapping[str, t.Any], run: t.Callable[[t.Any], dict[str, t.Any]]
+) -> dict[str, t.Any]:
     """Do the work of es_certificates. ``run``: the function of that module."""
     if not params["directory"]:
         return run(Task(dict(params), host.check_mode, ""))  # which refuses a state that needs a plan
@@ -79,7 +81,7 @@ def _read(mirror: Mirror, source: Path, directory: Path) -> None:
         source.rename(directory)
 
 
-def _is_private(host: Host, path: str) -> bool:
+def _is_private(host: WindowsHost, path: str) -> bool:
     """Tell whether the service can read a file or a directory, and no one else but administrators."""
     sddl = host.ask(script.query_permissions(path), expected="SDDL", where=path)
     allowed = {entry.sid for entry in acl.parse_entries(sddl) or () if entry.kind == "A"}
@@ -112,7 +114,7 @@ def _install(mirror: Mirror, files: t.Mapping[str, str], directory: Path, fresh:
     mirror.remove_scratch(old)
 
 
-def _exchange(host: Host, directory: str, fresh: str, old: str) -> None:
+def _exchange(host: WindowsHost, directory: str, fresh: str, old: str) -> None:
     """Do both renames in one start of PowerShell, so that a node that starts finds no directory only for a moment."""
     steps = [script.move(directory, old)] if host.kind_of(directory) == DIRECTORY else []
     steps.append(script.move(fresh, directory))

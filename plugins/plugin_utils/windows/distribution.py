@@ -47,7 +47,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host im
     ABSENT,
     DIRECTORY,
     FILE,
-    Host,
+    WindowsHost,
     format_command_line,
     refuse_options,
 )
@@ -58,7 +58,7 @@ Params = t.Mapping[str, t.Any]
 class Distribution:
     """One version on one host; ``find`` gives the path of an archive on the controller."""
 
-    def __init__(self, host: Host, params: Params, find: t.Callable[[str], str]) -> None:
+    def __init__(self, host: WindowsHost, params: Params, find: t.Callable[[str], str]) -> None:
         self._host = host
         self._params = params
         self._find = find

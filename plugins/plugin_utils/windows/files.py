@@ -23,7 +23,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import C
 from ansible_collections.eventstore.cluster.plugins.module_utils.files.posix import explain_damaged, report_removal
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.upgrade import Disk
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import acl, script
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import ABSENT, DIRECTORY, FILE, Host
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import (
+    ABSENT,
+    DIRECTORY,
+    FILE,
+    WindowsHost,
+)
 
 if t.TYPE_CHECKING:
     from pathlib import PurePath
@@ -35,7 +40,7 @@ if t.TYPE_CHECKING:
 class Task:
     """Replaces the AnsibleModule that the same code gets on Linux."""
 
-    host: Host
+    host: WindowsHost
     params: t.Mapping[str, t.Any]
     warnings: list[str] = field(default_factory=list)
 
@@ -43,7 +48,7 @@ class Task:
         self.warnings.append(text)
 
 
-def prefetch(host: Host, paths: t.Iterable[str]) -> None:
+def prefetch(host: WindowsHost, paths: t.Iterable[str]) -> None:
     """Ask at once what ``current`` and ``replace`` will ask of these files."""
     parts: list[str] = []
     for path in paths:
@@ -52,7 +57,7 @@ def prefetch(host: Host, paths: t.Iterable[str]) -> None:
     host.prefetch(*parts)
 
 
-def read_file_text(host: Host, path: str) -> str | None:
+def read_file_text(host: WindowsHost, path: str) -> str | None:
     """Read a file as text with LF and without a BOM; raise ConfigError if it is not text."""
     content = host.read(path)
     return None if content is None else decode_text(content, path)
@@ -117,7 +122,7 @@ class Place(t.NamedTuple):
     content: bytes
 
 
-def write(host: Host, contents: t.Mapping[str, bytes], *, backup: bool = False) -> dict[str, str | None]:
+def write(host: WindowsHost, contents: t.Mapping[str, bytes], *, backup: bool = False) -> dict[str, str | None]:
     """Write all files, or none. Return the path of each backup; None if none was asked for, or the file is new.
 
     The message after an error says only what was read back from the host.
@@ -139,7 +144,7 @@ def write(host: Host, contents: t.Mapping[str, bytes], *, backup: bool = False) 
     return {place.path: place.old if backup and host.kind_of(place.old) == FILE else None for place in places}
 
 
-def _transfer(host: Host, places: t.Sequence[Place]) -> list[str]:
+def _transfer(host: WindowsHost, places: t.Sequence[Place]) -> list[str]:
     """Transfer the new contents, several as the lines of one file; return the script that splits that file.
 
     Each transfer takes a second, as a start of PowerShell does.
@@ -152,7 +157,7 @@ def _transfer(host: Host, places: t.Sequence[Place]) -> list[str]:
     return [script.split(bundle, [place.new for place in places])]
 
 
-def _recover(host: Host, places: t.Sequence[Place], was_there: set[str], error: Exception) -> None:
+def _recover(host: WindowsHost, places: t.Sequence[Place], was_there: set[str], error: Exception) -> None:
     """Roll back the replaced files after an error, and raise HostError with the present state of each.
 
     Return instead if all files have their new content after all.
@@ -168,7 +173,7 @@ def _recover(host: Host, places: t.Sequence[Place], was_there: set[str], error: 
     raise HostError(f"cannot be written: {error}", where=paths, hint="; ".join(states)) from error
 
 
-def _roll_back(host: Host, place: Place, content: bytes | None, *, was_there: bool) -> str:
+def _roll_back(host: WindowsHost, place: Place, content: bytes | None, *, was_there: bool) -> str:
     """Restore one file, and return a sentence about its state."""
     path, spare = place.path, f"{place.path}.es-set"
     if was_there and content in (None, place.content):
@@ -191,10 +196,10 @@ def _warn_of_access(task: Task, path: str) -> None:
         )
 
 
-class HostDisk(Disk):
+class WindowsUpgradeDisk(Disk):
     """The files of a Windows host, for an upgrade. A file that is replaced keeps its permissions."""
 
-    def __init__(self, host: Host) -> None:
+    def __init__(self, host: WindowsHost) -> None:
         self._host = host
 
     def read(self, path: PurePath) -> bytes | None:
@@ -210,6 +215,9 @@ class HostDisk(Disk):
         self._host.remove(str(path))
 
 
+HostDisk = WindowsUpgradeDisk  # the former name
+
+
 def remove(task: Task, path: str) -> dict[str, t.Any]:
     """Remove the file, and return the result of the task."""
     host = task.host
@@ -221,4 +229,15 @@ def remove(task: Task, path: str) -> dict[str, t.Any]:
     return report_removal(path, changed=kind != ABSENT)
 
 
-__all__ = ["HostDisk", "Task", "current", "decode_text", "prefetch", "read_file_text", "remove", "replace", "write"]
+__all__ = [
+    "HostDisk",
+    "Task",
+    "WindowsUpgradeDisk",
+    "current",
+    "decode_text",
+    "prefetch",
+    "read_file_text",
+    "remove",
+    "replace",
+    "write",
+]

@@ -15,7 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types impo
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import answers, firewall, script
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.servers import find_listeners
 
 _HAVE_OPENED = (
@@ -24,7 +24,7 @@ _HAVE_OPENED = (
 )
 
 
-def bring_to(host: Host, plan: Plan, state: str) -> dict[str, t.Any]:
+def bring_to(host: WindowsHost, plan: Plan, state: str) -> dict[str, t.Any]:
     """Bring the rules of the host to ``present`` or ``absent``, and return the result of the task."""
     machine, result = plan["hosts"][host.name], Outcome()
     settings = machine["firewall"]
@@ -46,11 +46,11 @@ def bring_to(host: Host, plan: Plan, state: str) -> dict[str, t.Any]:
     return {"changed": result.changed, "diff": {"before": result.before, "after": result.after}}
 
 
-def _read(host: Host, names: t.Sequence[str]) -> dict[str, firewall.Rule]:
+def _read(host: WindowsHost, names: t.Sequence[str]) -> dict[str, firewall.Rule]:
     return firewall.read_rules(host.ask_rows(script.list_firewall_rules(names), 4, where="firewall rules"))
 
 
-def _list_peers(host: Host, plan: Plan) -> list[str]:
+def _list_peers(host: WindowsHost, plan: Plan) -> list[str]:
     """Return the addresses of the other machines, also of those that are leaving; the host resolves names."""
     known = []
     for name, advertised in plan["hosts"][host.name]["peers"].items():
@@ -66,7 +66,7 @@ def _list_peers(host: Host, plan: Plan) -> list[str]:
     return found
 
 
-def _keep_used_ports(host: Host, rule: firewall.Rule, found: firewall.Rule | None) -> firewall.Rule:
+def _keep_used_ports(host: WindowsHost, rule: firewall.Rule, found: firewall.Rule | None) -> firewall.Rule:
     """Keep a port open that the plan has lost and that is still in use: its node waits for a restart."""
     if not found or found.ports <= rule.ports:
         return rule
@@ -74,14 +74,16 @@ def _keep_used_ports(host: Host, rule: firewall.Rule, found: firewall.Rule | Non
     return rule._replace(ports=rule.ports | (found.ports & used))
 
 
-def _keep_former_peers(host: Host, rule: firewall.Rule, found: firewall.Rule | None) -> firewall.Rule:
+def _keep_former_peers(host: WindowsHost, rule: firewall.Rule, found: firewall.Rule | None) -> firewall.Rule:
     """Keep the addresses that the plan has lost while a server runs here: a peer uses its own until its restart."""
     former = set(filter(is_ip, found.sources - rule.sources)) if found else set()
     runs = former and any(str(listener.endpoint.port) in rule.ports for listener in find_listeners(host))
     return rule._replace(sources=rule.sources | former) if runs else rule
 
 
-def _change(host: Host, name: str, found: firewall.Rule | None, wanted: firewall.Rule | None, result: Outcome) -> None:
+def _change(
+    host: WindowsHost, name: str, found: firewall.Rule | None, wanted: firewall.Rule | None, result: Outcome
+) -> None:
     if found == wanted:
         return
     result.change(f"firewall rule {name}", f"{found}\n" if found else "", f"{wanted}\n" if wanted else "")
@@ -92,7 +94,7 @@ def _change(host: Host, name: str, found: firewall.Rule | None, wanted: firewall
         host.change(script.remove_firewall_rule(name), shown=f"Remove-NetFirewallRule -Name {name}")
 
 
-def _verify(host: Host, names: t.Sequence[str], wanted: t.Mapping[str, firewall.Rule]) -> None:
+def _verify(host: WindowsHost, names: t.Sequence[str], wanted: t.Mapping[str, firewall.Rule]) -> None:
     found = _read(host, names)
     for name in names:
         if found.get(name.lower()) != wanted.get(name):
@@ -103,7 +105,7 @@ def _verify(host: Host, names: t.Sequence[str], wanted: t.Mapping[str, firewall.
             )
 
 
-def check_ports(host: Host, machine: MachinePlan) -> t.Iterator[Problem]:
+def check_ports(host: WindowsHost, machine: MachinePlan) -> t.Iterator[Problem]:
     """Report the ports of a new machine that its firewall is certain to block. It does not filter loopback."""
     endpoints = [Endpoint.parse(text) for server in list_machine_servers(machine) for text in server["listen"]]
     ports = {endpoint.port for endpoint in endpoints if not endpoint.host.startswith("127.")}
@@ -123,7 +125,7 @@ def check_ports(host: Host, machine: MachinePlan) -> t.Iterator[Problem]:
         )
 
 
-def collect_notes(host: Host, machine: MachinePlan, *, runs: bool) -> t.Iterator[str]:
+def collect_notes(host: WindowsHost, machine: MachinePlan, *, runs: bool) -> t.Iterator[str]:
     """Yield advice if the firewall may block the ports. It is no problem: rules of the operator may open them."""
     if runs or not (host.check_mode or machine.get("firewall")):  # the question takes a start of PowerShell
         return

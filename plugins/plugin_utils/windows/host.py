@@ -35,7 +35,7 @@ _LIBRARIES = {"winrm": ("winrm", "pywinrm"), "psrp": ("pypsrp", "pypsrp")}
 
 
 @dataclass
-class Host:
+class WindowsHost:
     """A Windows host. ``commands``: the command lines that changed something, or would have in check mode."""
 
     action: Base
@@ -338,6 +338,9 @@ class Host:
         )
 
 
+Host = WindowsHost  # the former name
+
+
 def refuse_options(params: t.Mapping[str, t.Any], *names: str) -> None:
     """Raise HostError if one of these options is set, because it would be ignored in silence."""
     given = [name for name in names if params[name]]
@@ -363,4 +366,4 @@ def _describe_output(answer: dict[str, t.Any]) -> str:
     return ", ".join([f"exit code {answer['rc']}", *(texts or ["no output"])])
 
 
-__all__ = ["ABSENT", "DIRECTORY", "FILE", "Host", "format_command_line", "refuse_options"]
+__all__ = ["ABSENT", "DIRECTORY", "FILE", "Host", "WindowsHost", "format_command_line", "refuse_options"]

@@ -22,7 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.paths import (
     normalize_path,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import answers, script
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 
 _MOST_LINKS = 63  # in one path (docs: Reparse Points)
 
@@ -34,7 +34,7 @@ def list_parts(db: str, index: str, others: t.Iterable[str] = ()) -> list[str]:
     return [script.list_links(_select_paths([index, db, *others])), script.list_files(index)]
 
 
-def check_index(host: Host, db: str, index: str, others: t.Mapping[str, str] | None = None) -> list[Problem]:
+def check_index(host: WindowsHost, db: str, index: str, others: t.Mapping[str, str] | None = None) -> list[Problem]:
     """Report why a node with these directories would delete files at its start; one problem at most.
 
     ``others``: path -> purpose, of directories that the index must neither be nor contain.
@@ -59,7 +59,7 @@ def _select_paths(paths: t.Iterable[str]) -> list[str]:
     return [path for path in dict.fromkeys(paths) if not explain_bad_path(path, windows=True)]
 
 
-def _resolve(host: Host, paths: t.Sequence[str]) -> dict[str, str]:
+def _resolve(host: WindowsHost, paths: t.Sequence[str]) -> dict[str, str]:
     """Map each path to the normalized one that it leads to. It need not exist."""
     real = {path: path for path in paths}
     for _hop in range(_MOST_LINKS):

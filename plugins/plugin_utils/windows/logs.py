@@ -18,7 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import C
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import old_logs
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import answers, restarts, script, services
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import read_file_text
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import open_mirror
 
 if t.TYPE_CHECKING:
@@ -38,7 +38,7 @@ class Log(t.NamedTuple):
 
 
 def gather(
-    host: Host, wanted: t.Mapping[str, t.Any], span: collect.Span, budget: int, *, everything: bool
+    host: WindowsHost, wanted: t.Mapping[str, t.Any], span: collect.Span, budget: int, *, everything: bool
 ) -> collect.Files:
     """Yield name and content of each file for the archive. ``wanted``: logs, files and services, as for the module."""
     texts = {}
@@ -54,7 +54,7 @@ def gather(
         yield path.replace(":", "").replace("\\", "/"), collect.mask_values(content, hidden)
 
 
-def _read_logs(host: Host, directories: t.Iterable[str], span: collect.Span, budget: int) -> collect.Files:
+def _read_logs(host: WindowsHost, directories: t.Iterable[str], span: collect.Span, budget: int) -> collect.Files:
     """Yield the lines of the time span, the newest files first, until ``budget`` bytes are spent."""
     zone = host.ask(script.query_local_time(), expected="TIME", where="clock")[-6:]
     logs = sorted({log for directory in directories for log in list_logs(host, directory)}, reverse=True)
@@ -74,7 +74,7 @@ def _read_logs(host: Host, directories: t.Iterable[str], span: collect.Span, bud
             budget -= len(text)
 
 
-def list_logs(host: Host, directory: str) -> t.Iterator[Log]:
+def list_logs(host: WindowsHost, directory: str) -> t.Iterator[Log]:
     """List the log files below a directory."""
     for row in answers.split_strings(host.ask(script.list_files_below(directory), expected="FILES", where=directory)):
         written, _blank, path = row.partition(" ")
@@ -82,7 +82,7 @@ def list_logs(host: Host, directory: str) -> t.Iterator[Log]:
             yield Log(datetime.datetime.fromisoformat(f"{written}+00:00").timestamp(), path)
 
 
-def read_content(host: Host, path: str, start: int = 0) -> bytes:
+def read_content(host: WindowsHost, path: str, start: int = 0) -> bytes:
     """Read a file that a node may have open, from the byte ``start`` on."""
     parts: list[bytes] = []
     while not parts or len(parts[-1]) == PART_BYTES:
@@ -91,7 +91,7 @@ def read_content(host: Host, path: str, start: int = 0) -> bytes:
     return b"".join(parts)
 
 
-def _describe_service(host: Host, name: str) -> bytes:
+def _describe_service(host: WindowsHost, name: str) -> bytes:
     commands = [services.query(name), services.query_settings(name), restarts.query(name)]
     host.prefetch(*(script.run(*words) for words in commands))
     printed = [host.run(*words).output for words in commands]
@@ -105,7 +105,7 @@ def locate_default(machine: MachinePlan) -> str:
     return ntpath.join(machine["software"]["home"], "logs")
 
 
-def remove_old(host: Host, directories: t.Sequence[str], days: int | None) -> dict[str, t.Any]:
+def remove_old(host: WindowsHost, directories: t.Sequence[str], days: int | None) -> dict[str, t.Any]:
     """Do the work of es_data for logs."""
     with open_mirror(host) as mirror:
         found = [mirror.mount(directory, where="directories") for directory in directories]

@@ -14,7 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import D
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import data_script
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 
 Result = dict[str, t.Any]
 Step = t.Callable[[str, Result], Result]
@@ -40,7 +40,7 @@ def check_collection(machines: t.Sequence[str]) -> Problem | None:
     return Problem("not-for-windows", text, hint, ", ".join(machines))
 
 
-def install_updates(host: Host, params: t.Mapping[str, t.Any], step: Step) -> Result:
+def install_updates(host: WindowsHost, params: t.Mapping[str, t.Any], step: Step) -> Result:
     """Do the work of es_patch. ``step`` runs an action on the same host."""
     missing = check_collection([host.name]) if params["update"] or params["reboot_timeout"] else None
     if missing:
@@ -66,7 +66,7 @@ def install_updates(host: Host, params: t.Mapping[str, t.Any], step: Step) -> Re
     }
 
 
-def _update(host: Host, step: Step) -> tuple[Result, bool]:
+def _update(host: WindowsHost, step: Step) -> tuple[Result, bool]:
     """Install the updates. Return the result of win_updates, and whether they have to wait for a pending reboot."""
     found = _run(step, "win_updates", host, state="searched")
     is_postponed = bool(found.get("updates") and found.get("reboot_required"))  # win_updates would refuse
@@ -75,7 +75,7 @@ def _update(host: Host, step: Step) -> tuple[Result, bool]:
     return found, is_postponed
 
 
-def _require_installed(host: Host, step: Step, titles: t.Collection[str]) -> None:
+def _require_installed(host: WindowsHost, step: Step, titles: t.Collection[str]) -> None:
     """Raise DistributionError if Windows offers one of these updates again: it undoes one that fails in the boot."""
     found = _run(step, "win_updates", host, state="searched") if titles else {}
     pending = sorted(update["title"] for update in (found.get("updates") or {}).values() if update["title"] in titles)
@@ -87,7 +87,7 @@ def _require_installed(host: Host, step: Step, titles: t.Collection[str]) -> Non
         )
 
 
-def _run(step: Step, name: str, host: Host, **arguments: object) -> Result:
+def _run(step: Step, name: str, host: WindowsHost, **arguments: object) -> Result:
     """Run an action of ansible.windows; raise DistributionError if it, or one of its updates, fails."""
     result = step(f"ansible.windows.{name}", arguments)
     updates = (result.get("updates") or {}).values()
@@ -100,7 +100,7 @@ def _run(step: Step, name: str, host: Host, **arguments: object) -> Result:
     return result
 
 
-def _find_reboot_reasons(host: Host) -> list[str]:
+def _find_reboot_reasons(host: WindowsHost) -> list[str]:
     host.prefetch(*map(data_script.query_key, _PENDING))
     return [why for key, why in _PENDING.items() if host.answer(data_script.query_key(key), where=key).kind == "KEY"]
 

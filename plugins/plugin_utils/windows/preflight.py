@@ -56,7 +56,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import 
     search,
 )
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import read_file_text
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import FILE, Host
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import FILE, WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.servers import (
     describe_holder,
     find_listeners,
@@ -72,7 +72,7 @@ RESOLUTION_S = 1.0
 TEMPORARY_DISK = "\\DATALOSS_WARNING_README.txt"
 
 
-def inspect(host: Host, machine: InspectedMachine) -> dict[str, t.Any]:
+def inspect(host: WindowsHost, machine: InspectedMachine) -> dict[str, t.Any]:
     """Return the same as ``module_utils.checks.preflight.inspect``: problems, notes, what exists and what runs."""
     if machine["platform"] != "windows":
         raise HostError(
@@ -85,7 +85,7 @@ def inspect(host: Host, machine: InspectedMachine) -> dict[str, t.Any]:
         return _inspect(host, machine)
 
 
-def _inspect(host: Host, machine: InspectedMachine) -> dict[str, t.Any]:
+def _inspect(host: WindowsHost, machine: InspectedMachine) -> dict[str, t.Any]:
     software = machine["software"]
     installed = host.kind_of(ntpath.join(software["home"], software["executable"])) == FILE
     running, last_versions = _find_services(host, machine)
@@ -148,7 +148,7 @@ def _inspect(host: Host, machine: InspectedMachine) -> dict[str, t.Any]:
     }
 
 
-def inspect_nodes(host: Host, machine: InspectedMachine) -> list[dict[str, t.Any]]:
+def inspect_nodes(host: WindowsHost, machine: InspectedMachine) -> list[dict[str, t.Any]]:
     """Say of each planned node whether it runs, for playbook status: the port of a stopped one is silent.
 
     The node of a foreign service, or one that has outlived its manager, runs too: it holds its ports.
@@ -176,13 +176,13 @@ def _list_index_arguments(machine: InspectedMachine) -> t.Iterator[tuple[str, st
         yield node["options"]["Db"], index.locate_index(node), index.list_other_directories(machine, node)
 
 
-def _check_indexes(host: Host, machine: InspectedMachine) -> Problems:
+def _check_indexes(host: WindowsHost, machine: InspectedMachine) -> Problems:
     for arguments in _list_index_arguments(machine):
         yield from index_directory.check_index(host, *arguments)
 
 
 def _find_replaced_services(
-    host: Host, machine: InspectedMachine, problems: list[Problem], *, runs: bool
+    host: WindowsHost, machine: InspectedMachine, problems: list[Problem], *, runs: bool
 ) -> dict[str, str]:
     """Map each node to the service that has run it before its take-over; report one that could start it again."""
     found = {}
@@ -207,21 +207,21 @@ def _has_data_without_service(
     return not last_versions and not machine["manager"] and any(found[WRITER] for found in checkpoints.values())
 
 
-def _check_stopped_services(host: Host) -> Problems:
+def _check_stopped_services(host: WindowsHost) -> Problems:
     """Report stopped foreign services, where a database has no service of this collection: it may be theirs."""
     for text in search.Machine(host).report_stopped_services():
         hint = "Start it, and run playbook eventstore.cluster.take_over. If it is of no use, disable it"
         yield Problem("packaged-data", f"{text}, and starts it at the next boot", hint)
 
 
-def _read_checkpoints(host: Host, directory: str) -> dict[str, str | None]:
+def _read_checkpoints(host: WindowsHost, directory: str) -> dict[str, str | None]:
     """Return the checkpoints that say how far the log of a node goes, in base64; None where there is none."""
     found = {name: host.read(ntpath.join(directory, name)) for name in (EPOCH, WRITER, TRUNCATE)}
     return {name: None if content is None else base64.b64encode(content).decode() for name, content in found.items()}
 
 
 def _check_temporary_disks(
-    host: Host, machine: InspectedMachine, checkpoints: t.Mapping[str, t.Mapping[str, t.Any]], notes: list[str]
+    host: WindowsHost, machine: InspectedMachine, checkpoints: t.Mapping[str, t.Mapping[str, t.Any]], notes: list[str]
 ) -> Problems:
     """Refuse a new database on a temporary disk. One that exists must still be operated, and gets a note."""
     for node in machine["nodes"]:
@@ -232,7 +232,7 @@ def _check_temporary_disks(
             notes.append(f"{problem.text}. {problem.hint}")
 
 
-def _check_temporary_disk(host: Host, directory: str) -> Problem | None:
+def _check_temporary_disk(host: WindowsHost, directory: str) -> Problem | None:
     warning = directory[:2] + TEMPORARY_DISK
     if host.kind_of(warning) != FILE:
         return None
@@ -244,7 +244,7 @@ def _check_temporary_disk(host: Host, directory: str) -> Problem | None:
     )
 
 
-def _prefetch(host: Host, machine: InspectedMachine) -> None:
+def _prefetch(host: WindowsHost, machine: InspectedMachine) -> None:
     """Ask in one start of PowerShell what the checks below ask one by one."""
     software, manager = machine["software"], machine["manager"]
     needed = [software["executable"], *([network.MANAGER_PROGRAM] if manager else [])]
@@ -290,7 +290,7 @@ def _list_parts_for_nodes(machine: InspectedMachine) -> t.Iterator[str]:
         yield script.query_checksum(wrapper["dest"])
 
 
-def _find_services(host: Host, machine: InspectedMachine) -> tuple[list[dict[str, t.Any]], dict[str, str]]:
+def _find_services(host: WindowsHost, machine: InspectedMachine) -> tuple[list[dict[str, t.Any]], dict[str, str]]:
     """Return the running services, and the version that each ran last, by the directory of its program."""
     found: list[dict[str, t.Any]] = []
     versions = {}
@@ -311,7 +311,7 @@ def _find_services(host: Host, machine: InspectedMachine) -> tuple[list[dict[str
     return found, {name: version for name, version in versions.items() if version}
 
 
-def _check_session(host: Host) -> Problems:
+def _check_session(host: WindowsHost) -> Problems:
     if not network.is_elevated(host.run(*network.SESSION).output):
         yield Problem(
             "not-admin",
@@ -320,7 +320,7 @@ def _check_session(host: Host) -> Problems:
         )
 
 
-def _check_clock(host: Host) -> Problems:
+def _check_clock(host: WindowsHost) -> Problems:
     skew, uncertainty = _measure_skew(host)
     if abs(skew) - uncertainty <= ALLOWED_SKEW_S < abs(skew) + uncertainty:
         host.forget_answer(script.query_time())  # now asked alone, which takes less time
@@ -334,7 +334,7 @@ def _check_clock(host: Host) -> Problems:
         )
 
 
-def _measure_skew(host: Host) -> tuple[float, float]:
+def _measure_skew(host: WindowsHost) -> tuple[float, float]:
     """Return how far the host's clock is ahead, and the uncertainty: it was read between two times here."""
     text = host.ask(script.query_time(), expected="TIME", where="clock")
     now = datetime.datetime.fromisoformat(text).replace(tzinfo=datetime.timezone.utc).timestamp() + RESOLUTION_S / 2
@@ -394,7 +394,7 @@ def _check_software(machine: InspectedMachine, *, installed: bool) -> Problems:
         )
 
 
-def _check_addresses_and_ports(host: Host, machine: InspectedMachine, *, runs: bool) -> Problems:
+def _check_addresses_and_ports(host: WindowsHost, machine: InspectedMachine, *, runs: bool) -> Problems:
     wanted = [Endpoint.parse(text) for service in list_machine_servers(machine) for text in service["listen"]]
     own = network.read_addresses(host.run(*network.ADDRESSES).output)
     for ip in dict.fromkeys(endpoint.host for endpoint in wanted):
@@ -421,7 +421,7 @@ def _list_directories(machine: InspectedMachine) -> list[str]:
     return list(dict.fromkeys([machine["software"]["root"], machine["config_dir"], *machine["directories"]]))
 
 
-def _check_directories(host: Host, machine: InspectedMachine) -> Problems:
+def _check_directories(host: WindowsHost, machine: InspectedMachine) -> Problems:
     for path in _list_directories(machine):
         if host.kind_of(path) == FILE:
             yield Problem(
@@ -432,7 +432,7 @@ def _check_directories(host: Host, machine: InspectedMachine) -> Problems:
 
 
 def _check_space(
-    host: Host, machine: InspectedMachine, tight: list[Problem], *, installed: bool, runs: bool
+    host: WindowsHost, machine: InspectedMachine, tight: list[Problem], *, installed: bool, runs: bool
 ) -> Problems:
     """Report drives without room for the software and new nodes; ``tight`` gets those where running nodes grow."""
     nodes = collections.Counter(node["options"]["Db"][0].lower() for node in machine["nodes"])
@@ -461,7 +461,7 @@ def _check_space(
             tight += [found] if found else []
 
 
-def _check_files(host: Host, machine: InspectedMachine, texts: dict[str, str]) -> Problems:
+def _check_files(host: WindowsHost, machine: InspectedMachine, texts: dict[str, str]) -> Problems:
     """Report damaged files, which would not be overwritten; ``texts`` gets the text of each intact one."""
 
     def read(text: str, path: str) -> None:
@@ -476,7 +476,7 @@ def _check_files(host: Host, machine: InspectedMachine, texts: dict[str, str]) -
         )
 
 
-def _check_data(host: Host, machine: InspectedMachine, texts: t.Mapping[str, str]) -> Problems:
+def _check_data(host: WindowsHost, machine: InspectedMachine, texts: t.Mapping[str, str]) -> Problems:
     """Report nodes that would start without their data, because the plan names another place than their file.
 
     If the data were moved, the old place is empty, and there is no problem.
@@ -507,7 +507,7 @@ def _find_data_place(text: str, config: str) -> data.Place | None:
         return None
 
 
-def _check_file(host: Host, path: str, read: t.Callable[[str, str], object]) -> Problems:
+def _check_file(host: WindowsHost, path: str, read: t.Callable[[str, str], object]) -> Problems:
     try:
         text = read_file_text(host, path)
         if text is not None and not document.is_blank(text):
@@ -516,7 +516,7 @@ def _check_file(host: Host, path: str, read: t.Callable[[str, str], object]) -> 
         yield Problem("file-damaged", str(error), f"Fix the file, or move it away: move {path} {path}.damaged")
 
 
-def _resolve(host: Host, name: str, **_nameservers: object) -> list[str]:
+def _resolve(host: WindowsHost, name: str, **_nameservers: object) -> list[str]:
     """Return the IPv4 addresses of a DNS name, as the host's own name servers say."""
     where = f"DNS name {name}"
     said = host.say(script.resolve_addresses(name), where=where)
@@ -525,7 +525,7 @@ def _resolve(host: Host, name: str, **_nameservers: object) -> list[str]:
     return [ip for ip in said.value.split() if ":" not in ip]
 
 
-def _collect_notes(host: Host, machine: InspectedMachine) -> t.Iterator[str]:
+def _collect_notes(host: WindowsHost, machine: InspectedMachine) -> t.Iterator[str]:
     yield from machine["notes"]
     if machine["dns"] and machine["dns"]["nameservers"]:
         yield "eventstore_nameservers has no effect on Windows, because programs use the machine's name servers"

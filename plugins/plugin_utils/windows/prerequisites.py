@@ -15,7 +15,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import E
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import MachinePlan
 from ansible_collections.eventstore.cluster.plugins.module_utils.software.archive import open_archive
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import network, script, services
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import FILE, Host, format_command_line
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import (
+    FILE,
+    WindowsHost,
+    format_command_line,
+)
 
 # The newest of the three files of the Visual C++ runtime that duckdb.dll imports; librdkafka brings the other two.
 RUNTIME = "vcruntime140_1.dll"
@@ -51,7 +55,7 @@ def list_parts(machine: MachinePlan) -> list[str]:
     return [script.query_system_file(RUNTIME)] if _get_traits(machine).needs_vc_runtime else []
 
 
-def check_manager(host: Host, machine: MachinePlan, *, installed: bool) -> t.Iterator[Problem]:
+def check_manager(host: WindowsHost, machine: MachinePlan, *, installed: bool) -> t.Iterator[Problem]:
     """Report software without the vendor's manager, if the plan has one."""
     if machine["manager"] and _has_file(host, machine, network.MANAGER_PROGRAM, installed=installed) is False:
         software = machine["software"]
@@ -64,7 +68,7 @@ def check_manager(host: Host, machine: MachinePlan, *, installed: bool) -> t.Ite
         )
 
 
-def check_runtime(host: Host, machine: MachinePlan, *, installed: bool) -> t.Iterator[Problem]:
+def check_runtime(host: WindowsHost, machine: MachinePlan, *, installed: bool) -> t.Iterator[Problem]:
     """Report a missing Visual C++ runtime, if the planned version needs it and does not bring it."""
     for part in list_parts(machine):
         if host.answer(part, where=RUNTIME).kind != FILE and not _has_file(host, machine, RUNTIME, installed=installed):
@@ -95,7 +99,7 @@ def _get_traits(machine: MachinePlan) -> server_traits.Traits:
     return server_traits.traits(ntpath.basename(machine["software"]["home"]))
 
 
-def _has_file(host: Host, machine: MachinePlan, name: str, *, installed: bool) -> bool | None:
+def _has_file(host: WindowsHost, machine: MachinePlan, name: str, *, installed: bool) -> bool | None:
     """Tell whether a file is next to the node's program, on the host or else in the archive; None if unknown."""
     software = machine["software"]
     if installed:

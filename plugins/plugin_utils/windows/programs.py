@@ -12,7 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import D
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import MachinePlan
 from ansible_collections.eventstore.cluster.plugins.module_utils.software.archive import compute_checksum
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import nssm, script
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 
 
 class Program(t.NamedTuple):
@@ -36,11 +36,11 @@ def check_source(source: str, checksum: str | None, path: str) -> Program:
     return Program(source, found, script.check_path(path, where="programs.dest"))
 
 
-def is_installed(host: Host, program: Program) -> bool:
+def is_installed(host: WindowsHost, program: Program) -> bool:
     return _read_checksum(host, program.path) == program.checksum
 
 
-def install(host: Host, program: Program) -> None:
+def install(host: WindowsHost, program: Program) -> None:
     """Transfer a program, and put it in its place if it has arrived whole."""
     new = f"{program.path}.es-new"
     host.send(program.source, new)
@@ -55,12 +55,12 @@ def install(host: Host, program: Program) -> None:
     host.do(script.replace([(new, program.path, f"{program.path}.es-old")], keep=False), where=program.path)
 
 
-def _read_checksum(host: Host, path: str) -> str:
+def _read_checksum(host: WindowsHost, path: str) -> str:
     said = host.answer(script.query_checksum(path), where=path)
     return f"sha256:{said.value.lower()}" if said.kind == "HASH" else ""
 
 
-def check_wrapper(host: Host, machine: MachinePlan) -> t.Iterator[Problem]:
+def check_wrapper(host: WindowsHost, machine: MachinePlan) -> t.Iterator[Problem]:
     """Yield a problem if the host lacks the planned NSSM, and the controller cannot give it."""
     wrapper = machine.get("wrapper")
     if not wrapper or _read_checksum(host, wrapper["dest"]) == wrapper["checksum"]:
@@ -75,7 +75,7 @@ def check_wrapper(host: Host, machine: MachinePlan) -> t.Iterator[Problem]:
         yield Problem("archive", text, "Put the file there, or fix the path")
 
 
-def list_wrapped(host: Host) -> list[str]:
+def list_wrapped(host: WindowsHost) -> list[str]:
     """Return the command lines that the services with NSSM start, whether they run or not."""
     rows = host.ask_rows(script.list_services(), 4, where="services")
     keys = [nssm.locate_parameters(name) for _pid, _mode, name, line in rows if nssm.is_nssm(line)]

@@ -33,7 +33,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.windows import 
     script,
 )
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import read_file_text
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import ABSENT, Host
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import ABSENT, WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.servers import parse_options
 
 
@@ -63,18 +63,15 @@ def list_parts(machine: InspectedMachine) -> list[str]:
     return [script.list_services(), script.list_processes(), *map(script.query_registry, keys), *in_json]
 
 
-def read_record(host: Host, machine: InspectedMachine) -> Record:
+def read_record(host: WindowsHost, machine: InspectedMachine) -> Record:
     """Read the servers of this cluster, and those of others that run or start at the next boot."""
     starts = list(_list_installed(host, read_service_name(machine)))
     for planned in list_machine_servers(machine):  # a run can end between the files and the service
         is_installed = any(_is_same(start.config, planned["config"]) and start.is_ours for start in starts)
         if not is_installed and host.say(script.read_file(planned["config"]), where="").kind != ABSENT:
             starts.append(_Start("manager" if planned is machine["manager"] else "database", planned["config"]))
-    processes = network.read_processes(host.ask(script.list_processes(), expected="PROCESSES", where="processes"))
-    nodes = [process for process in processes if process.is_program(*network.NODE_PROGRAMS)]
+    loose = _find_loose_nodes(host, starts)
     record: Record = {"nodes": [], "managers": []}
-    owned = {start.service.pid for start in starts if start.service and start.service.pid}
-    loose = [process for process in nodes if not owned & {process.pid, process.parent}]
     for start in starts:
         left = [process for process in loose if not _is_same(command.parse_config(process.command), start.config)]
         runs = bool(start.service and start.service.pid) or left != loose  # a node can outlive its manager
@@ -87,7 +84,15 @@ def read_record(host: Host, machine: InspectedMachine) -> Record:
     return record
 
 
-def _list_installed(host: Host, prefix: str) -> t.Iterator[_Start]:
+def _find_loose_nodes(host: WindowsHost, starts: t.Iterable[_Start]) -> list[network.Process]:
+    """Return the running nodes that are neither the process of one of these services nor its child."""
+    processes = network.read_processes(host.ask(script.list_processes(), expected="PROCESSES", where="processes"))
+    owned = {start.service.pid for start in starts if start.service and start.service.pid}
+    nodes = [process for process in processes if process.is_program(*network.NODE_PROGRAMS)]
+    return [process for process in nodes if not owned & {process.pid, process.parent}]
+
+
+def _list_installed(host: WindowsHost, prefix: str) -> t.Iterator[_Start]:
     """Yield the servers that services start: directly, by NSSM, or by a manager."""
     for service in foreign.read_services(host.ask_rows(script.list_services(), 4, where="services")):
         is_named = f"{service.name}-".lower().startswith(f"{prefix}-".lower())
@@ -106,7 +111,7 @@ def _list_installed(host: Host, prefix: str) -> t.Iterator[_Start]:
             yield from _list_watched_nodes(host, manager)
 
 
-def _list_watched_nodes(host: Host, manager: _Start) -> list[_Start]:
+def _list_watched_nodes(host: WindowsHost, manager: _Start) -> list[_Start]:
     with contextlib.suppress(EventStoreError):  # the nodes are then found by the planned files, or by their processes
         text = read_file_text(host, manager.config) or ""
         version = server_traits.find_newest_sample(server_traits.LEGACY)
@@ -120,7 +125,7 @@ def _list_watched_nodes(host: Host, manager: _Start) -> list[_Start]:
     return []
 
 
-def _describe(host: Host, machine: InspectedMachine, start: _Start, *, runs: bool) -> DeployedServer:
+def _describe(host: WindowsHost, machine: InspectedMachine, start: _Start, *, runs: bool) -> DeployedServer:
     service, home = start.service, machine["software"]["home"]
     version = command.parse_program_version(f'"{start.program}"') or None
     at_boot = bool(service and service.start_mode == "Auto")
@@ -148,7 +153,7 @@ def _describe(host: Host, machine: InspectedMachine, start: _Start, *, runs: boo
     )
 
 
-def _read_environment(host: Host, start: _Start) -> dict[str, str]:
+def _read_environment(host: WindowsHost, start: _Start) -> dict[str, str]:
     """Return the servers' variables that the machine, the service and NSSM give to the next start."""
     variables = host.read_registry(foreign.MACHINE_VARIABLES)
     if start.service:
@@ -163,7 +168,7 @@ def _has_sections(version: str) -> bool:
     return server_traits.traits(version).reader == server_traits.SECTIONS
 
 
-def _read_json_files(host: Host, home: str) -> dict[str, str]:
+def _read_json_files(host: WindowsHost, home: str) -> dict[str, str]:
     listed = answers.split_strings(host.ask(script.list_files(f"{home}\\config"), expected="PATHS", where=home))
     paths = sorted(path for path in listed if path.lower().endswith(".json"))
     host.prefetch(*map(script.read_file, paths))

@@ -23,7 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.windows import 
     services,
 )
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import servers
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 
 
 class Launch(t.NamedTuple):
@@ -38,7 +38,7 @@ class Registration:
     """The settings of one service. Each method compares first, and notes what it changes in ``result``."""
 
     def __init__(
-        self, host: Host, server: servers.Server, params: t.Mapping[str, t.Any], result: states.Outcome
+        self, host: WindowsHost, server: servers.Server, params: t.Mapping[str, t.Any], result: states.Outcome
     ) -> None:
         self._host, self._server, self._params, self._result = host, server, params, result
         self._name: str = params["name"]

@@ -26,7 +26,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service import 
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import servers
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.certificates import open_private_mirror
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import Mirror
 
 PATH = "/admin/reloadconfig"
@@ -39,7 +39,7 @@ _RESTART = "Run playbook eventstore.cluster.rolling_restart with -e rolling_all=
 Params = t.Mapping[str, t.Any]
 
 
-def add_reasons(host: Host, params: Params, result: dict[str, t.Any]) -> dict[str, t.Any]:
+def add_reasons(host: WindowsHost, params: Params, result: dict[str, t.Any]) -> dict[str, t.Any]:
     """Add to the result of es_service why a node with TLS needs a reload; a restart, if its key is no PEM file."""
     served = (result.get("answer") or {}).get("certificate")
     if not served:
@@ -50,7 +50,7 @@ def add_reasons(host: Host, params: Params, result: dict[str, t.Any]) -> dict[st
         return {**result, needed: [*result.get(needed, ()), *node.find_reasons(served)]}
 
 
-def reload(host: Host, params: Params) -> dict[str, t.Any]:
+def reload(host: WindowsHost, params: Params) -> dict[str, t.Any]:
     """Bring a node to the state ``reloaded``, and return the result of es_service."""
     with open_private_mirror(host) as mirror:
         node = _Node(mirror, params)

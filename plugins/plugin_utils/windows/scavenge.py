@@ -14,18 +14,18 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import scavenge
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import logs
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.backups import mount_data
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import Mirror, open_mirror
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.work import HostExclusive
 
 
-def scavenge_node(host: Host, params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
+def scavenge_node(host: WindowsHost, params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     """Do the work of es_scavenge."""
     with open_mirror(host) as mirror:
-        return scavenge.run(params, check=host.check_mode, machine=HostMachine(mirror, params))
+        return scavenge.run(params, check=host.check_mode, machine=WindowsMachine(mirror, params))
 
 
-class HostMachine(scavenge.Machine):
+class WindowsMachine(scavenge.Machine):
     """A Windows host."""
 
     def __init__(self, mirror: Mirror, params: t.Mapping[str, t.Any]) -> None:
@@ -39,13 +39,13 @@ class HostMachine(scavenge.Machine):
         machine = (host.plan or {}).get("hosts", {}).get(host.name)
         log = self._params["log"] or (logs.locate_default(machine) if machine else "")
         self._mirror.look(self._db)
-        return HostFiles(self._mirror, self._db, self._index, log)
+        return WindowsFiles(self._mirror, self._db, self._index, log)
 
     def note_end(self) -> None:
         self._mirror.write(self._db / LAST_SCAVENGE, b"")
 
 
-class HostFiles(admin.NodeFiles):
+class WindowsFiles(admin.NodeFiles):
     """The directories of a node on a Windows host. The paths of logs are those of the host."""
 
     def __init__(self, mirror: Mirror, data: Path, index: Path, log: str) -> None:
@@ -82,5 +82,7 @@ class HostFiles(admin.NodeFiles):
         self._mirror.look(self.data)
         return super().has_temporary_file()
 
+
+HostFiles = WindowsFiles  # the former name
 
 __all__ = ["scavenge_node"]

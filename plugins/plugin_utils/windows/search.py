@@ -51,7 +51,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.windows import 
     services,
 )
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import read_file_text
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.servers import find_listeners
 
 Facts = dict[str, t.Any]
@@ -111,14 +111,14 @@ def _is_path(name: str, value: object) -> bool:
     return bool(PATH_OPTIONS.fullmatch(name) and value and isinstance(value, str) and not is_searched)
 
 
-def find_servers(host: Host, ip: str, *, anywhere: bool) -> Facts:
+def find_servers(host: WindowsHost, ip: str, *, anywhere: bool) -> Facts:
     """Return the result of es_servers. ``anywhere``: as its option search."""
     machine = Machine(host)
     found = search_servers(ip, search=anywhere, list_servers=machine.list_servers)
     return {"changed": False, **found, "stopped": machine.report_stopped_services()}
 
 
-def has_writer(host: Host, directory: str) -> bool:
+def has_writer(host: WindowsHost, directory: str) -> bool:
     """Tell whether a process has the database in this directory open."""
     path = ntpath.join(directory, WRITER)
     if explain_bad_path(path, windows=True):
@@ -129,7 +129,7 @@ def has_writer(host: Host, directory: str) -> bool:
 class Machine:
     """The processes and services of a host at one moment."""
 
-    def __init__(self, host: Host) -> None:
+    def __init__(self, host: WindowsHost) -> None:
         self._host = host
         queries = (script.run(*words) for words in (network.SESSION, network.LISTENERS, network.QUEUES))
         registry = script.query_registry(foreign.MACHINE_VARIABLES)
@@ -369,7 +369,7 @@ class Machine:
         return ""
 
 
-def make_contact(host: Host, effective: layers.Effective) -> readiness.Contact:
+def make_contact(host: WindowsHost, effective: layers.Effective) -> readiness.Contact:
     """Return where the controller asks a node: at the address of the host if it listens on all."""
     contact = readiness.make_contact(effective)
     if not is_any(contact.endpoint.host):

@@ -20,7 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import readiness, states
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import network, nssm, script, services
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import decode_text
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 
 # How the plan names the files next to a manager's; a wrong guess costs another look and nothing else.
 NEIGHBOURS = ("watchdog.esconfig", "database.yaml")
@@ -74,7 +74,7 @@ class Running:
 class Server:
     """One service of a host, and the queries about it. ``found``: its last known state."""
 
-    def __init__(self, host: Host, params: t.Mapping[str, t.Any]) -> None:
+    def __init__(self, host: WindowsHost, params: t.Mapping[str, t.Any]) -> None:
         self._host = host
         self._name = script.check_service_name(params["name"])
         self._config = script.check_path(params["config"], where="config") if params["config"] else ""
@@ -224,7 +224,7 @@ class Server:
         ]
 
 
-def read_settings(host: Host, name: str, wrapper: str = "") -> services.Settings:
+def read_settings(host: WindowsHost, name: str, wrapper: str = "") -> services.Settings:
     """Read the settings of a service, and NSSM's if it is the collection's, or if a ``wrapper`` is planned."""
     settings = services.read_settings(host.run(*services.query_settings(name)))
     line = settings.program
@@ -234,7 +234,7 @@ def read_settings(host: Host, name: str, wrapper: str = "") -> services.Settings
     return replace(settings, wrapper=line, program=nssm.read_command(host.read_registry(nssm.locate_parameters(name))))
 
 
-def find_listeners(host: Host) -> list[network.Listener]:
+def find_listeners(host: WindowsHost) -> list[network.Listener]:
     """Return the listening sockets of the host."""
     queues, sockets = network.QUEUES, network.LISTENERS
     if not host.knows(script.run(*sockets)):
