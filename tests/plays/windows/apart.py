@@ -76,7 +76,7 @@ class Site:
     """``variables``: of the cluster, above those of the example. ``planned``: how many machines the inventory has."""
 
     def __init__(self, folder: pathlib.Path, machines: dict[str, Windows], inside: list[str]) -> None:
-        self.folder, self.machines, self._inside = folder, machines, inside
+        self.folder, self.machines, self.inside = folder, machines, inside
         self.variables: dict[str, t.Any] = {}
         self.planned = 3
         self.inventory: pathlib.Path | None = None  # in place of the example and the variables
@@ -98,7 +98,7 @@ class Site:
 
     def play(self, playbook: str, *arguments: str, controller: str = "controller") -> tuple[int, str]:
         """The exit code, and the output in one line. Two controllers share no lock."""
-        ansible = Ansible(self.folder / controller, self._inside)
+        ansible = Ansible(self.folder / controller, self.inside)
         names = list(self.machines)[: self.planned]
         hosts = {name: {**self.machines[name].variables, **self.variables} for name in names}
         inventory = ansible.folder / "hosts.yml"
@@ -150,14 +150,14 @@ class Site:
 
 
 @contextlib.contextmanager
-def site_in(folder: pathlib.Path) -> t.Iterator[Site]:
-    """Five machines, of which the example has three."""
+def site_in(folder: pathlib.Path, **settings: t.Any) -> t.Iterator[Site]:
+    """Five machines, of which the example has three. ``settings``: of each machine."""
     addresses = [f"{NET}.{last}" for last in range(11, 16)]
     with contextlib.ExitStack() as stack:
         inside = stack.enter_context(networks())
         stack.enter_context(DnsServer(Endpoint(f"{NET}.10", 15353), {"cluster1.eventstore.local": addresses[:3]}))
         machines = {}
         for number, (way, address) in enumerate(zip(WAYS, addresses), start=1):
-            machine = Windows(folder / f"node{number}", way, address, nameservers=[f"{NET}.10:15353"])
+            machine = Windows(folder / f"node{number}", way, address, nameservers=[f"{NET}.10:15353"], **settings)
             machines[f"node{number}"] = stack.enter_context(machine)
         yield Site(folder, machines, inside)

@@ -28,7 +28,7 @@ SERVICE = "es-cluster1-database"
 SOFTWARE, DATA = "c:\\Program Files\\Event Store", "d:\\es-data"
 OLD, NEW = "24.10.14", "26.1.0"
 TYPED = ("-e", "stop_cluster=cluster1")
-GUIDE = (ROOT / "docs/docsite/rst/guide_windows.rst").read_text(encoding="utf-8")
+GUIDE = (ROOT / "docs/docsite/rst/guide_windows.rst").read_text(encoding="utf-8").partition("\nPlaybooks\n")[2]
 # Playbook -> what it does on Windows.
 TABLE = {
     name: does

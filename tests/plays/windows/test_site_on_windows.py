@@ -249,7 +249,7 @@ def test_a_node_that_outlived_its_manager_is_seen_behind_http_sys_and_no_second_
     assert f"{NET}.11:2113 (process {node.pid})" in started["msg"]
     assert "(process 4)" not in started["msg"]
     assert f"(process {node.pid})" in stopped["warnings"][0]
-    assert node1.changes() == before
+    assert node1.changes() == [*before, ["sc.exe", "config", SERVICE, "start=", "disabled"]]  # as after each stop
     assert node.is_running()
     done = site.play("site.yml", "--limit", "node1", "--tags", "all")
     assert f"in use by process {node.pid}" in " ".join(done.stdout.split())
