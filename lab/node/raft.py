@@ -128,12 +128,16 @@ class Append:
 
 @dataclass(frozen=True)
 class Answer:
-    """``match``: my log equals the sender's up to here. With ``ok`` false ``last_index`` says where to try again."""
+    """``match``: my log equals the sender's up to here. With ``ok`` false ``last_index`` says where to try again.
+
+    From 20.6 on only: ``is_replica``: I never vote.
+    """
 
     term: int
     ok: bool
     match: int = 0
     last_index: int = 0
+    is_replica: bool = False
 
 
 Request = t.Union[Vote, Append]

@@ -40,6 +40,7 @@ class ModernRaft(Raft):
         self._told: tuple[str, ...] = ()  # what the leader says of its subscribers
         self._had_quorum_at = self.now
         self.replicas: frozenset[str] = frozenset()
+        self._said_replica: dict[str, bool] = {}
         self.is_surplus = False
         self._elected_in = 0
         super().__post_init__()
@@ -109,12 +110,20 @@ class ModernRaft(Raft):
         self._told = ()
         super()._follow(leader)
 
+    def _count_append(self, peer: str, request: Append, answer: Answer) -> None:
+        """A node says with its subscription whether it votes; gossip can still have its former role."""
+        self._said_replica[peer] = answer.is_replica
+        if answer.is_replica and peer in self._subscribed:
+            self._subscribed.remove(peer)
+        super()._count_append(peer, request, answer)
+
     def _admit(self) -> None:
         """Who has the whole log subscribes, while there is room."""
         for peer, progress in self.progress.items():
             is_ready = progress.match >= self.commit and self.now - progress.answered_at <= self.timing.silence
             has_room = len(self.voters) < self.cluster_size
-            if is_ready and has_room and peer not in self.replicas and peer not in self._subscribed:
+            is_replica = self._said_replica.get(peer, peer in self.replicas)
+            if is_ready and has_room and not is_replica and peer not in self._subscribed:
                 self._subscribed.append(peer)
                 self._advance()
 
@@ -140,7 +149,7 @@ class ModernRaft(Raft):
             self._told = append.voters
             has_place = self.is_replica or self.me in append.voters or not append.is_full
             self.is_surplus = answer.ok and self.caught_up and not has_place
-        return answer
+        return replace(answer, is_replica=self.is_replica)
 
     def _cut(self, index: int, sender: str) -> None:
         raise TruncationNeeded(index - 1, sender)
