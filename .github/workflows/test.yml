@@ -17,6 +17,7 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+          fetch-depth: 0 # tests run the examples of earlier releases
       # Only root can make the machines, and networks in which the tests do not meet each other.
       - run: sudo .ci/run
   matrix:

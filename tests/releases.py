@@ -1,0 +1,35 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The files of earlier releases, from the history of the clone."""
+
+from __future__ import annotations
+
+import io
+import subprocess
+import tarfile
+from pathlib import Path
+
+import pytest
+
+ROOT = Path(__file__).parents[1]
+COMMITS = {"1.0.0": "6a90b64", "2.0.0": "ddf2cb3", "2.1.0-dev": "7969b57d", "2.2.0": "323a8cc6"}
+
+
+def read_files(release: str, *folders: str) -> dict[str, bytes]:
+    """Return the files below these folders by path. Skip the test in a clone without that history."""
+    command = ["git", "archive", COMMITS[release], *folders]
+    done = subprocess.run(command, cwd=ROOT, capture_output=True, check=False)
+    if done.returncode:
+        pytest.skip(f"needs the commit of release {release}: git fetch --unshallow")
+    files = {}
+    with tarfile.open(fileobj=io.BytesIO(done.stdout)) as archive:
+        for member in archive:
+            if member.isfile() and (stream := archive.extractfile(member)):
+                files[member.name] = stream.read()
+    return files
+
+
+def write_files(release: str, target: Path, *folders: str) -> None:
+    """Write the files below these folders into a directory."""
+    for name, content in read_files(release, *folders).items():
+        (target / name).parent.mkdir(parents=True, exist_ok=True)
+        (target / name).write_bytes(content)
