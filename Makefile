@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # ARGS goes to ansible-playbook, T names single checks:  make lab ARGS=--check    make test T="unit types"
 .POSIX:
-.PHONY: help lab stop clean fuzz test test-all test-plays test-slow test-matrix rolling molecule soak bench requirements
+.PHONY: help lab stop clean docs fuzz test test-all test-plays test-slow test-matrix rolling molecule soak bench requirements
 
 help: # This text
 	@sed -n 's/^\([a-z-]*\): # \(.*\)/\1|\2/p' Makefile | \
@@ -59,6 +59,10 @@ bench: # Run the benchmarks in tests/bench
 fuzz: # Feed every parser 100,000 mutated inputs; takes an hour
 	@scripts/venv dev
 	@FUZZ=100000 .venv/bin/python -m pytest -q -n 2 tests/unit/test_fuzz.py
+
+docs: # Build the documentation site
+	@scripts/venv dev
+	@scripts/docs
 
 requirements: # Pin the newest packages that requirements/*.in allow
 	@scripts/venv dev

@@ -61,7 +61,9 @@ def disagreement(tree: Path) -> str:
     fragments = list((tree / "changelogs/fragments").glob("*.yml"))
     if fragments:
         print(f"{len(fragments)} changes are in no release yet: antsibull-changelog release")
-    if newest != version and not fragments:
+        is_marked = version.endswith("-dev") and version != f"{newest}-dev"
+        return "" if is_marked else f"galaxy.yml has version {version}; between releases it is the next one with -dev"
+    if newest != version:
         return f"galaxy.yml has version {version}, and the newest release in changelogs/changelog.yaml is {newest}"
     return ""
 

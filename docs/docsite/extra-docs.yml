@@ -33,6 +33,7 @@ sections:
       - guide_recovery
   - title: Reference
     toctree:
+      - playbooks
       - porting_guide
       - modules
       - problems

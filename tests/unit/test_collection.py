@@ -52,7 +52,7 @@ def test_there_is_something_to_test() -> None:
     assert ROLES
 
 
-@pytest.mark.parametrize("script", ["problem_codes", "metrics"])
+@pytest.mark.parametrize("script", ["problem_codes", "metrics", "playbooks"])
 def test_what_a_script_writes_is_what_the_code_says(script: str) -> None:
     command = [sys.executable, f"scripts/{script}.py", "--check"]
     done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
