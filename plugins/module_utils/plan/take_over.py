@@ -16,6 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.options 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret import is_secret_variable, split_secrets
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.values import plain
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ProblemFacts
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.rules_quorum import QUORUM_UNKNOWN
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import on_windows, packaged, starts
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import map_options_to_variables
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import MachinePlan, NodePlan, Plan
@@ -333,6 +334,8 @@ def _check_cluster(plan: Plan, gossip: Facts, stopped: t.Container[str], stop: s
     away = [member["name"] for member in gossip["members"] if not member["in_sync"] and member["name"] not in stopped]
     if away or not gossip["has_quorum"]:
         text = f"not in sync: {', '.join(away)}" if away else "it has no quorum"
+        if any(problem["code"] == QUORUM_UNKNOWN for problem in gossip.get("problems", ())):
+            text = "no node could be asked, so whether it has quorum is not known"
         hint = "Run playbook eventstore.cluster.status, and follow its advice"
         yield Problem("not-healthy", text, hint, plan["cluster_name"])
 

@@ -456,3 +456,9 @@ def test_the_kontrol_plane_is_not_turned_off_node_by_node(cluster: Cluster) -> N
 def test_a_node_in_a_container_is_named(cluster: Cluster) -> None:
     cluster.machines["n2"] |= {"servers": [], "containers": ["pid 7 is a database node in a container"]}
     assert "n2/database: pid 7 is a database node in a container. Give the node a systemd service" in cluster.said()
+
+
+def test_an_unknown_quorum_is_not_called_a_lost_one(cluster: Cluster) -> None:
+    members = [{**member, "in_sync": False} for member in cluster.gossip["members"]]
+    cluster.gossip |= {"has_quorum": False, "members": members, "problems": [{"code": "quorum-unknown"}]}
+    assert cluster.said().startswith("orders: no node could be asked, so whether it has quorum is not known")
