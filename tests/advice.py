@@ -9,6 +9,9 @@ import typing as t
 
 _COMMAND = r"(?:on (this machine|[\w.-]+) )?`([^`]+)`"
 _REMEDY = re.compile(rf"(?:\(discards (?P<discards>[^`]*?)\): )?(?P<commands>{_COMMAND}(?:, then {_COMMAND})*)")
+_HERE = "this machine"
+# The machines that a problem or a failed task is about.
+_PLACE = re.compile(r"- [a-z-]+: ([\w.-]+(?:, [\w.-]+)*)[:/]|(?:fatal|failed): \[([\w.-]+)\]")
 _PLAYBOOK = "ansible-playbook eventstore.cluster."
 
 
@@ -30,9 +33,13 @@ class Advice(t.NamedTuple):
 
 def read_advice(output: str) -> list[Advice]:
     """Return each remedy once, in the order of the output. Lines may be folded."""
-    found = []
-    for remedy in _REMEDY.finditer(" ".join(output.split())):
-        commands = [_read_command(*parts) for parts in re.findall(_COMMAND, remedy["commands"])]
+    found, text = [], " ".join(output.split())
+    for remedy in _REMEDY.finditer(text):
+        places = ["".join(place) for place in _PLACE.findall(text, 0, remedy.start())]
+        here = places[-1].split(", ") if places else [_HERE]
+        commands: list[Command] = []
+        for machine, line in re.findall(_COMMAND, remedy["commands"]):
+            commands += [_read_command(each, line) for each in (here if machine == _HERE else [machine])]
         if all(command.playbook or command.machine for command in commands):
             found.append(Advice(tuple(commands), remedy["discards"] or ""))
     return list(dict.fromkeys(found))

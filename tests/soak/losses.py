@@ -16,7 +16,7 @@ from tests.soak.invariants import Broken, Finding, Undecided
 from tests.soak.nights import back_up
 from tests.soak.restores import accept_restore
 from tests.soak.runs import Gate, wait, watch
-from tests.soak.services import STOP_CLUSTER
+from tests.soak.services import STOP_CLUSTER, more_machines
 from tests.soak.steps import MACHINES, Step
 from tests.soak.troubles import restart_machines
 
@@ -102,6 +102,19 @@ def _lose_all(cluster: Cluster, late: Host) -> None:
         _bring_successor(cluster, late)
 
 
+def _lose_leaving(cluster: Cluster, _host: Host) -> None:
+    """Grow to five nodes, lose the new machines, and shrink to three again."""
+    added = ("node4", "node5")
+    with more_machines(*added):
+        cluster.members.update({machine: {} for machine in added})
+        cluster.prepare("scale")
+        for machine in added:
+            Host(machine).kill()
+            cluster.members[machine] = {"eventstore_leaving": True}
+        get_out(cluster, Command("scale"), _are_in_sync(cluster), may_discard=True)
+    cluster.members = {machine: cluster.members[machine] for machine in MACHINES}
+
+
 def _return_after_a_restore(cluster: Cluster, host: Host) -> None:
     """Restore without a machine, which then boots with the data from before."""
     others = [machine for machine in MACHINES if machine != host.name]
@@ -125,6 +138,7 @@ LOSSES: dict[str, t.Callable[[Cluster, Host], None]] = {
     "in-upgrade": _lose_in_an_upgrade,
     "majority": _lose_majority,
     "all": _lose_all,
+    "leaving": _lose_leaving,
     "returns": _return_after_a_restore,
 }
 

@@ -192,7 +192,11 @@ def check_scaling(
         return [Problem("cluster-size-unknown", text, "Run the playbook again without --limit")]
     voters = _list_voters(plan, gossip, nodes)
     if not any(voter.size for voter in voters):
-        return [Problem("nothing-runs", "no node runs, so there is no cluster to change", "Run playbook site")]
+        remedies = [
+            Remedy("To start a stopped one", Playbook("start")),
+            Remedy("To deploy a new one", Playbook("site")),
+        ]
+        return [Problem("nothing-runs", "no node runs, so there is no cluster to change", "", remedies=remedies)]
     refusal = check_size_change(voters) or _check_nodes_together(plan, voters) or _check_gaps(plan, voters)
     if refusal:
         return [refusal]
@@ -200,7 +204,8 @@ def check_scaling(
     if away or not gossip["agreed"] or not gossip["master"]:
         what = f"{', '.join(sorted(away))} not in sync" if away else "the nodes do not agree on one leader"
         text = f"the size of a cluster changes only while all its nodes follow one leader: {what}"
-        return [Problem("not-healthy", text, "Run playbook status, correct what it shows, and run this playbook again")]
+        status = Remedy("To see what to correct first", Playbook("status"))
+        return [Problem("not-healthy", text, "", remedies=[status])]
     way = list(_plan_voter_steps(plan, voters))
     names = [name for name in lost.split(",") if name]
     return [*_check_confirmation(plan, voters, way, confirmed, names), *_check_lost_nodes(plan, gossip, way, names)]

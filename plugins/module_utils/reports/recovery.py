@@ -194,11 +194,8 @@ def _describe_position(position: Position, states: t.Mapping[str, str], first: P
 
 def _advise(plan: Plan, survey: Survey, size: int) -> tuple[str, list[Remedy]]:
     """Return the hint and the remedies for too few nodes with data. If some have data, none is a new cluster."""
-    back, full, name = (
-        "Start these machines, or restore a backup on all machines",
-        survey.with_data,
-        plan["cluster_name"],
-    )
+    full, name = survey.with_data, plan["cluster_name"]
+    back = f"{'Start these machines' if survey.missing else 'Mount their disks'}, or restore a backup on all machines"
     if not full:
         if survey.missing or any(replica.has_data for replica in survey.replicas):
             return back, []

@@ -10,7 +10,7 @@ import typing as t
 from pathlib import Path, PurePosixPath
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import WRITER
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
     InspectedMachine,
     MachinePlan,
@@ -55,14 +55,19 @@ def read_last_versions(machine: InspectedMachine) -> dict[str, str]:
 def compare_last_versions(found: t.Mapping[str, str], version: str) -> t.Iterator[Problem]:
     """Refuse services that last ran another version than the planned one. ``found``: service -> that version."""
     for service, last in found.items():
-        if last != version:
-            yield Problem(
-                OTHER_VERSION,
-                f"{service} last ran {last}, but eventstore_version is {version}",
-                f"To upgrade: playbook rolling_upgrade, or full_stop_upgrade, while the cluster runs {last}; each also "
-                f"finishes an interrupted upgrade. To keep the version: -e eventstore_version={last}. If you know that "
-                f"the data have version {version}: -e preflight_last_version={version}",
-            )
+        if last == version:
+            continue
+        upgrade = (
+            "The inventory is older than the machine, and no playbook downgrades"
+            if is_newer(last, version)
+            else f"To upgrade, or to finish an upgrade: {Playbook('rolling_upgrade')}, or playbook full_stop_upgrade"
+        )
+        yield Problem(
+            OTHER_VERSION,
+            f"{service} last ran {last}, but eventstore_version is {version}",
+            f"{upgrade}. To keep the version: -e eventstore_version={last}. If you know that the data have version "
+            f"{version}: -e preflight_last_version={version}",
+        )
 
 
 def _list_service_names(machine: InspectedMachine, service: str) -> list[str]:

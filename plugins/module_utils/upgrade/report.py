@@ -161,7 +161,8 @@ def _format_head(
 ) -> t.Iterator[str]:
     """Yield the lines about the whole route, and the reasons not to begin it now."""
     yield from _wrap(f"{plan['cluster_name']} from {route.hops[0].start} to {route.target} {_format_count(route.hops)}")
-    running = ((route.running[member["name"]], f"{member['name']} ({member['state']})") for member in members)
+    states = {member["name"]: member["state"] if member["es_version"] else "down" for member in members}
+    running = ((route.running[name], f"{name} ({state})") for name, state in states.items())
     for version, names in group_by_statement(running).items():
         yield from _wrap(f"{version} runs on {', '.join(names)}")
     supported_longer = matrix.find_long_term_release(route.target)

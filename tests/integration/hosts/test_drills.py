@@ -22,6 +22,7 @@ DRILLS = {
     "One machine, in the middle of a rolling upgrade": "lose how=in-upgrade",
     "Two of three machines": "lose how=majority",
     "All machines, and only two new ones are there": "lose how=all",
+    "Two machines that were to leave a cluster of five": "lose how=leaving",
     "Events, while one machine is gone": "lose how=returns",
     "The free space of a root disk": "hamper how=full",
     "The write access to a root disk": "hamper how=read-only",

@@ -96,3 +96,9 @@ def test_what_is_printed_can_be_read_and_run() -> None:
     arguments = ("-e", '{"backup_name": "night 1"}', "-e", "lost=es3", "--limit", "es1,es2")
     assert finish == Advice((Command("restore", arguments),))
     assert abandon == Advice((Command(machine="es1", line="rm /a"), Command("start")), "the events after 12:00")
+
+
+def test_a_command_for_this_machine_is_for_those_that_have_the_problem() -> None:
+    found = [Problem("full", "it is full", "", host, [Remedy("To go on", Shell("", "rm /a"))]) for host in ("a", "b")]
+    (advice,) = read_advice(format_problem_lines(problem.facts() for problem in found)[0])
+    assert advice.commands == (Command(machine="a", line="rm /a"), Command(machine="b", line="rm /a"))

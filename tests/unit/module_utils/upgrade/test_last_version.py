@@ -148,3 +148,9 @@ def test_without_a_trace_what_waits_beside_the_files_tells_of_an_upgrade(machine
 def test_after_a_reinstall_the_data_tell_of_a_newer_version(machine, tmp_path, marked, found):
     (tmp_path / "data/log-history").write_text(f"{'0' * 32} original {marked}\n")
     assert set(last_version.read_last_versions(machine).values()) == found
+
+
+@pytest.mark.parametrize(("last", "advises_upgrade"), [("4.0.3", True), ("5.0.11", False)])
+def test_only_an_older_node_is_sent_to_the_upgrade(last, advises_upgrade):
+    (problem,) = last_version.compare_last_versions({"es-cluster1": last}, "4.1.4")
+    assert ("rolling_upgrade" in problem.hint) == advises_upgrade
