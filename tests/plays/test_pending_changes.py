@@ -1,0 +1,77 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Changes that wait in the inventory, on running nodes. The whole table: unit/module_utils/deployed/test_changes.py."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+import yaml
+
+from tests.lab_site import Site, curl, wait_for
+
+NET = "127.0.214"
+STOP = ("playbooks/stop.yml", "-e", "stop_cluster=cluster1")
+pytestmark = pytest.mark.slow
+
+
+@pytest.fixture(scope="module")
+def site(tmp_path_factory: pytest.TempPathFactory):
+    modern = {"eventstore_version": "24.10.4", "eventstore_tls": "insecure", "eventstore_discovery": "seeds"}
+    made = Site(tmp_path_factory.mktemp("pending"), NET, **modern)
+    set_host(made, "node4", eventstore_role="read_only")
+    try:
+        made.deploy()
+        yield made
+    finally:
+        made.remove()
+
+
+def set_host(site: Site, host: str, **variables: object) -> None:
+    path = site.inventory / "hosts.yml"
+    inventory = yaml.safe_load(path.read_text())
+    hosts = inventory["eventstore"]["hosts"]
+    like_first = yaml.safe_load(yaml.safe_dump(hosts["node1"]).replace(f"{NET}.11", f"{NET}.1{host[-1]}"))
+    hosts[host] = {**hosts.get(host, like_first), **variables}
+    path.write_text(yaml.safe_dump(inventory))
+
+
+def read_state(number: int) -> str:
+    status, body = curl(f"http://{NET}.1{number}:2113/info")
+    return str(json.loads(body)["state"]).lower() if status == 200 else ""
+
+
+def test_a_voter_and_a_replica_exchange_their_roles_only_while_both_are_stopped(site: Site) -> None:
+    set_host(site, "node1", eventstore_role="read_only")
+    set_host(site, "node4", eventstore_role="voting")
+    said = site.refused("playbooks/site.yml")
+    assert "role-changes" in said
+    assert "stop --limit node1,node4" in said
+    site.done("playbooks/stop.yml", "--limit", "node1,node4")
+    site.done("playbooks/site.yml")
+    wait_for(lambda: read_state(1) == "readonlyreplica" and read_state(4) in ("follower", "leader"), 60)
+
+
+def test_stop_and_start_find_the_nodes_where_they_are_deployed(site: Site) -> None:
+    pending = ("-e", json.dumps({"eventstore_node_port": 2213, "eventstore_data_dir": "{{ lab_machine }}/elsewhere"}))
+    files = site.files()
+    assert "has quorum" in site.refused("playbooks/stop.yml", *pending)
+    site.done(*STOP, *pending)
+    assert site.node_processes() == []
+    site.done("playbooks/start.yml", *pending)
+    assert all(read_state(number) for number in (1, 2, 3, 4))
+    assert site.files() == files
+
+
+def test_a_rescue_gets_the_code_of_a_refused_stop(site: Site) -> None:
+    site.done("playbooks/stop.yml", "--limit", "node2")
+    (site.folder / "hook.yml").write_text('[{"ansible.builtin.debug": {"msg": "drained"}}]')
+    roll = {"ansible.builtin.import_role": {"name": "eventstore.cluster.rolling"}}
+    rescue = {"ansible.builtin.debug": {"msg": "CAUGHT {{ ansible_failed_result.msg }}"}}
+    variables = {"rolling_all": "cluster1", "rolling_last_turn": True, "stop_wait": 1}
+    variables["eventstore_turn"] = {"before": [str(site.folder / "hook.yml")]}
+    tasks = [{"block": [roll], "rescue": [rescue]}]
+    play = site.folder / "roll.yml"
+    play.write_text(json.dumps([{"hosts": "node3", "gather_facts": False, "vars": variables, "tasks": tasks}]))
+    assert "no-majority" in site.done(str(play)).partition("CAUGHT")[2]
+    site.done("playbooks/start.yml")
