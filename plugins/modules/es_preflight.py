@@ -199,7 +199,7 @@ has_other_node:
   version_added: 2.1.0
 stop_all_needed:
   description: Options of running servers that the plan changes, and that all nodes must change together.
-  returned: on Linux
+  returned: always
   type: list
   elements: str
   sample: [IntHttpPort]
