@@ -3,7 +3,8 @@
 # Starts a new machine in place of a lost one, while clients write. The new machine copies all data from the other nodes.
 #   -e lost=<host>      a machine of the inventory that has a new, empty disk; or one with eventstore_leaving, next to which the inventory has the new one
 #   -e lost=<address>   of a node that is dead for good, if its machine is no longer in the inventory
-# replace_lost is another name of this variable. Never start the lost node with its old data again: two leaders would then be possible.
+#   -e replace_lost=<host or address>   another name of lost
+# Never start the lost node with its old data again: two leaders would then be possible.
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
   vars:
