@@ -1,4 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
 """Refuses passwords that YAML has not read as strings, before Ansible converts them: 01234567 would become 342391."""
 
 from __future__ import annotations

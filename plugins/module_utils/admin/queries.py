@@ -218,7 +218,8 @@ class Query(Definition):
         if found is None:
             return [self._plan_creation()]
         if found["state"] == projections.LOADED:  # all else follows when the new query has made it Stopped
-            return [self._plan_query(self.given.get("query", found["query"]), self.given.get("emit", found["emit"]))]
+            wanted = {**found, **self.given}
+            return [self._plan_query(wanted["query"], wanted["emit"])]
         return self._plan_update(found)
 
     def _plan_removal(self, found: State) -> list[Change]:
