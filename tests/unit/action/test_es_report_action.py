@@ -127,7 +127,9 @@ def ended(shown, monkeypatch):
 
         monkeypatch.setattr(es_report.ActionModule, "run_step", step)
         planned = {**plan("host1", "host2", "host3"), "cluster": {}}
-        planned["hosts"] = {host: {**machine, "leaving": False} for host, machine in planned["hosts"].items()}
+        for number, (host, machine) in enumerate(planned["hosts"].items(), 1):
+            nodes = [{**machine["nodes"][0], "options": {"ExtIp": f"10.0.0.{number}", "ExtHttpPort": 2113}}]
+            planned["hosts"][host] = {**machine, "leaving": False, "nodes": nodes}
         gossip = {**gossip, "watched": {"seconds": 1.0}}
         every = {host: (hostvars or {}).get(host, {}) for host in ("host1", "host2", "host3")}
         known = {
@@ -160,7 +162,10 @@ def test_advice_stays_and_a_pending_restart_brings_the_table(ended):
 def test_a_play_that_has_changed_something_ends_with_the_table(ended):
     _result, _ran, lines = ended(healthy(), {"host2": {REGISTERED: {"changed": True}}}, done="deployed")
     assert lines[0] == "orders has quorum, 3 of 3 nodes in sync, 2 needed, can lose 1"
-    assert lines[-1] == "orders: deployed on host1, host2, host3"
+    assert lines[-2:] == [
+        "orders: deployed on host1, host2, host3",
+        "Clients connect with: GossipSeeds=10.0.0.1:2113,10.0.0.2:2113,10.0.0.3:2113",
+    ]
 
 
 def test_without_show_only_a_failure_shows_the_cluster(ended):
