@@ -144,6 +144,7 @@ class Scope:
         self.context = (worker._play_context if is_task else PlayContext()).copy()
         self._task = worker._task if is_task else None
         self._values: t.Mapping[str, t.Any]
+        self._templar: Templar | None
         if isinstance(hostvars, HostVars):
             play = self._task.get_play() if self._task else None
             machine = hostvars._inventory.get_host(host)

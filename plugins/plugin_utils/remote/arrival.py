@@ -201,7 +201,7 @@ def serve() -> None:
         stdout.write(data)
         stdout.flush()
 
-    blocks = iter(lambda: stdin.read1(BLOCK_BYTES), b"")  # type: ignore[attr-defined] # it is a BufferedReader
+    blocks = iter(lambda: stdin.read1(BLOCK_BYTES), b"")  # type: ignore[union-attr] # it is a BufferedReader
     try:
         for item in WORKS[request["work"]](request, Feed(blocks)):
             if not isinstance(item, bytes):
