@@ -43,12 +43,7 @@ class ActionModule(HostAction):
             RULES,
             make_stop_policy,
         )
-        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import (
-            admission,
-            exchange,
-            reload,
-            service,
-        )
+        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import exchange, reload, service
 
         params = self.read_arguments(ARGUMENTS, **RULES)
         service.refuse_unsupported(params)
@@ -57,10 +52,7 @@ class ActionModule(HostAction):
         policy = make_stop_policy(params)
         if params["replaces"]:
             return exchange.Exchange(host, params).bring_to(params["state"], policy)
-        nodes = admission.HostAdmission(host, params, policy)
-        return reload.add_reasons(
-            host, params, service.WindowsService(host, params, nodes).bring_to(params["state"], policy)
-        )
+        return reload.add_reasons(host, params, service.WindowsService(host, params).bring_to(params["state"], policy))
 
     def _run_as_step(self, run: t.Callable[[], Result]) -> Result:
         """Run the module. In an operation, tell it which holds this run has made, and note those that it makes."""
@@ -85,7 +77,9 @@ class ActionModule(HostAction):
         given = self._inline_authorities()
         known = _describe_data(given, self.variables)
         if known:
-            self._task.args["cluster"] = given = {"data": known, **given}
+            is_start = self._task.args.get("state", "started") == "started"
+            starting = list(self.variables.get("ansible_play_batch", ())) if is_start else []
+            self._task.args["cluster"] = given = {"data": known, "starting": starting, **given}
         restarts = self._task.args.get("state") == "restarted" or bool(self._task.args.get("replaces"))
         stops = restarts or self._task.args.get("state") in STOPS
         if not stops or not isinstance(given, dict):

@@ -145,7 +145,7 @@ MUTATIONS = [
     (BOOT, ' "$dir"/chunk-*; do', "; do"),
     (BOOT, '[ -e "$1{_DIRECTORY}" ] || exit 0; ', ""),
     (DATA, " and not losses(node):", ":"),
-    (DATA, "if _recall_directory(node) and not", "if not"),
+    (DATA, "if recall_directory(node) and not", "if not"),
     # A set of files that a killed run left mixed is known.
     (JOURNAL, "return noted if path in noted else []", "return []"),
     (JOURNAL, "{*_read(directory), *paths}", "{*paths}"),

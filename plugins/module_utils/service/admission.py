@@ -1,183 +1,350 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Decides whether the nodes of a service may start with the data that they have, and notes that for the next boot."""
+"""Asks ``starting/conditions.py`` for the nodes of one service, and keeps their records; the same on both platforms."""
 
 from __future__ import annotations
 
+import contextlib
 import os
 import typing as t
+from dataclasses import replace
+from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import identity
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, history, holds
-from ansible_collections.eventstore.cluster.plugins.module_utils.starting import unfinished
-from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import conditions, joining
-from ansible_collections.eventstore.cluster.plugins.module_utils.versions import is_newer
+from ansible_collections.eventstore.cluster.plugins.module_utils import database, identity
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ServiceError, end_sentence
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election, view
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import conditions, last_data, unfinished
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import Case, Node, Occasion
+from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import Running
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
+    from ansible_collections.eventstore.cluster.plugins.module_utils.starting.place import Place
     from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.policy import StopPolicy
 
 
-class Admission:
-    """The holds and the histories of the nodes of one service. ``cluster``: what is known of the other nodes."""
+class NodeFiles(t.Protocol):
+    """The files of the nodes of one service. Those of a Windows host are read and written in a mirror.
 
-    def __init__(self, running: Running, cluster: StopPolicy | None, *, check_mode: bool) -> None:
-        self._running, self._cluster, self._check_mode = running, cluster, check_mode
+    ``keeps_down``: the service is a built-in manager, which starts no node whose record says no.
+    """
+
+    keeps_down: bool
+
+    def look(self, occasion: Occasion, /) -> list[Node]:
+        """Return the facts of each node."""
+
+    def put_aside(self, place: Place, /) -> str:
+        """Move the data of a stopped node aside, and return where they are."""
+
+    def give_up(self, place: Place, /) -> t.ContextManager[None]:
+        """Let the node start without the data that it had. If it does not, it is guarded again."""
+
+    def note(self, place: Place, /) -> None:
+        """Record that the node's data are in its planned directory, if a check before its start depends on that."""
+
+    def save(self) -> None:
+        """Bring the changed records to the machine."""
+
+    def spell(self, text: str, /) -> str:
+        """Return the text with the paths that the operator knows."""
+
+
+class Admission:
+    """The decision on the start of one service, and what follows from it. ``peers``: the cluster of the task."""
+
+    def __init__(
+        self,
+        files: NodeFiles,
+        peers: StopPolicy | None,
+        *,
+        service: str,
+        version: str,
+        is_manager: bool,
+        start_empty: bool,
+        check_mode: bool,
+    ) -> None:
+        self._files, self._peers = files, peers
+        self._case = Case(
+            service,
+            version,
+            Occasion.START,
+            nodes=(),
+            cluster=describe_cluster(peers) if peers else None,
+            is_manager=is_manager,
+            keeps_down=files.keeps_down,
+            operation=peers.hold if peers else "",
+            hold_owner=peers.hold_owner if peers else "",
+            release_hold=bool(peers and peers.release_hold),
+            start_empty=start_empty,
+            is_check=check_mode,
+        )
+        self._later: list[Node] = []  # new nodes that wait for the quorum which their manager's others help to make
+        self._given_up: set[str] = set()  # the configurations of nodes that the others can refill
         self._empty: set[str] = set()  # the configurations of nodes that start without data
 
-    def name_nodes(self, places: t.Sequence[data.Place]) -> conditions.Stop:
-        """Name these nodes of the service by the addresses that the others know."""
-        known = (addresses.list_known_addresses(place.effective.by_name) for place in places if place.effective)
-        return conditions.Stop(self._running.definition.name, tuple(map(frozenset, known)))
+    @property
+    def has_operation(self) -> bool:
+        """True if the task belongs to a playbook that holds the nodes which it stops."""
+        return bool(self._case.operation)
 
-    # -- holds -------------------------------------------------------------------------------------------------------
+    # -- the decision --------------------------------------------------------------------------------------------------
 
-    def refuse_held(self) -> None:
-        """Raise ServiceError if another operation holds a node, and the operator has not named the machine."""
-        cluster = self._cluster
-        for place in self._running.places() if cluster else ():
-            unfinished.require_own(place.config, cluster.hold_owner)
-        for place, hold in self._find_holds():
-            if not (cluster and (cluster.release_hold or cluster.hold == hold.operation)):
-                raise ServiceError.of(holds.explain(hold, place.name))
+    def decide(self, occasion: Occasion, obstacles: t.Sequence[str] = (), size_before: int = 0) -> list[str]:
+        """Raise ServiceError unless the nodes may run; return warnings. It changes nothing."""
+        nodes = self._files.look(occasion)
+        case = replace(self._case, occasion=occasion, nodes=nodes, obstacles=obstacles, size_before=size_before)
+        self._case = case
+        self._refuse(conditions.find_refusals(case))
+        problems, new = self._ask_cluster(case), conditions.list_new_voters(case)
+        # Of files without data, no note would keep a node down.
+        can_wait = case.keeps_down and not conditions.is_all_new(case) and not any(node.data for node in new)
+        if problems and new and can_wait and not conditions.list_discarding(case):
+            self._later = new
+        else:
+            self._refuse(problems)
+        self._given_up = {node.place.config for node in conditions.list_discarding(case)}
+        return [f"{loss.text}. {loss.hint}" for node in conditions.list_kept_down(case) for loss in node.losses]
 
-    def hold(self) -> list[str]:
-        """Hold the nodes for the operation of the task, if it has one; return the configurations that had no hold."""
-        if not self._cluster or not self._cluster.hold or self._check_mode:
+    def refuse_foreign_start(self, *, is_stopped: bool) -> None:
+        """Raise ServiceError if a node is held, or is stopped with unfit data: a foreign service checks neither."""
+        occasion = Occasion.START if is_stopped else Occasion.HOLD
+        case = replace(self._case, occasion=occasion, nodes=self._files.look(occasion), start_empty=False)
+        self._refuse(conditions.find_refusals(case))
+
+    def _ask_cluster(self, case: Case, *, has_started: bool = False) -> list[Problem]:
+        """Apply the conditions on the cluster, and wait for a quorum that is about to come."""
+        if not conditions.needs_sweep(case):
             return []
-        configs = [place.config for place in self._running.places() if place.config]
-        free = [config for config in configs if not holds.read(config)]
-        for config in configs:
-            holds.acquire(
-                config,
-                self._cluster.hold,
-                self._cluster.owner,
-                arguments=self._cluster.hold_arguments,
-                limit=self._cluster.hold_limit,
-                version=self._running.options.version,
+        is_refill = bool(conditions.list_discarding(case))
+        wait_s = 0.0
+        if self._peers and not case.is_check and (is_refill or has_started or conditions.is_all_new(case)):
+            # The machines of a play start at the same time, and a large database takes minutes to open.
+            briefly_s = 0.0 if is_refill else self._peers.wait_s
+            wait_s = self._peers.stall_s if conditions.expects_quorum(case) else briefly_s
+        return wait_until(
+            lambda: conditions.find_cluster_refusals(case, self._sweep(awaits_election=is_refill)),
+            lambda problems: {problem.code for problem in problems} != {conditions.EMPTY},
+            timeout_s=wait_s,
+        ).last
+
+    def _sweep(self, *, awaits_election: bool) -> conditions.Sweep:
+        peers = self._peers
+        if not peers or not peers.targets:
+            return conditions.Sweep(view.ClusterView((), 1), {})
+        sizes = [place.effective.value("ClusterSize") for place in self._case.places if place.effective]
+        size = peers.size or max(sizes, default=1)
+        found = election.await_election_end(lambda: peers.sweep(size)) if awaits_election else peers.sweep(size)
+        return conditions.Sweep(found, peers.sizes(found))
+
+    def _refuse(self, problems: t.Sequence[Problem]) -> None:
+        if problems:
+            raise ServiceError(
+                "; ".join(dict.fromkeys(problem.text for problem in problems)),
+                where=f"{self._case.service} cannot be started",
+                hint=" ".join(dict.fromkeys(end_sentence(problem.hint) for problem in problems)).removesuffix("."),
+                codes=list(dict.fromkeys(problem.code for problem in problems)),
+                remedies=[remedy for problem in problems for remedy in problem.remedies],
             )
-        return free
 
-    def release(self, result: Outcome) -> bool:
-        """Release the holds of the nodes; return whether there was one."""
-        found = self._find_holds()
-        for place, hold in found:
-            result.change(str(holds.path_of(place.config)), f"held by {hold.operation}\n", "")
-            if not self._check_mode:
-                holds.release(place.config)
-        return bool(found)
+    # -- holds ---------------------------------------------------------------------------------------------------------
 
-    def _find_holds(self) -> list[tuple[data.Place, holds.Hold]]:
-        places = (place for place in self._running.places() if place.config)
-        return [(place, hold) for place in places if (hold := holds.read(place.config))]
+    def hold(self) -> list[Node]:
+        """Hold the nodes for the operation of the task; return those that had no hold."""
+        peers, case = self._peers, self._case
+        if not peers or case.is_check:
+            return []
+        details = {"arguments": peers.hold_arguments, "limit": peers.hold_limit, "version": case.version}
+        for place in case.places:
+            unfinished.acquire(place.config, peers.hold, peers.owner, **details)
+        self._files.save()
+        return [node for node in case.nodes if not node.hold]
 
-    # -- histories ---------------------------------------------------------------------------------------------------
+    def take_back(self, nodes: t.Iterable[Node]) -> None:
+        """Remove the holds that ``hold`` has made for a stop that was refused."""
+        for node in nodes:
+            unfinished.release(node.place.config)
+        self._files.save()
 
-    def find_strays(self, places: t.Iterable[data.Place]) -> t.Iterator[tuple[data.Place, Problem]]:
-        """Yield the nodes whose data are not those of the others, or may not be."""
+    def release(self, result: Outcome, places: t.Iterable[Place]) -> bool:
+        """Release the holds of these nodes, and return whether there was one. release_hold also abandons a restore."""
+        was_held = False
         for place in places:
-            found = None if place.in_memory else data.find(place.db)
-            problem = (self._check_version(place) or self._compare(place, found)) if found else None
-            if problem:
-                yield place, problem
+            found = unfinished.read(place.config)
+            if found.hold:
+                was_held = True
+                self._report(result, unfinished.locate_hold(place.config), f"held by {found.hold.operation}")
+                if not self._case.is_check:
+                    unfinished.release(place.config)
+            if found.restore and self._case.release_hold and not self._case.operation:
+                self._report(result, unfinished.locate_restore(place.config), found.restore)
+                if not self._case.is_check:
+                    unfinished.note_restore(place.config, "")
+        return was_held
 
-    def admit(self, places: t.Iterable[data.Place]) -> bool:
-        """Let these nodes start with their present data; return whether those of one were exchanged."""
-        exchanged = False
+    def _report(self, result: Outcome, removed: Path | str, content: str) -> None:
+        result.change(self._files.spell(str(removed)), f"{content}\n", "")
+
+    # -- start_empty ---------------------------------------------------------------------------------------------------
+
+    def list_unfit(self) -> list[Place]:
+        """List the nodes whose data have to go aside before they start empty."""
+        case = self._case
+        return [
+            node.place
+            for node in conditions.list_discarding(case)
+            if any(fault not in node.losses for fault in conditions.find_data_faults(case, node))
+        ]
+
+    def list_damaged(self) -> list[Place]:
+        """After a start has failed on damaged data, list the nodes that may start empty: none without start_empty."""
+        if not self._case.start_empty:
+            return []
+        problem = conditions.check_refill(self._case, self._sweep(awaits_election=True).view)
+        self._refuse([problem] if problem else [])
+        return self._case.places
+
+    def put_aside(self, result: Outcome, places: t.Iterable[Place]) -> None:
         for place in places:
-            if place.in_memory or not place.config or self._check_mode or data.losses(place):
-                continue
-            found = data.find(place.db)
-            if not found or not found.writer:
-                self._empty.add(place.config)
-            elif history.is_exchanged(place.config, place.db):
-                exchanged = True
-            data.follow(place)
-            if os.path.isdir(place.db):
-                self._record(place, place.db)
-        return exchanged
+            self._report(result, place.db, f"the database of {place.name}")
+            if not self._case.is_check:
+                result.warnings.append(
+                    f"{place.name} gets all data from the other nodes. What was left of its own is in "
+                    f"{self._files.put_aside(place)}; remove that directory when the node is in sync"
+                )
+                self._given_up.add(place.config)
 
-    def record(self, place: data.Place, directory: str) -> None:
+    # -- the start -----------------------------------------------------------------------------------------------------
+
+    @contextlib.contextmanager
+    def let_in(self, result: Outcome, *, runs: bool = False) -> t.Iterator[bool]:
+        """Write the records with which a boot or a manager starts the nodes; the caller starts them in the block.
+
+        ``runs``: the service runs already. Yield whether a node that was kept down may start now.
+        """
+        nodes = self._files.look(Occasion.RUNNING if runs else self._case.occasion)
+        with contextlib.ExitStack() as given_up:
+            is_let_in = False
+            for node in nodes:
+                is_given_up = node.place.config in self._given_up
+                if node.losses and is_given_up:
+                    is_let_in = True
+                    self._give_up(result, node, given_up)
+                if not (runs and node.runs) and (is_given_up or not node.losses):
+                    is_let_in |= self._vouch_for(node)
+            is_let_in |= self.release(result, [node.place for node in nodes])
+            if not self._case.is_check:
+                for node in self._later:  # a manager starts no node whose noted directory has no database
+                    last_data.note_directory(node.place.config, node.place.db)
+                self._files.save()
+            yield is_let_in
+
+    def _give_up(self, result: Outcome, node: Node, given_up: contextlib.ExitStack) -> None:
+        note = last_data.locate_directory_note(node.place.config)
+        if note.exists():
+            self._report(result, note, node.last.directory)
+            if not self._case.is_check:
+                given_up.enter_context(self._files.give_up(node.place))
+
+    def _vouch_for(self, node: Node) -> bool:
+        """Let a node start with its present data; return whether they were exchanged."""
+        place = node.place
+        if place.in_memory or self._case.is_check:
+            return False
+        has_events = bool(node.data and node.data.writer)
+        if not has_events:
+            self._empty.add(place.config)
+        self._files.note(place)
+        if os.path.isdir(place.db):
+            self._mark(place, place.db)
+        return has_events and node.last.is_exchanged
+
+    def let_in_later(self) -> list[str]:
+        """Let a manager start its new nodes once the others have quorum; return a warning if they have none."""
+        problems = self._ask_cluster(self._case, has_started=True) if self._later else []
+        for node in () if problems else self._later:
+            last_data.forget_directory(node.place.config)
+        return [f"{problem.text}. {problem.hint}. {conditions.EMPTY_HINT}" for problem in problems]
+
+    # -- the record of a running node ----------------------------------------------------------------------------------
+
+    def record(self, place: Place, directory: str) -> None:
         """Note that a running node has its data in this directory, and with which history."""
         try:
-            self._record(place, directory)
+            self._mark(place, directory)
             self._adopt_history(place, directory)
         finally:
-            data.note(place.config, directory)
+            last_data.note_directory(place.config, directory)
 
-    def _record(self, place: data.Place, directory: str) -> None:
-        version = self._running.options.version
-        mark = history.read_mark(directory)
+    def _mark(self, place: Place, directory: str) -> None:
+        version, last = self._case.version, last_data.read(place.config, directory)
         if place.config in self._empty:
-            mark = history.make_mark(self._inherit(place), version)
-        elif mark is None:
-            mark = history.make_mark(identity.ORIGINAL, version)
+            mark = last_data.make_mark(self._inherit(place), version)
+        elif last.mark is None:
+            mark = last_data.make_mark(last.history, version)
         else:
-            mark = mark._replace(history=history.read_history(place.config, directory), version=version)
-        history.record(place.config, directory, mark)
+            mark = last.mark._replace(history=last.history, version=version)
+        last_data.record(place.config, directory, mark)
         self._empty.discard(place.config)
 
-    def _inherit(self, place: data.Place) -> str:
+    def _split(self, place: Place) -> tuple[list[identity.NodeData], list[identity.NodeData]]:
+        """Return what the play has seen of this node's data, and of those of the others."""
+        own, others = self._case.cluster.split([place]) if self._case.cluster else ([], [])
+        return [member.data for member in own], [member.data for member in others]
+
+    def _inherit(self, place: Place) -> str:
         """Find the history of the data that an empty node will copy from the others."""
-        others = list(self._describe_nodes(place).others.values())
-        found = {identity.extract_history(other) for other in others if isinstance(other, str)} - {identity.ANY_HISTORY}
+        others, cluster = self._split(place)[1], self._case.cluster
+        found = {other.history for other in others} - {identity.ANY_HISTORY}
         if len(found) == 1:
             return found.pop()
-        is_new_cluster = self._cluster and self._cluster.data and all(other is False for other in others)
+        is_new_cluster = cluster and cluster.was_seen and all(other.has_data is False for other in others)
         return identity.ORIGINAL if is_new_cluster else identity.ANY_HISTORY
 
-    def _adopt_history(self, place: data.Place, directory: str) -> None:
+    def _adopt_history(self, place: Place, directory: str) -> None:
         """Give a node that is in sync the history of the others: it has copied their log, or truncated its own."""
-        own, others = self._describe_nodes(place)
-        mark = history.read_mark(directory)
-        seen = [identity.extract_history(found) for found in own.values() if isinstance(found, str)]
-        if not self._cluster or not mark or seen != [mark.history]:
+        own, others = self._split(place)
+        mark = last_data.read_mark(directory)
+        if not self._peers or not mark or [seen.history for seen in own if seen.has_data] != [mark.history]:
             return  # also where the machines were looked at before the mark has changed
-        theirs = [identity.extract_history(found) if isinstance(found, str) else None for found in others.values()]
-        known = set(theirs) - {None, identity.ANY_HISTORY}
+        theirs = [other.history for other in others]
+        known = set(theirs) - {identity.ANY_HISTORY}
         is_outvoted = len(theirs) > 1 and len(set(theirs)) == 1
         if len(known) != 1 or mark.history in known or not (is_outvoted or mark.history == identity.ANY_HISTORY):
             return
-        cluster = self._cluster.sweep()
+        cluster = self._peers.sweep()
         if cluster.has_quorum and len(cluster.in_sync) == len(cluster.nodes):
-            history.record(place.config, directory, mark._replace(history=str(known.pop())))
-
-    def _describe_nodes(self, place: data.Place) -> joining.KnownData:
-        if not self._cluster:
-            return joining.KnownData(own={}, others={})
-        return joining.split_known_data(self._cluster, self.name_nodes([place]))
-
-    def _check_version(self, place: data.Place) -> Problem | None:
-        mark, version = history.read_mark(place.db), self._running.options.version
-        if not mark or not is_newer(mark.version, version) or not history.is_exchanged(place.config, place.db):
-            return None
-        return Problem(
-            "data-newer",
-            f"the data in {place.db} were last used by {mark.version}, and {version} would start with them",
-            f"Set eventstore_version to {mark.version}, or put the node's own data back. {data.EMPTY_HINT}",
-            place.name,
-        )
-
-    def _compare(self, place: data.Place, found: data.Data) -> Problem | None:
-        cluster = self._cluster
-        if not cluster or not found.log_end:
-            return None
-        description = f"{found.identity}/{history.read_history(place.config, place.db)}"
-        problem = joining.check_other_database(cluster, self.name_nodes([place]), description)
-        others = self._describe_nodes(place).others
-        is_alone = cluster.data and others and all(other is None for other in others.values())
-        if problem or cluster.new or not is_alone or not history.is_exchanged(place.config, place.db):
-            return problem
-        return Problem(
-            "data-exchanged",
-            f"the data in {place.db} are not those with which it ran last, and those of {', '.join(others)} were not "
-            "seen. If they differ, one side deletes its events",
-            f"Run playbook eventstore.cluster.start on all machines, without --limit. {data.EMPTY_HINT}",
-            place.name,
-        )
+            last_data.record(place.config, directory, mark._replace(history=known.pop()))
 
 
-__all__ = ["Admission"]
+def describe_cluster(peers: StopPolicy) -> conditions.Cluster:
+    """Return the facts of the option ``cluster`` that a start depends on."""
+    members = []
+    for target in peers.targets:
+        if target.kind != view.MANAGER:
+            name, seen = target.name or str(target.address), identity.NodeData()
+            addresses = frozenset({target.address, target.internal or target.address})
+            is_starting = target.host in peers.starting
+            members.append(conditions.Member(name, target.host, addresses, peers.data.get(name, seen), is_starting))
+    return conditions.Cluster(peers.name, peers.size, members, bool(peers.data), bool(peers.new), bool(peers.override))
+
+
+def read_node(place: Place, **facts: t.Any) -> Node:
+    """Read the records and the data of a node. ``facts``: the fields of Node that its platform finds."""
+    hold = unfinished.read_hold(place.config)
+    if place.in_memory:
+        return Node(place, hold=hold, last=last_data.LastData(last_data.read_directory(place.config) or ""), **facts)
+    found, last = database.find(place.db), last_data.read(place.config, place.db)
+    # A node that never had a leader has files, and nothing in them.
+    is_new = not found.writer if found else not last_data.locate_directory_note(place.config).exists()
+    is_half_restored = _is_half_restored(Path(place.db))
+    return Node(place, hold=hold, data=found, last=last, is_new=is_new, is_half_restored=is_half_restored, **facts)
+
+
+def _is_half_restored(db: Path) -> bool:
+    """Tell whether a restore was interrupted after the old writer.chk had gone, and before the new one came."""
+    tags = (path.name.removeprefix(database.COPY) for path in db.glob(f"{database.COPY}*"))
+    return not (db / database.WRITER).exists() and any((db / f"{database.ASIDE}{tag}").exists() for tag in tags)
+
+
+__all__ = ["Admission", "NodeFiles", "describe_cluster", "read_node"]

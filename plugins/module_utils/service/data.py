@@ -90,7 +90,7 @@ def read_noted_beside(config: str) -> set[str]:
 
 def follow(node: Place) -> None:
     """Note the new directory of data that were moved. Call it before a start: the unit's check reads the note."""
-    if _recall_directory(node) and not node.in_memory and find(node.db) and not losses(node):
+    if recall_directory(node) and not node.in_memory and find(node.db) and not losses(node):
         note(node.config, os.path.realpath(node.db))
 
 
@@ -99,10 +99,10 @@ def follow(node: Place) -> None:
 
 def losses(node: Place, used: t.Iterable[str | None] = ()) -> list[Problem]:
     """Report the data that the node would be started without. ``used``: other directories that may have had some."""
-    return find_losses(node, _recall_directory(node), used)
+    return find_losses(node, recall_directory(node), used)
 
 
-def _recall_directory(node: Place) -> str | None:
+def recall_directory(node: Place) -> str | None:
     """Return where the node had its data. A note that was emptied still says that it had some."""
     return noted(node.config) or (node.db if note_path(node.config).exists() else None)
 
@@ -123,7 +123,7 @@ def has_data(node: Place) -> bool | None:
     found = None if node.in_memory else find(node.db)
     if found:  # a node that never had a leader has files, and nothing in them
         return found.writer > 0
-    return None if _recall_directory(node) else False
+    return None if recall_directory(node) else False
 
 
 def require_own(config: str, db: str, index: str, *, refused: str) -> None:
@@ -211,6 +211,7 @@ __all__ = [
     "noted",
     "read_noted_beside",
     "read_place",
+    "recall_directory",
     "require_own",
     "used_by",
 ]

@@ -151,9 +151,7 @@ class Exchange(Change):
         super().prepare(result, present=present)
         old, new = self._previous.running, self.running
         is_back = isinstance(new, Others)
-        self._previous._admission.refuse_held()  # the package's service knows of no hold
-        if not old.pids():
-            self._refuse_files(self._previous if is_back else self)
+        (self._previous if is_back else self).admission.refuse_foreign_start(is_stopped=not old.pids())
         if isinstance(old, Others) and old.is_barred() and not old.pids() and data.noted(new.config):
             # The node was taken over before, and may have been moved or upgraded since.
             stale = find_mismatch(_describe_last_run(new), _describe_next_run(old), old.config, is_back=True)
@@ -165,17 +163,10 @@ class Exchange(Change):
             _refuse_dependants(self._start, self._end)
         result.change(f"{self._start} runs the node", "True\n", "False\n")
 
-    @staticmethod
-    def _refuse_files(own: Control) -> None:
-        """Raise ServiceError if the data of a stopped node are gone, or are not the database of the other nodes."""
-        losses = [loss for place in own.running.places() for loss in data.losses(place)]
-        for problem in losses or [problem for _place, problem in own._find_strays()]:
-            raise ServiceError.of(problem)
-
-    def begin(self, result: Outcome, permitted: Permission, *, joins: bool) -> None:
+    def begin(self, result: Outcome, permitted: Permission) -> None:
         if self._check_mode:  # only for the diff of the unit
             self.install(result, present=True, enabled=self._enabled)
-        super().begin(result, permitted, joins=joins)
+        super().begin(result, permitted)
 
     def stays(self, _permitted: Permission) -> tuple[bool, str]:
         return bool(self._no_rollback), self._no_rollback and f", because {self._no_rollback}"

@@ -57,7 +57,7 @@ class Change(Control):
                 hint="Nothing was stopped. Install it there again",
             )
 
-    def begin(self, result: Outcome, permitted: Permission, *, joins: bool) -> None:  # noqa: ARG002 -- as in Control
+    def begin(self, result: Outcome, permitted: Permission) -> None:
         """Start the new service. If that fails, roll back or leave it stopped, and raise ServiceError."""
         if self._check_mode:
             return

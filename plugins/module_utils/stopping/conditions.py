@@ -19,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view imp
     ClusterView,
     ServerView,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import count_common_nodes, quorum
+from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import quorum
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
@@ -101,36 +101,6 @@ def missing(cluster: ClusterView, stop: Stop) -> list[str]:
     if unseen:
         lacks.append(f"{len(unseen)} of the nodes of {stop.service} are not in gossip")
     return lacks
-
-
-def check_surplus(
-    cluster: ClusterView,
-    own: t.AbstractSet[Endpoint],
-    cluster_size: int,
-    *,
-    before: int = 0,
-    sizes: ByNode = _UNKNOWN,
-) -> Problem | None:
-    """Return the problem if a voting node with this ClusterSize must not start next to those that run.
-
-    A leader of 20.6 and later ends such a node, but not before it joins, and what starts it again brings it back: a
-    cut of the network at that moment has left two leaders, and 115 to 296 acknowledged events were lost (measured).
-    ``before``: the ClusterSize with which it runs until its restart. A node that does not say its own has the same.
-    """
-    others = [node for node in cluster.nodes if node.is_alive and votes(node) and not node.addresses & own]
-    theirs = [sizes.get(node.key, before or cluster_size) for node in others]
-    common = count_common_nodes([*theirs, cluster_size])
-    # A state that is unsafe already has to be left by such restarts.
-    if common > 0 or common >= count_common_nodes([*theirs, *([before] if before else [])]):
-        return None
-    shown = ", ".join(f"{node.name} with {size}" for node, size in zip(others, theirs))
-    return Problem(
-        "surplus-node",
-        f"with ClusterSize {cluster_size}, this node could make two leaders (split brain): {len(others)} other voting "
-        f"nodes run ({shown})",
-        "If the ClusterSize changes, run playbook eventstore.cluster.scale; if the node was replaced, disable this "
-        "service; or make it a read-only replica (eventstore_role)",
-    )
 
 
 def make_fingerprint(cluster: ClusterView) -> str:
@@ -299,7 +269,6 @@ __all__ = [
     "REPLICA_CONDITIONS",
     "Case",
     "Stop",
-    "check_surplus",
     "find_refusals",
     "find_stopped_nodes",
     "make_fingerprint",

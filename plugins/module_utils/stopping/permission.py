@@ -41,9 +41,13 @@ def now() -> float:
 
 
 class Permission:
-    """A permitted stop, of which no one else has to know. ``warnings`` are for the operator."""
+    """A permitted stop, of which no one else has to know. ``warnings`` are for the operator.
+
+    ``is_confirmed``: False as long as no stop can have been sent.
+    """
 
     def __init__(self) -> None:
+        self.is_confirmed = True
         self.warnings: list[str] = []
 
     def confirm(self) -> None:
@@ -94,6 +98,7 @@ class Asked(Permission):
         if not policy.targets:
             raise ServiceError("endpoints are missing", where="cluster", hint="Set the endpoints of all its nodes")
         self._policy, self._stop = policy, stop
+        self.is_confirmed = False
         self._where = f"{stop.service} of {policy.name}"
         self._size = max(policy.size, stop.cluster_size or 0, 1)
         self._rest_s = max(policy.settle_s, REST_S) if waits else 0.0
@@ -172,6 +177,7 @@ class Asked(Permission):
             )  # a pause before this is seen in the next line, and a later one kills the process
             if is_held and now() - self._asked_at <= FRESH_S:
                 self._watch.stop(time.monotonic())
+                self.is_confirmed = True
                 return
             self._policy.alarm(0)
             # Others may have had the lease since then, and the cluster may be another one.

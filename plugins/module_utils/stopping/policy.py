@@ -16,6 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.sweep import Access, Request, Sweeper
+from ansible_collections.eventstore.cluster.plugins.module_utils.identity import NodeData
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import conditions
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.lease import LeaseClient
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json
@@ -38,7 +39,7 @@ class StopPolicy:
     """The parsed option ``cluster``, and the queries to the nodes that it names.
 
     ``alarm``: signal.alarm, in a process that may be killed if it is paused before a stop; the caller then sets it
-    to 0. ``data``: which nodes have data, or of which database; None for those of which that is not known.
+    to 0. ``data``: what the play has seen of each node's data. ``starting``: the hosts that it starts now.
     """
 
     def __init__(self, given: t.Mapping[str, t.Any], alarm: t.Callable[[int], object] = lambda _seconds: None) -> None:
@@ -49,7 +50,8 @@ class StopPolicy:
         self.override: str = given.get("override") or ""
         self.new: str = given.get("new") or ""
         self.break_lease: str = given.get("break_lease") or ""
-        self.data: t.Mapping[str, t.Any] = given.get("data") or {}
+        self.data = {name: NodeData.parse(seen) for name, seen in (given.get("data") or {}).items()}
+        self.starting: t.Sequence[str] = given.get("starting") or ()
         self.alarm = alarm
         self.owner: str = given.get("owner") or ""
         self.hold: str = given.get("hold") or ""

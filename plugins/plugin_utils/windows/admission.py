@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Holds and histories of the nodes on a Windows host, by the rules of ``service/admission.py``.
+"""The records and the data of the nodes on a Windows host, as ``service/admission.py`` and preflight need them.
 
 Windows runs no check before it starts a service. A stopped service is disabled, so that only es_service starts it.
 """
@@ -9,145 +9,189 @@ from __future__ import annotations
 
 import contextlib
 import dataclasses
+import functools
 import ntpath
-import types
 import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import database, identity
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import explain_bad_path
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, history, holds, states
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.admission import Admission
-from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import joining
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import admission, data
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data, unfinished
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import Node, Occasion
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.place import Place, make_place
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import answers, script
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import LOG, Mirror, open_mirror
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import FILE, Host
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.index_directory import check_index
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import Mirror, open_mirror
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.restore import put_aside
 
 if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
     from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import InspectedMachine, NodePlan
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import Running
     from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.policy import StopPolicy
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
     from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.servers import Files
 
+# The files that tell which database a directory has, and how far its log goes.
+_IDENTITY = ("chunk-000000.*", "*.chk", database.MARK)
 
-class HostAdmission:
-    """The nodes of one service. ``params``: the arguments of es_service."""
 
-    def __init__(self, host: Host, params: t.Mapping[str, t.Any], cluster: StopPolicy | None) -> None:
-        self._host, self._params, self._cluster = host, params, cluster
-        self._comes_back = params["state"] == "stopped" and bool(cluster and cluster.hold)
+class WindowsNodeFiles:
+    """Implements ``admission.NodeFiles`` with a mirror, which is opened on first use and closed with ``opened``.
 
-    def admit(self, files: Files, steps: states.Steps, result: states.Outcome) -> None:
-        """Raise ServiceError if the nodes are held, or have other data than the rest. Release them for a start."""
-        cluster, is_to_run = self._cluster, self._params["state"] in ("started", "restarted")
-        names_hold = bool(cluster and (cluster.hold or cluster.release_hold))
-        is_new = cluster is not None and set(cluster.data.values()) == {False}  # preflight has just seen no data
-        if not self._comes_back and not (is_to_run and (names_hold or (steps.starts and not is_new))):
+    Each start of PowerShell takes a second, so only the files that the occasion needs are fetched.
+    """
+
+    keeps_down = False
+
+    def __init__(self, host: Host, files: Files, peers: StopPolicy | None, opened: contextlib.ExitStack) -> None:
+        self._host, self._peers, self._opened = host, peers, opened
+        self._planned = [make_place(node.effective, config) for config, node in files.nodes.items()]
+        self._places: list[Place] | None = None  # with the paths of the mirror
+        self._index_faults: dict[str, list[Problem]] = {}
+        self._unmarked: list[Place] = []
+
+    @functools.cached_property
+    def _mirror(self) -> Mirror:
+        return self._opened.enter_context(open_mirror(self._host))
+
+    @property
+    def is_mirrored(self) -> bool:
+        """True if there are records to write before a start."""
+        return self._places is not None
+
+    def look(self, occasion: Occasion) -> list[Node]:
+        if self._places is None:
+            if not self._planned or self._was_just_seen(occasion):
+                return []
+            self._places = self._fetch(with_data=occasion in (Occasion.START, Occasion.RESTART))
+        return [self._describe(place, runs=occasion is not Occasion.START) for place in self._places]
+
+    def _was_just_seen(self, occasion: Occasion) -> bool:
+        """Tell whether the files can add nothing: the service runs, or preflight has found a new cluster."""
+        peers = self._peers
+        if peers and (peers.hold or peers.release_hold):
+            return False
+        members = admission.describe_cluster(peers).members if peers else ()
+        is_new = {member.data.has_data for member in members} == {False}
+        return occasion is Occasion.RUNNING or (occasion is Occasion.START and is_new)
+
+    def _fetch(self, *, with_data: bool) -> list[Place]:
+        """Mirror the records of each node. Data that are not looked at count as in memory."""
+        mirror, places, notes = self._mirror, [], []
+        for planned in self._planned:
+            config = str(mirror.mount_file(planned.config))
+            place = dataclasses.replace(planned, config=config, in_memory=True)
+            if with_data and _has_directories(planned):
+                db, index = mirror.mount(planned.db), mirror.mount(ntpath.normpath(planned.index))
+                mirror.look(db, _IDENTITY)
+                place = dataclasses.replace(planned, config=config, db=str(db), index=str(index))
+                self._index_faults[config] = check_index(self._host, planned.db, ntpath.normpath(planned.index))
+                notes += [*_locate_marks(place), last_data.locate_directory_note(config)]
+            notes += [unfinished.locate_restore(config), unfinished.locate_hold(config)]
+            places.append(place)
+        mirror.watch(*notes)
+        on_disk = (place for place in places if not place.in_memory)
+        self._unmarked = [place for place in on_disk if not any(path.exists() for path in _locate_marks(place))]
+        return places
+
+    def _describe(self, place: Place, *, runs: bool) -> Node:
+        was = data.recall_directory(place)
+        if was and was != place.db:  # a path of the host
+            mounted = self._mirror.mount(was)
+            if str(mounted) != place.db and not mounted.exists():
+                self._mirror.look(mounted, _IDENTITY)
+            was = str(mounted)
+        losses = data.find_losses(place, was)
+        return admission.read_node(
+            place, runs=runs, losses=losses, index_faults=self._index_faults.get(place.config, [])
+        )
+
+    def put_aside(self, place: Place) -> str:
+        aside = put_aside(self._mirror, Path(place.db), Path(place.index))
+        self._mirror.watch(Path(place.db, database.MARK))
+        return aside
+
+    def give_up(self, _place: Place) -> t.ContextManager[None]:
+        """Keep the note: only es_service reads it, and it is replaced when the node has a new database."""
+        return contextlib.nullcontext()
+
+    def note(self, place: Place) -> None:
+        if database.find(place.db):
+            last_data.note_directory(place.config, self.spell(place.db))
+
+    def note_running(self) -> None:
+        """After a start, record the directory of each node that has made its database."""
+        for number, planned in enumerate(self._planned):
+            known = self._places[number] if self._places else None
+            if not _has_directories(planned) or (known and not known.in_memory and database.find(known.db)):
+                continue
+            if self._host.kind_of(ntpath.join(planned.db, database.WRITER)) == FILE:
+                note = self._mirror.mount_file(planned.config + last_data.DIRECTORY_SUFFIX)
+                self._mirror.write(note, f"{ntpath.normpath(planned.db)}\n".encode())
+
+    def forget(self) -> None:
+        """Remove the notes of a removed service. Its data are deleted by hand, and the next node here may be new."""
+        if self._planned and not self._host.check_mode:
+            configs = [str(self._mirror.mount_file(planned.config)) for planned in self._planned]
+            self._mirror.watch(*map(last_data.locate_directory_note, configs))
+            for config in configs:
+                last_data.forget_directory(config)
+            self._mirror.push()
+
+    def save(self) -> None:
+        if self._places is None:
             return
-        joins = steps.starts and not steps.stops
-        with self._open(files, with_data=joins) as (mirror, admission, places):
-            admission.refuse_held()
-            if joins:
-                self._admit_data(mirror, admission, places, result)
-            if is_to_run:
-                admission.release(result)
-                result.before = mirror.translate(result.before)
+        for place in self._unmarked:
+            if last_data.read(place.config, place.db).history == identity.ORIGINAL:  # as data without a mark are
+                self._mirror.unwatch(*_locate_marks(place))
+        self._unmarked = []
+        self._mirror.push()
 
-    def refuse_exchange(self, files: Files, *, is_stopped: bool) -> None:
-        """Raise ServiceError if a node is held, or is stopped with unfit data: a foreign service checks neither."""
-        with self._open(files, with_data=is_stopped) as (_mirror, admission, places):
-            admission.refuse_held()
-            for refusal in _find_refusals(admission, [place for place in places if not place.in_memory]).values():
-                raise refusal
-
-    def hold(self, files: Files) -> None:
-        """Hold the nodes for the operation of the task, if it has one. Call it before the stop."""
-        if self._comes_back and not self._host.check_mode:
-            with self._open(files, with_data=False) as (_mirror, admission, _places):
-                admission.hold()
-
-    @contextlib.contextmanager
-    def _open(self, files: Files, *, with_data: bool) -> t.Iterator[tuple[Mirror, Admission, list[data.Place]]]:
-        with open_mirror(self._host) as mirror:
-            places, notes = [], []
-            for config, node in files.nodes.items():
-                place = _mirror_place(mirror, data.make_place(node.effective, config), with_data=with_data)
-                if not place.in_memory:
-                    notes += [Path(place.db, database.MARK), history.note_path(place.config)]
-                notes.append(holds.path_of(place.config))
-                places.append(place)
-            mirror.watch(*notes)
-            running = types.SimpleNamespace(
-                places=lambda: places,
-                definition=types.SimpleNamespace(name=self._params["name"]),
-                options=types.SimpleNamespace(version=self._params["version"]),
-            )
-            yield mirror, Admission(t.cast("Running", running), self._cluster, check_mode=self._host.check_mode), places
-            mirror.push()
-
-    def _admit_data(
-        self, mirror: Mirror, admission: Admission, places: list[data.Place], result: states.Outcome
-    ) -> None:
-        on_disk = [place for place in places if not place.in_memory]
-        for place, refusal in _find_refusals(admission, on_disk).items():
-            if not self._params["start_empty"]:
-                raise refusal
-            joining.refuse_to_empty(self._cluster, admission.name_nodes(places))
-            result.change(mirror.locate(Path(place.db)), f"the database of {place.name}\n", "")
-            if not self._host.check_mode:
-                result.warnings.append(
-                    f"{place.name} gets all data from the other nodes. What was left of its own is in "
-                    f"{put_aside(mirror, Path(place.db), Path(place.index))}; remove that directory when the node is "
-                    "in sync"
-                )
-                mirror.watch(Path(place.db, database.MARK))
-        unmarked = [
-            place for place in on_disk if not history.read_mark(place.db) and not history.read_noted(place.config)
-        ]
-        admission.admit(on_disk)
-        for place in unmarked:
-            if history.read_history(place.config, place.db) == identity.ORIGINAL:  # as data without a mark are
-                mirror.unwatch(Path(place.db, database.MARK), history.note_path(place.config))
+    def spell(self, text: str) -> str:
+        return self._mirror.translate(text)
 
 
-def _mirror_place(mirror: Mirror, place: data.Place, *, with_data: bool) -> data.Place:
-    """Return the place with the paths of the mirror. Data that are not looked at count as in memory."""
-    config = str(mirror.mount_file(place.config))
-    if (
-        not with_data
-        or place.in_memory
-        or any(explain_bad_path(path, windows=True) for path in (place.db, place.index))
-    ):
-        return dataclasses.replace(place, config=config, in_memory=True)
-    db = mirror.mount(place.db)
-    mirror.look(db, LOG)
-    return dataclasses.replace(place, config=config, db=str(db), index=str(mirror.mount(place.index)))
-
-
-def _find_refusals(admission: Admission, places: list[data.Place]) -> dict[data.Place, ServiceError]:
-    """Say why nodes must not start with their data: these are not the cluster's, or are half restored."""
-    refusals = {place: ServiceError.of(problem) for place, problem in admission.find_strays(places)}
-    return refusals | {place: _explain_half_restored(place) for place in places if _is_half_restored(Path(place.db))}
-
-
-def _is_half_restored(db: Path) -> bool:
-    """Tell whether a restore was interrupted after the old writer.chk had gone, and before the new one came."""
-    tags = (path.name.removeprefix(database.COPY) for path in db.glob(f"{database.COPY}*"))
-    return not (db / database.WRITER).exists() and any((db / f"{database.ASIDE}{tag}").exists() for tag in tags)
-
-
-def _explain_half_restored(place: data.Place) -> ServiceError:
-    hint = f"The service was not started. Run playbook eventstore.cluster.restore again. {data.EMPTY_HINT}"
-    return ServiceError(
-        "a restore was interrupted, and has replaced only a part of the data", where=place.db, hint=hint
+def make_admission(
+    host: Host, params: t.Mapping[str, t.Any], peers: StopPolicy | None, files: WindowsNodeFiles
+) -> admission.Admission:
+    """Make the admission of the service that these arguments of es_service name."""
+    return admission.Admission(
+        files,
+        peers,
+        service=params["name"],
+        version=params["version"],
+        is_manager=params["kind"] == "manager",
+        start_empty=params["start_empty"],
+        check_mode=host.check_mode,
     )
+
+
+def refuse_foreign_start(
+    host: Host, params: t.Mapping[str, t.Any], peers: StopPolicy | None, files: Files, *, is_stopped: bool
+) -> None:
+    """Do as ``Admission.refuse_foreign_start``."""
+    with contextlib.ExitStack() as opened:
+        nodes = WindowsNodeFiles(host, files, peers, opened)
+        make_admission(host, params, peers, nodes).refuse_foreign_start(is_stopped=is_stopped)
+
+
+def _has_directories(place: Place) -> bool:
+    paths = (place.db, ntpath.normpath(place.index))
+    return not place.in_memory and not any(explain_bad_path(path, windows=True) for path in paths)
+
+
+def _locate_marks(place: Place) -> list[Path]:
+    return [Path(place.db, database.MARK), last_data.locate_marks_note(place.config)]
 
 
 def list_note_parts(node: NodePlan) -> list[str]:
     """Return the parts that ``describe_nodes`` always runs, for a prefetch."""
-    paths = (node["config"] + holds.SUFFIX, ntpath.join(node["options"]["Db"], database.MARK))
+    paths = (
+        node["config"] + unfinished.HOLD_SUFFIX,
+        node["config"] + last_data.DIRECTORY_SUFFIX,
+        ntpath.join(node["options"]["Db"], database.MARK),
+    )
     return [script.read_file(path) for path in paths]
 
 
@@ -162,15 +206,13 @@ def describe_nodes(
     for node, facts in zip(machine["nodes"], seen):
         with open_mirror(host) as mirror:
             config, db = str(mirror.mount_file(node["config"])), mirror.mount(node["options"]["Db"])
-            mirror.pull(holds.path_of(config), db / database.MARK)
-            hold = holds.read(config)
-            if is_operation or hold or history.read_mark(str(db)):
-                mirror.pull(history.note_path(config), Path(config + history.RESTORE_SUFFIX))
+            mirror.pull(unfinished.locate_hold(config), last_data.locate_directory_note(config), db / database.MARK)
+            if is_operation or unfinished.read_hold(config) or last_data.read_mark(str(db)):
+                mirror.pull(last_data.locate_marks_note(config), unfinished.locate_restore(config))
                 mirror.look(db, ["chunk-000000.*", database.MARK])
-            if hold:
-                facts["hold"] = hold._asdict()
-            if history.read_unfinished(config):
-                facts["restore"] = history.read_unfinished(config)
+            facts.update(unfinished.read(config).facts())
+            if facts["checkpoints"].get(database.WRITER) is None and last_data.read_directory(config):
+                facts["has_data"] = None  # it had some: this is no new node
             if facts["has_data"] and not machine.get("start_empty"):  # with that, any database will do
                 facts.update(_describe_data(config, db, facts["checkpoints"]))
 
@@ -183,7 +225,7 @@ def _describe_data(config: str, db: Path, checkpoints: t.Mapping[str, str | None
             (db / name).write_bytes(answers.decode_content(content))
     found = database.find(str(db))
     known: dict[str, t.Any] = {"database": found.identity, "log_end": found.log_end} if found else {}
-    return {**known, "history": history.read_history(config, str(db))} if found and found.log_end else known
+    return {**known, "history": last_data.read(config, str(db)).history} if found and found.log_end else known
 
 
-__all__ = ["HostAdmission", "describe_nodes", "list_note_parts"]
+__all__ = ["WindowsNodeFiles", "describe_nodes", "list_note_parts", "make_admission", "refuse_foreign_start"]

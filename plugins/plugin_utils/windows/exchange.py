@@ -25,7 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.condit
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import command, foreign, nssm, script, services
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import guard, search, servers
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.admission import HostAdmission
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.admission import refuse_foreign_start
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import write
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import FILE, Host
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.service import Params, WindowsService
@@ -258,7 +258,7 @@ class Exchange(WindowsService):
     # -- both ways -----------------------------------------------------------------------------------------------------
 
     def _refuse_unfit(self, files: servers.Files, cluster: StopPolicy | None, *, is_stopped: bool) -> None:
-        HostAdmission(self._host, self._params, cluster).refuse_exchange(files, is_stopped=is_stopped)
+        refuse_foreign_start(self._host, self._params, cluster, files, is_stopped=is_stopped)
 
     def _read_record(self) -> foreign.Replaced:
         path = foreign.locate_record(self._config)

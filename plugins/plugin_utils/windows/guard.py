@@ -101,6 +101,7 @@ class Claimed(permission.Asked):
             raise HostError(f"expected the answer of a claim, got {printed!r}", where=self._host.name, hint=hint)
         if attempt.kind == claim.CLAIMED:
             self._watch.stop(sent_at)
+            self.is_confirmed = True
         return attempt
 
     def _explain_unclaimed(self, attempt: claim.Attempt) -> ServiceError:

@@ -20,8 +20,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils import server_t
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint, is_any
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, HostError, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import readiness, states, upgrade
-from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import joining, permission
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import order, readiness, states, upgrade
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import Occasion
+from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import permission
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.conditions import Stop
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.policy import StopPolicy
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import is_release
@@ -34,6 +35,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.windows import 
     services,
 )
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import guard, servers
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.admission import (
+    WindowsNodeFiles,
+    make_admission,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import HostDisk
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import (
     FILE,
@@ -45,7 +50,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.registr
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.admission import HostAdmission
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.admission import Admission
 
 Params = t.Mapping[str, t.Any]
 
@@ -91,11 +96,15 @@ class _Configurations(t.NamedTuple):
 
 
 class WindowsService:
-    """One service on one host."""
+    """One service on one host; it implements ``order.Service``. ``look`` sets these attributes."""
 
-    def __init__(self, host: Host, params: Params, admission: HostAdmission | None = None) -> None:
+    admission: Admission
+    _steps: states.Steps
+    _files: _Configurations
+    _node_files: WindowsNodeFiles
+
+    def __init__(self, host: Host, params: Params) -> None:
         self._host = host
-        self._admission = admission
         self._params = params
         self._server = servers.Server(host, params)
         self._name: str = params["name"]
@@ -109,52 +118,96 @@ class WindowsService:
         self._result = states.Outcome()
         self._registration = Registration(host, self._server, params, self._result)
         self._is_new = False
+        self._peers: StopPolicy | None = None
+        self._opened = contextlib.ExitStack()
+        self._staged: upgrade.StagedFiles | None = None
+        self._running: servers.Running | None = None
+        self._missing_rights: dict[str, bool] = {}
         # What net.exe gave, where it was run together with the installer.
         self._started: list[answers.Ran] = []
 
     def bring_to(self, state: str, cluster: StopPolicy | None) -> dict[str, t.Any]:
         """Bring the service to one of the states of es_service, and return the result of the task."""
+        self._peers = cluster
+        with self._opened:
+            order.bring_to(self, state, self._result)
+        return self._make_result(self._server.files(required=False) if self._staged else self._files.planned)
+
+    # -- order.Service; each result is self._result --------------------------------------------------------------------
+
+    @property
+    def name(self) -> str:
+        return self._name
+
+    def look(self, state: str) -> states.Steps:
         self._server.prefetch(state, self._program, self._registration.parts if state in states.PRESENT else ())
         found = self._server.read()
-        ends, stops, starts = states.choose_steps(state, is_up=found.state == services.RUNNING, runs=found.runs)
-        staged = self._read_staged_files()
-        in_use, files = self._read_files(state, staged)
-        self._result.warnings += files.warnings
-        if starts:
-            self._check_start(files, cluster, is_restart=stops)
-        if self._admission:
-            self._admission.admit(files, states.Steps(ends, stops, starts), self._result)
-        missing = {}
-        if state in states.PRESENT:
+        self._steps = states.choose_steps(state, is_up=found.state == services.RUNNING, runs=found.runs)
+        self._staged = self._read_staged_files()
+        self._files = self._read_files(state, self._staged)
+        self._result.warnings += self._files.planned.warnings
+        self._node_files = WindowsNodeFiles(self._host, self._files.planned, self._peers, self._opened)
+        self.admission = make_admission(self._host, self._params, self._peers, self._node_files)
+        return self._steps
+
+    def find_running_nodes(self) -> Stop:
+        self._running = self._server.running(self._files.in_use)
+        return Stop(self._name, tuple(self._running.addresses.values()), self._running.cluster_size)
+
+    def find_obstacles(self, occasion: Occasion) -> list[str]:
+        files = self._files.planned
+        if files.effective:
+            readiness.make_contact(files.effective)  # which refuses a port of 0
+        if occasion is Occasion.START:  # before a stop, the service itself holds the ports
+            return list(filter(None, [self._explain_taken(files)]))
+        # An upgrade has checked its program, and in check mode an earlier task may bring it.
+        is_settled = self._staged or not self._program or (self._host.check_mode and occasion is Occasion.RESTART)
+        if is_settled or self._host.kind_of(self._program) == FILE:
+            return []
+        return [f"the program {self._program} does not exist"]
+
+    def prepare(self, _result: states.Outcome, *, present: bool | None) -> None:
+        if present:
             self._require_wrapper()
-            missing = self._registration.missing_rights(files)
-            self._install(found, then_start=starts and self._can_start_with_installer(missing, staged))
-        with contextlib.ExitStack() as held:
-            permitted = permission.Permission()
-            if stops:
-                running = self._server.running(in_use)
-                stop = Stop(self._name, tuple(running.addresses.values()), running.cluster_size)
-                permitted = held.enter_context(guard.permit(self._host, cluster, stop, hold_s=2 * self._timeout_s))
-            self._registration.grant(missing)
-            if self._admission:
-                self._admission.hold(files)
-            if stops:
-                self._result.change(self._name, "running\n", "stopped\n" if ends else "running, restarted\n")
-                self._stop(running, permitted)
-                self._result.warnings += permitted.warnings
-            elif ends:
-                self._warn_of_orphans(files)
-            if starts:
-                if not stops:
-                    self._result.change(self._name, f"{(found.state or services.STOPPED).lower()}\n", "running\n")
-                elif not self._host.check_mode:
-                    self._refuse_taken(files)
-                self._start_or_roll_back(
-                    files, in_use, permitted, staged, cluster.stall_s if cluster else self._timeout_s
-                )
-            else:
-                self._apply_settings(state, files)
-        return self._make_result(self._server.files(required=False) if staged else files)
+            self._missing_rights = self._registration.missing_rights(self._files.planned)
+            self._install(self._server.found, then_start=self._steps.starts and self._can_start_with_installer())
+
+    def permit(self, _result: states.Outcome, stop: Stop) -> t.ContextManager[permission.Permission]:
+        return guard.permit(self._host, self._peers, stop, hold_s=2 * self._timeout_s)
+
+    def take_down(self, _result: states.Outcome, permitted: permission.Permission) -> None:
+        self._grant_rights()
+        running, self._running = self._running, None
+        if running:
+            self._stop(running, permitted)
+        elif self._server.found.runs and not self._host.check_mode:
+            self._stop_failed()
+
+    def begin(self, result: states.Outcome, permitted: permission.Permission) -> None:
+        self._grant_rights()
+        if self._steps.stops and not self._host.check_mode:
+            self._refuse_taken(self._files.planned)
+        stall_s = self._peers.stall_s if self._peers else self._timeout_s
+        with self.admission.let_in(result):
+            self._start_or_roll_back(self._files.planned, self._files.in_use, permitted, self._staged, stall_s)
+        if not self._host.check_mode:
+            self._node_files.note_running()
+
+    def settle(self, result: states.Outcome, state: str) -> None:
+        self._grant_rights()
+        if self._steps.ends and not self._steps.stops:
+            self._warn_of_orphans(self._files.planned)
+        with self.admission.let_in(result, runs=True) if state == "started" else contextlib.nullcontext():
+            self._apply_settings(state, self._files.planned)
+        if state == "absent" and result.changed:
+            self._node_files.forget()
+
+    # -- its parts -----------------------------------------------------------------------------------------------------
+
+    def _grant_rights(self) -> None:
+        """Give the account its rights: after a stop is permitted, and before it is sent."""
+        missing, self._missing_rights = self._missing_rights, {}
+        self._registration.grant(missing)
 
     def _read_files(self, state: str, staged: upgrade.StagedFiles | None) -> _Configurations:
         """Read the configuration in use, and that for the next start. Refuse an upgrade that has no rollback."""
@@ -166,18 +219,10 @@ class WindowsService:
         planned = self._server.files(required=required, current=lambda path: str(staged.current(PureWindowsPath(path))))
         return _Configurations(in_use, planned)
 
-    def _check_start(self, files: servers.Files, cluster: StopPolicy | None, *, is_restart: bool) -> None:
-        """Refuse a start that cannot work or is not safe. Before a restart, the service itself holds the ports."""
-        if files.effective:
-            readiness.make_contact(files.effective)  # which refuses a port of 0
-        if not is_restart:
-            self._refuse_taken(files)
-            self._refuse_join(files, cluster)
-
-    def _can_start_with_installer(self, missing: t.Mapping[str, bool], staged: upgrade.StagedFiles | None) -> bool:
+    def _can_start_with_installer(self) -> bool:
         """Tell whether the default settings of the vendor's installer will do, so that its script can also start."""
-        needs_more = self._is_node or missing or staged or self._params["user"] or self._params["enabled"] is False
-        return not needs_more and not self._host.check_mode
+        has_settings = self._is_node or self._missing_rights or self._params["user"] or self._params["enabled"] is False
+        return not (has_settings or self._staged or self._node_files.is_mirrored or self._host.check_mode)
 
     def _apply_settings(self, state: str, files: servers.Files) -> None:
         """Bring the settings of a service to the state, where nothing is to be started."""
@@ -198,34 +243,18 @@ class WindowsService:
             if state == "started":
                 self._check_running(files)
 
-    def _refuse_taken(self, files: servers.Files) -> None:
-        """Raise ServiceError if a node has outlived its manager: a second one would be started on its data."""
-        taken = self._server.taken(files)
-        if taken:
-            raise self._make_error(
-                f"the service does not run, but the ports of its database nodes are in use: {', '.join(taken)}",
-                "The service was not started. If a node of an earlier manager still runs, stop it first: two "
-                "nodes damage the same data",
-            )
-
-    def _refuse_join(self, files: servers.Files, cluster: StopPolicy | None) -> None:
-        """Raise ServiceError if the nodes make a split brain possible, or have no data and could outvote others."""
-        effective = files.effective
-        if not cluster or not effective or (self._is_node and effective.value("ReadOnlyReplica")):
-            return
-        if self._is_node:
-            problem = joining.explain_surplus(
-                cluster, addresses.list_known_addresses(effective.by_name), effective.value("ClusterSize")
-            )
-            if problem:
-                raise self._make_error(problem, "The service was not started")
-        voting = [node.http for node in files.nodes.values() if node.cluster_size > 1]
-        new = tuple(
-            node for node in voting if False in joining.split_known_data(cluster, Stop("", (node,)))[0].values()
+    def _explain_taken(self, files: servers.Files) -> str:
+        """Report a node that has outlived its manager: a second one would be started on its data."""
+        taken = ", ".join(self._server.taken(files))
+        return taken and (
+            f"the service does not run, but the ports of its database nodes are in use: {taken}. If a node of an "
+            "earlier manager still runs, stop it first: two nodes damage the same data"
         )
-        if new:
-            is_whole = len(new) == len(voting)
-            joining.refuse_new(cluster, Stop(self._name, new), check_mode=self._host.check_mode, alone=is_whole)
+
+    def _refuse_taken(self, files: servers.Files) -> None:
+        problem = self._explain_taken(files)
+        if problem:
+            raise self._make_error(problem, "The service was not started")
 
     def _warn_of_orphans(self, files: servers.Files) -> None:
         taken = self._server.taken(files)
@@ -341,7 +370,8 @@ class WindowsService:
             self._server.found = replace(self._server.found, settings=settings)
             return
         hint = "It is disabled until it is started again. Read its log and the event log of the host"
-        self._wait_for_state(rans[-1], (services.STOPPED, None), hint)
+        self._await_one_of(())
+        self._require_state(rans[-1], (services.STOPPED, None), hint)
         if not running.addresses:
             return
 
@@ -369,15 +399,24 @@ class WindowsService:
             reserved = "" if self._is_node else ", and that the URLs are reserved (es_urlacl)"
             hint = f"Read its log and the event log. Check that its account can read {self._config}{reserved}"
             paused = (services.PAUSED,) if launch.wrapper else ()  # the wait for an answer tells a crash loop
-            self._wait_for_state(rans[0], (services.RUNNING, *paused), hint)
+            self._await_one_of((services.RUNNING, *paused))
+            # net.exe waits some seconds, in which a node can truncate its log and exit.
+            while self._server.found.state == services.STOPPED and self._restarts_left:
+                self._restarts_left -= 1
+                rans = self._change(self._build_start())
+                self._await_one_of((services.RUNNING, *paused))
+            self._require_state(rans[0], (services.RUNNING, *paused), hint)
             self._wait_for_answer(files)
         self._registration.keep_task(is_wanted=True)
 
-    def _wait_for_state(self, ran: answers.Ran, wanted: tuple[str | None, ...], hint: str) -> None:
-        """Wait until the service has one of these states. ``ran``: what net.exe gave."""
+    def _await_one_of(self, wanted: tuple[str, ...]) -> None:
+        """Wait until the service has one of these states, has stopped, or is gone."""
         over = (services.STOPPED, None, *wanted)
         if not (self._started and self._server.found.state in over):  # else it was looked at after that start
             wait_until(self._server.again, lambda look: look.state in over, timeout_s=self._timeout_s)
+
+    def _require_state(self, ran: answers.Ran, wanted: tuple[str | None, ...], hint: str) -> None:
+        """Raise ServiceError unless the service was last seen in one of these states. ``ran``: what net.exe gave."""
         state = self._server.found.state
         if state not in wanted:
             raise self._make_error(

@@ -5,11 +5,8 @@ from __future__ import annotations
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin import nodes
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election, query, view
-from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import conditions, joining
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.exclusive import Exclusive
-from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.policy import StopPolicy
 from tests.doubles.gossip.answers import HEALTHY, REFUSED, cluster_of, node, replay
 from tests.unit.module_utils.gossip.test_watch import frames
 
@@ -73,10 +70,3 @@ def test_changes_go_to_the_winner() -> None:
 @pytest.mark.usefixtures("_electing")
 def test_a_scavenge_is_not_refused() -> None:
     assert Exclusive(CLUSTER, "not scavenged").require_spare(node(1, HEALTHY).target) is None
-
-
-def test_no_node_starts_empty_next_to_an_election_without_an_end(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(election, "LONGEST_S", 0.05)
-    monkeypatch.setattr(query, "ask", lambda *_arguments: views(DEAD, "Unknown", "Unknown"))
-    with pytest.raises(ServiceError, match="0 of 3 nodes are in sync and 2 are needed"):
-        joining.refuse_to_empty(StopPolicy(CLUSTER), conditions.Stop("es", ()))

@@ -15,12 +15,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import l
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import programs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, exchange, holds, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, exchange, systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.control import Control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import Definition
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.exchange import Exchange
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import Running
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import conditions, unfinished
 
 
 class Steps:
@@ -80,7 +81,7 @@ def start(log, *, fails=(), previous=(), lost=False):
 
     permitted = SimpleNamespace(wait_until_back=wait_until_back, keep=lambda: log.append("keep"))
     result = Outcome()
-    Noted(log, Steps("eventstore", log, fails=previous), fails=fails).begin(result, permitted, joins=False)
+    Noted(log, Steps("eventstore", log, fails=previous), fails=fails).begin(result, permitted)
     return result
 
 
@@ -121,7 +122,7 @@ class Machine:
         self.noted, self.strays = f"{path}/old", []
         monkeypatch.setattr(systemd, "UNITS", path / "units")
         monkeypatch.setattr(systemd, "show", lambda _unit, *names: {name: self.shown.get(name, "") for name in names})
-        monkeypatch.setattr(Control, "_find_strays", lambda control: self.strays if control.running.places() else [])
+        monkeypatch.setattr(conditions, "DATA_CONDITIONS", (*conditions.DATA_CONDITIONS, lambda *_case: self.strays))
 
     def _service(self, kind, name, options, program):
         config, known = self.path / f"{name}.yaml", option_set("database", self.planned)
@@ -166,10 +167,10 @@ class Machine:
         (self.path / "old/writer.chk").unlink()
 
     def get_other_database(self):
-        self.strays = [(None, Problem("two-databases", "it has another database than the others", ""))]
+        self.strays = [Problem("two-databases", "it has another database than the others", "")]
 
     def be_held(self):
-        holds.acquire(f"{self.path}/es-orders.yaml", "restore", "ann@laptop:17:es1")
+        unfinished.acquire(f"{self.path}/es-orders.yaml", "restore", "ann@laptop:17:es1")
 
     def break_package(self):
         self.packaged = ""

@@ -83,7 +83,7 @@ def upgrade(log, monkeypatch):
         )
         result = Outcome()
         made = Noted(log, Steps("old", log, fails=previous), files, revive=revive, **new)
-        made.begin(result, permitted, joins=False)
+        made.begin(result, permitted)
         return result
 
     return upgrade

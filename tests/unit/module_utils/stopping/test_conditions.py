@@ -12,6 +12,7 @@ from hypothesis import strategies as st
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import members, membership, view
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import check_surplus
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import conditions
 from tests.doubles.gossip import picture
 from tests.doubles.gossip.answers import AWAY, FROZEN, HEALTHY, REFUSED, cluster_of, manager, node, ok
@@ -301,7 +302,7 @@ def test_the_text_says_what_would_have_happened():
     ],
 )
 def test_a_node_more_than_the_cluster_has_places_for(words, own, size, is_surplus):
-    found = conditions.check_surplus(all_say(words), {Endpoint(own, 2112)}, size)
+    found = check_surplus(all_say(words), {Endpoint(own, 2112)}, size)
     assert (found is not None) == is_surplus
 
 
@@ -352,7 +353,7 @@ def test_a_master_counts_by_its_own_size_and_without_it_each_node_that_is_left(s
 def test_two_masters_are_possible_after_the_wrong_step(others, before, size, is_refused):
     seen = all_say(cluster_of("Master", *["Slave"] * len(others)), size=5)
     own = {Endpoint(f"10.0.0.{len(others) + 1}", 2112)}
-    found = conditions.check_surplus(seen, own, size, before=before, sizes=sizes_of(*others))
+    found = check_surplus(seen, own, size, before=before, sizes=sizes_of(*others))
     assert (found is not None) == is_refused
 
 

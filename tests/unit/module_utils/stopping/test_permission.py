@@ -18,7 +18,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import v
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import (
     comeback,
     conditions,
-    joining,
     lease,
     permission,
     policy,
@@ -535,71 +534,6 @@ def test_numbers_that_are_none(option, value):
         cluster(**{option: value})
 
 
-ALL_DOWN = [node(number, REFUSED) for number in (1, 2, 3)]
-NAMED = [{**each, "name": f"n{number}"} for number, each in enumerate(DATABASES, start=1)]
-NEW3 = Stop("es-cluster1", (frozenset({Endpoint("10.0.0.3", 2113)}),))
-
-
-@pytest.mark.parametrize(
-    ("seen", "changes"),
-    [
-        ([ONE_DOWN], {}),
-        ([ALL_DOWN], {"data": {"n1": False, "n2": False}}),  # the first start of the cluster
-        ([ALL_DOWN], {"new": "c"}),
-        ([ALL_DOWN], {"data": {}}),  # no one has looked, as in the programs of earlier releases
-        ([ALL_DOWN, ALL_DOWN, ONE_DOWN], {"data": {"n1": True, "n2": True}, "wait": 0.0}),  # they start now, too
-        ([ALL_DOWN], {"endpoints": []}),
-        ([ALL_DOWN], {"endpoints": NAMED[2:]}),
-    ],
-)
-def test_a_node_without_data_joins_a_quorum_or_begins_a_cluster(sweeps, seen, changes):
-    sweeps[0][:] = seen
-    joining.refuse_new(cluster(**{"endpoints": NAMED, **changes}), NEW3, check_mode=False)
-    assert len(sweeps[0]) == 1
-
-
-@pytest.mark.parametrize(
-    ("data", "known"),
-    [
-        ({"n3": False}, "whether n1, n2 have data is not known"),
-        ({"n1": False}, "whether n2 has data is not known"),
-        ({"n1": True, "n2": False}, "n1 has data"),
-        ({"n1": True, "n2": True}, "n1, n2 have data"),  # and do not come up
-    ],
-)
-def test_a_node_without_data_does_not_outvote_others(sweeps, data, known):
-    sweeps[0][:] = [ALL_DOWN]
-    with pytest.raises(ServiceError, match=r"n3 would start without data .* -e new_cluster=c") as refused:
-        joining.refuse_new(cluster(NAMED, data=data), NEW3, check_mode=False)
-    assert known in str(refused.value)
-    assert refused.value.codes == ("start-empty",)
-
-
-def test_a_check_does_not_wait_for_nodes_that_a_start_would_bring_up(sweeps):
-    sweeps[0][:] = [ALL_DOWN]
-    joining.refuse_new(cluster(NAMED, data={"n1": True, "n2": True}), NEW3, check_mode=True)
-    with pytest.raises(ServiceError, match="start-empty"):
-        joining.refuse_new(cluster(NAMED, data={"n1": True}), NEW3, check_mode=True)
-
-
 def test_a_new_cluster_is_typed_by_name():
     with pytest.raises(ServiceError, match="new is 'x', but the cluster is 'c'"):
         cluster(new="x")
-
-
-@pytest.mark.parametrize(
-    ("data", "own", "changes", "refused"),
-    [
-        ({"n1": "one", "n2": "one"}, "other", {}, True),
-        ({"n1": "one", "n2": True}, "other", {}, True),
-        ({"n1": "one", "n2": "one", "n3": "former"}, "one", {}, False),  # what it had when the play began
-        ({"n1": True, "n2": None}, "other", {}, False),  # encrypted, or not asked
-        ({"n1": "one"}, "", {}, False),
-        ({"n1": "one"}, "other", {"new": "c"}, False),
-    ],
-)
-def test_a_node_with_another_database_does_not_join(data, own, changes, refused):
-    problem = joining.check_other_database(cluster(NAMED, data=data, **changes), NEW3, own)
-    assert bool(problem) == refused
-    if problem:
-        assert (problem.code, "n3 has another database than n1" in problem.text) == ("two-databases", True)

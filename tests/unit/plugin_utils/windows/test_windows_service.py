@@ -17,9 +17,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import readiness
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.task import make_stop_policy
-from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import joining
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import network, restarts, script, services
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import service
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import admission, service
 from tests.unit.plugin_utils.windows.scripted import (
     Scripted,
     Step,
@@ -102,6 +101,14 @@ def answers(monkeypatch: pytest.MonkeyPatch) -> list[str]:
 
     monkeypatch.setattr(readiness, "ask", ask)
     return asked
+
+
+@pytest.fixture(autouse=True)
+def _no_records(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The files beside a node's configuration are left to integration/service/test_both_platforms.py."""
+    monkeypatch.setattr(admission.WindowsNodeFiles, "look", lambda _self, _occasion: [])
+    for name in ("note_running", "forget"):
+        monkeypatch.setattr(admission.WindowsNodeFiles, name, lambda _self: None)
 
 
 # -- installing --------------------------------------------------------------------------------------------------------
@@ -345,27 +352,6 @@ def test_a_node_that_outlived_its_manager_is_seen_before_a_second_one_is_started
         bring(there, "started")
 
 
-@pytest.mark.parametrize(
-    ("own", "other", "refused"),
-    [(False, True, True), (False, None, True), (False, False, False), (True, None, False), (None, True, False)],
-)
-def test_a_node_without_data_does_not_outvote_others(
-    monkeypatch: pytest.MonkeyPatch, own: bool | None, other: bool | None, refused: bool
-) -> None:
-    """As es_preflight has seen their data. No other node runs."""
-    monkeypatch.setattr(joining, "_has_quorum_without", lambda *_: False)
-    endpoints = [{"name": f"es{number}", "address": f"192.168.1.1{number}:2113"} for number in (1, 2)]
-    cluster = {**OVERRIDE, "override": None, "endpoints": endpoints, "data": {"es1": own, "es2": other}}
-    steps = [*FOUND[:2], *NODES, NODE, *listening()]
-    with Scripted(*steps, *([] if refused else [START, *look("RUNNING", pid=MANAGER)])) as there:
-        if refused:
-            with pytest.raises(ServiceError, match="es1 would start without data") as error:
-                bring(there, "started", cluster=cluster)
-            assert error.value.codes == ("start-empty",)
-        else:
-            assert bring(there, "started", cluster=cluster)["changed"]
-
-
 # -- stopping ----------------------------------------------------------------------------------------------------------
 
 
@@ -385,7 +371,8 @@ def test_a_service_that_has_exited_by_itself_is_disabled_by_a_stop() -> None:
 @pytest.mark.parametrize("wanted", ["stopped", "restarted", "absent"])
 @pytest.mark.parametrize("stays", ["STOP_PENDING", "RUNNING"])
 def test_a_stop_that_does_not_end_fails_and_nothing_follows_it(clock: list[float], wanted: str, stays: str) -> None:
-    steps = [*ALONE, DISABLE, ran(*services.stop("es"), out="2186", code=2), *again(look(stays))]
+    checked = [IS_THERE] if wanted == "restarted" else []
+    steps = [*ALONE, *checked, DISABLE, ran(*services.stop("es"), out="2186", code=2), *again(look(stays))]
     with (
         Scripted(*RUNS, *steps) as there,
         pytest.raises(ServiceError, match=f"it is {stays} and not STOPPED .timeout: 10 s.; .* 2: 2186"),
@@ -426,7 +413,12 @@ def test_a_stop_of_a_member_is_refused_where_the_cluster_cannot_be_asked(
 ) -> None:
     """Whatever the files say: what counts is what runs."""
     must = wanted == "restarted" and files[0] not in (*NODES, NO_NODES)
-    steps = [*RUNS[:3], *files, *([] if must else WITH_NODE)]
+    steps = [
+        *RUNS[:3],
+        *files,
+        *([] if must else WITH_NODE),
+        *([IS_THERE] if wanted == "restarted" and not must else []),
+    ]
     with Scripted(*steps) as there, pytest.raises(EventStoreError) as refused:
         bring(there, wanted)
     if not must:  # that one is refused for its damaged file before

@@ -1,0 +1,58 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""The files of the nodes of a service on Linux, as ``admission.py`` needs them."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.files.index_directory import check_index
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import admission, data, packaged
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import Occasion
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import Running
+    from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import Node
+    from ansible_collections.eventstore.cluster.plugins.module_utils.starting.place import Place
+
+
+class LinuxNodeFiles:
+    """Implements ``admission.NodeFiles``."""
+
+    def __init__(self, running: Running) -> None:
+        self._running = running
+        self.keeps_down = running.definition.kind == "manager"
+
+    def look(self, occasion: Occasion) -> list[Node]:
+        pids = self._running.pids()
+        return [self._describe(place, pids, occasion) for place in self._running.places()]
+
+    @staticmethod
+    def _describe(place: Place, pids: t.Sequence[int], occasion: Occasion) -> Node:
+        used = data.find_open_databases(place.config, pids)
+        if occasion is Occasion.HOLD:
+            return admission.read_node(place, runs=bool(used))
+        losses = [*data.losses(place, used), *packaged.find_forgotten_data(place)]
+        faults = [] if place.in_memory else check_index(place.db, place.index)
+        return admission.read_node(place, runs=bool(used), losses=losses, index_faults=faults)
+
+    def put_aside(self, place: Place) -> str:
+        from ansible_collections.eventstore.cluster.plugins.module_utils.backup import move_aside  # rarely used
+
+        return str(move_aside.put_aside(place.db, place.index))
+
+    def give_up(self, place: Place) -> t.ContextManager[None]:
+        return last_data.given_up(place.config)
+
+    def note(self, place: Place) -> None:
+        data.follow(place)
+
+    def save(self) -> None:
+        """Do nothing: the records are written in place."""
+
+    def spell(self, text: str) -> str:
+        return text
+
+
+__all__ = ["LinuxNodeFiles"]

@@ -1,0 +1,184 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Each condition of a start says no by itself, and without it one of these starts would be let through."""
+
+from __future__ import annotations
+
+import typing as t
+from dataclasses import replace
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import Data
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election, query
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.admission import Admission
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import conditions
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import Node, Occasion
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.last_data import LastData, Mark
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.place import Place, make_place
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.unfinished import Hold
+from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.policy import StopPolicy
+from tests.doubles.gossip.answers import HEALTHY, REFUSED, cluster_of, node
+
+ONE_DOWN = [node(1, HEALTHY), node(2, HEALTHY), node(3, REFUSED)]
+ALL_DOWN = [node(number, REFUSED) for number in (1, 2, 3)]
+LEADERLESS = [*(node(number, cluster_of("Unknown", "Unknown", "Unknown dead")) for number in (1, 2)), node(3, REFUSED)]
+ENDPOINTS = [
+    {"name": f"n{number}", "host": f"es{number}", "kind": "database", "address": f"10.0.0.{number}:2113"}
+    for number in (1, 2, 3)
+]
+
+
+def place(ip: str = "10.0.0.3", size: int = 3) -> Place:
+    text = f"IntIp: {ip}\nExtIp: {ip}\nDb: /db\nClusterSize: {size}\n"
+    return make_place(layers.effective(option_set("database", "4.1.4"), file=text), "/etc/database.yaml")
+
+
+MARK = Mark("a" * 32, "original", "4.1.4")
+NEWER = MARK._replace(version="5.0.11")
+DATA = Data("/db", 1, 4096, 1000, 0, b"", "one")
+SOUND = Node(place(), data=DATA, last=LastData("/db", (MARK,), MARK))
+NEW = Node(place(), is_new=True)
+LOST = Node(place(), losses=[Problem("data-missing", "gone", conditions.EMPTY_HINT)])
+HELD = replace(SOUND, hold=Hold("patch", "ann@laptop:17:es3", "noon"))
+OTHER = replace(SOUND, data=replace(DATA, identity="other"))
+EXCHANGED = replace(SOUND, last=LastData("/db", (MARK,), MARK._replace(token="b" * 32)))
+BAD_INDEX = replace(SOUND, index_faults=[Problem("unsafe-index", "it is Db", "")])
+BOTH = {"n1": "one/original", "n2": "one/original"}
+
+
+class Start(t.NamedTuple):
+    """A start of n3. ``cluster``: what differs in that option. ``sweeps``: the last one stays."""
+
+    node: Node
+    cluster: t.Mapping[str, t.Any] = {}
+    sweeps: t.Sequence[t.Any] = (ONE_DOWN,)
+    occasion: Occasion = Occasion.START
+    obstacles: t.Sequence[str] = ()
+    start_empty: bool = False
+    is_check: bool = False
+    size_before: int = 0
+
+
+def decide(start: Start) -> ServiceError | None:
+    class Files:
+        keeps_down = False
+
+        def look(self, _occasion: Occasion) -> list[Node]:
+            return [start.node]
+
+    sweeps = list(start.sweeps)
+    given = {"name": "c", "endpoints": ENDPOINTS, "cluster_size": 3, "data": BOTH, "stall": 0.2, **start.cluster}
+    options = {"service": "es", "version": "4.1.4", "is_manager": False, "start_empty": start.start_empty}
+    admission = Admission(t.cast("t.Any", Files()), StopPolicy(given), check_mode=start.is_check, **options)
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(query, "ask", lambda *_asked: sweeps.pop(0) if sweeps[1:] else sweeps[0])
+        patch.setattr(election, "LONGEST_S", 0.02)
+        try:
+            admission.decide(start.occasion, start.obstacles, start.size_before)
+        except ServiceError as refusal:
+            return refusal
+    return None
+
+
+COMING = (ALL_DOWN, ALL_DOWN, ONE_DOWN)
+REFUSED_STARTS = {
+    "its hold was released": ("hold-lost", Start(SOUND, {"hold": "patch", "hold_owner": "me"})),
+    "another run has taken it over": ("hold-lost", Start(HELD, {"hold": "patch", "hold_owner": "me"})),
+    "held": ("held", Start(HELD)),
+    "held for another operation": ("held", Start(HELD, {"hold": "restore"}, occasion=Occasion.HOLD)),
+    "could not start after the operation": ("cannot-start", Start(SOUND, occasion=Occasion.HOLD, obstacles=["port"])),
+    "Index is Db": ("unsafe-index", Start(BAD_INDEX, start_empty=True)),
+    "Index has become Db": ("unsafe-index", Start(replace(BAD_INDEX, runs=True), occasion=Occasion.RESTART)),
+    "half restored": ("restore-unfinished", Start(replace(SOUND, is_half_restored=True))),
+    "data gone": ("data-missing", Start(LOST)),
+    "newer data after a reinstall": ("data-newer", Start(replace(SOUND, last=LastData(mark=NEWER)))),
+    "newer data of another node": ("data-newer", Start(replace(SOUND, last=LastData("/db", (MARK,), NEWER)))),
+    "another database": ("two-databases", Start(OTHER)),
+    "another database than one": ("two-databases", Start(OTHER, {"data": {"n1": "one", "n2": True}})),
+    "from before a restore": ("two-databases", Start(SOUND, {"data": {"n1": "one/b@1"}})),
+    "exchanged, and alone": ("data-exchanged", Start(EXCHANGED, {"data": {"n3": True}})),
+    "one too many": ("surplus-node", Start(replace(SOUND, place=place(size=1)))),
+    "shrinks too far": (
+        "surplus-node",
+        Start(replace(SOUND, place=place(size=1)), occasion=Occasion.RESTART, size_before=3),
+    ),
+    "new, the others not seen": ("start-empty", Start(NEW, {"data": {"n3": False}}, [ALL_DOWN])),
+    "new, one not seen": ("start-empty", Start(NEW, {"data": {"n1": False}}, [ALL_DOWN])),
+    "new, one has data": ("start-empty", Start(NEW, {"data": {"n1": True, "n2": False}}, [ALL_DOWN])),
+    "new, the others do not come up": ("start-empty", Start(NEW, sweeps=[ALL_DOWN])),
+    "new, in check mode": ("start-empty", Start(NEW, {"data": {"n1": True}}, [ALL_DOWN], is_check=True)),
+    "no one to copy from": ("start-empty", Start(LOST, sweeps=[ALL_DOWN], start_empty=True)),
+    "an election without an end": ("start-empty", Start(OTHER, sweeps=[LEADERLESS], start_empty=True)),
+    "no one starts the others": ("start-empty", Start(OTHER, sweeps=COMING, start_empty=True)),
+}
+ALLOWED_STARTS = {
+    "as ever": Start(SOUND),
+    "by its operation": Start(HELD, {"hold": "patch", "hold_owner": "ann@laptop:17:es3"}),
+    "released": Start(HELD, {"release_hold": True}),
+    "a restore brings the data": Start(LOST, {"hold": "restore"}, occasion=Occasion.HOLD),
+    "a rollback": Start(replace(SOUND, last=LastData("/db", (NEWER,), NEWER))),
+    "it had another when the play began": Start(SOUND, {"data": {**BOTH, "n3": "former"}}),
+    "the others are encrypted or away": Start(OTHER, {"data": {"n1": True, "n2": None}}),
+    "it is encrypted": Start(replace(SOUND, data=replace(DATA, identity=""))),
+    "all get a new database": Start(OTHER, {"new": "c"}),
+    "it has joined already": Start(replace(OTHER, runs=True), occasion=Occasion.RESTART),
+    "exchanged, and compared": Start(EXCHANGED),
+    "a damaged mark": Start(
+        replace(SOUND, last=LastData("/db", (MARK._replace(history="b@1"),), is_damaged=True)),
+        {"data": {"n1": "one/b@1"}},
+    ),
+    "new, beside a quorum": Start(NEW),
+    "a new cluster": Start(NEW, {"data": {"n1": False, "n2": False}}, [ALL_DOWN]),
+    "a new cluster by name": Start(NEW, {"new": "c"}, [ALL_DOWN]),
+    "no play has looked": Start(NEW, {"data": {}}, [ALL_DOWN]),
+    "no other is known": Start(NEW, {"endpoints": []}, [ALL_DOWN]),
+    "the only one": Start(NEW, {"endpoints": ENDPOINTS[2:]}, [ALL_DOWN]),
+    "new, the others start now": Start(NEW, {"stall": 60}, COMING),
+    "new, a real run would start them": Start(NEW, sweeps=[ALL_DOWN], is_check=True),
+    "refilled": Start(LOST, start_empty=True),
+    "refilled by nodes of the same play": Start(
+        OTHER, {"starting": ["es1", "es2"], "stall": 60}, COMING, start_empty=True
+    ),
+}
+
+
+@pytest.mark.parametrize("name", REFUSED_STARTS)
+def test_a_start_is_refused_for_its_one_reason(name: str) -> None:
+    code, start = REFUSED_STARTS[name]
+    refusal = decide(start)
+    assert refusal
+    assert refusal.codes == (code,)
+
+
+@pytest.mark.parametrize("name", ALLOWED_STARTS)
+def test_a_start_is_allowed(name: str) -> None:
+    assert decide(ALLOWED_STARTS[name]) is None
+
+
+LISTS = ("CONDITIONS", "DATA_CONDITIONS", "CLUSTER_CONDITIONS")
+
+
+@pytest.mark.parametrize(
+    ("listed", "condition"),
+    [pytest.param(name, each, id=each.__name__) for name in LISTS for each in getattr(conditions, name)],
+)
+def test_each_condition_is_needed(monkeypatch: pytest.MonkeyPatch, listed: str, condition: object) -> None:
+    monkeypatch.setattr(
+        conditions, listed, tuple(each for each in getattr(conditions, listed) if each is not condition)
+    )
+    assert any(decide(start) is None for _code, start in REFUSED_STARTS.values())
+
+
+def test_the_advice_to_start_empty_names_the_machine_and_what_it_discards() -> None:
+    assert "(discards events that only es3 has): `ansible-playbook eventstore.cluster.start -e start_empty=es3`" in str(
+        decide(Start(LOST))
+    )
+
+
+def test_a_new_node_is_told_whose_data_it_would_outvote() -> None:
+    refusal = str(decide(Start(NEW, {"data": {"n1": True}}, [ALL_DOWN])))
+    for part in ("n3 would start without data", "n1 has data", "whether n2 has data is not known", "-e new_cluster=c"):
+        assert part in refusal
