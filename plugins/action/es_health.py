@@ -10,7 +10,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.health import check_health
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query, rules_quorum
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import requested_version
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports.summary import report_two_databases
@@ -44,6 +44,7 @@ class ActionModule(ControllerAction):
         health = check_health(nodes, leader, admin, plan, [] if self._task.check_mode else params["enable"], versions)
         health.needs_user &= context is not None
         health.problems += _find_machine_problems(self.variables, plan, {node.name for node in nodes})
+        gossip = rules_quorum.settle_unknown_quorum(gossip, _list_stopped_voters(self.variables, plan))
         missing = requested_version.check_version_is_set(plan, gossip)
         if missing:  # the rest was found with the ports and the access of another version
             gossip, health.problems = {**gossip, "problems": []}, [missing]
@@ -57,6 +58,16 @@ class ActionModule(ControllerAction):
             "problems": [problem.facts() for problem in health.problems],
             "ansible_facts": {"es_gossip": health.added_to(gossip)},
         }
+
+
+def _list_stopped_voters(task_vars: t.Mapping[str, t.Any], plan: Plan) -> list[str]:
+    """Return the voting nodes of which playbook status has seen on their machines that they do not run."""
+    stopped = []
+    for host, machine in plan["hosts"].items():
+        voters = [node["name"] for node in machine["nodes"] if node["role"] == "voting"]
+        seen = (task_vars["hostvars"][host].get("status_services") or {}).get("nodes", ())
+        stopped += [f"{host}/{node['name']}" for node in seen if node.get("is_down") and node["name"] in voters]
+    return stopped
 
 
 def _find_machine_problems(task_vars: t.Mapping[str, t.Any], plan: Plan, answering: t.Container[str]) -> list[Problem]:

@@ -8,7 +8,7 @@ import typing as t
 
 from ansible.errors import AnsibleError
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import HostError, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import planned
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import notes
@@ -17,7 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.limits i
     limit_time,
     measure_patience,
 )
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.relays import find_last_reason
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.relays import allow_slow_login, find_last_reason
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
@@ -30,11 +30,14 @@ _LAST_LOOK = "seconds of a look"
 class ActionModule(HostAction):
     """Runs the module es_servers on a POSIX host."""
 
+    def run_on_windows(self) -> Result:
+        return self._inspect_nodes(super().run_on_windows) if "nodes" in self._task.args else super().run_on_windows()
+
     def on_windows(self, host: Host) -> Result:
-        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import search
+        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import preflight, search
 
         if "nodes" in self._task.args:
-            return super().on_windows(host)
+            return {"nodes": preflight.inspect_nodes(host, self.plan["hosts"][self.host])}
         params = self.read_arguments({"ip": {"required": True}, "search": {"type": "bool", "default": False}})
         return search.find_servers(host, params["ip"], anywhere=params["search"])
 
@@ -46,7 +49,17 @@ class ActionModule(HostAction):
         manager = machine["manager"] and {"service": machine["manager"]["service"]}
         services = {"manager": manager, "run_dir": machine["run_dir"], "provider": self.plan["provider"]}
         given = [{**_strip_secrets(node), **services} for node in nodes]
-        found = self._inspect({"nodes": given})
+        return self._inspect_nodes(lambda: self._run_with_notes(given))
+
+    def _run_with_notes(self, nodes: list[Result]) -> Result:
+        found = self.run_module({"nodes": nodes})
+        if found.get("nodes"):  # in the same task and time, so that status stays short
+            asked = {"cluster": self.plan["cluster_name"], "data": nodes[0]["options"]["Db"]}
+            found["noted"] = self.run_step("es_backup_info", {**asked, "brief": True})
+        return found
+
+    def _inspect_nodes(self, look: t.Callable[[], Result]) -> Result:
+        found = self._inspect(look)
         if "nodes" not in found:
             problem = Problem(
                 "not-looked-at",
@@ -63,25 +76,25 @@ class ActionModule(HostAction):
             "noted": found.get("noted", {}),
         }
 
-    def _inspect(self, arguments: Result) -> Result:
-        """Return the result of the module, or only ``msg``: playbook status also works without this machine."""
+    def _inspect(self, look: t.Callable[[], Result]) -> Result:
+        """Return the result of ``look``, or only ``msg``: playbook status also works without this machine."""
         why = notes.read_down_reason(self.host)
         if why:
             return {"msg": why}
         began = time.monotonic()
+        extra_s = 3 * allow_slow_login(self.connection)  # a look can need several logins
         try:
-            with limit_time(LOOK_S, _extend_limit):
-                found = self.run_module(arguments)
-                if found.get("nodes"):  # in the same task and time, so that status stays short
-                    asked = {"cluster": self.plan["cluster_name"], "data": arguments["nodes"][0]["options"]["Db"]}
-                    found["noted"] = self.run_step("es_backup_info", {**asked, "brief": True})
+            with limit_time(LOOK_S + extra_s, _extend_limit):
+                found = look()
         except TimeIsUp:
-            self._connection._shell.tmpdir = None  # Ansible would log in again to remove it
+            self.forget_temporary_directory()  # Ansible would log in again to remove it
             notes.mark_slow(self.host)
             return {"msg": f"no answer within {time.monotonic() - began:.0f} s"}
         except AnsibleError as error:  # no connection, or no password for sudo
             notes.mark_slow(self.host)
             return {"msg": error.message}
+        except HostError as error:  # of a Windows host
+            return {"msg": str(error)}
         notes.write(_LAST_LOOK, time.monotonic() - began)
         return found
 

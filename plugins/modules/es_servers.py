@@ -14,7 +14,8 @@ description:
   - If another service runs a node, such as that of the vendor's package, the options are those that the node printed
     when it started, to the journal or to its own log, wherever they came from.
   - On Linux, recognizes only the built-in manager.
-  - On Windows, reads the options from the command line, the file and the registry, and does not take O(nodes).
+  - On Windows, reads the options from the command line, the file and the registry. With O(nodes), says only whether
+    they run.
   - Leaves out the values of options and variables that hold secrets.
 extends_documentation_fragment:
   - eventstore.cluster.attributes
