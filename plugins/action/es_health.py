@@ -9,12 +9,13 @@ from datetime import datetime, timezone
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.health import check_health
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query, rules_quorum
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import requested_version
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports.summary import report_two_databases
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import start_failures
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import unfinished
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import support
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import USER, ControllerAction, Result
 
@@ -43,7 +44,8 @@ class ActionModule(ControllerAction):
         versions = {member["address"]: member["es_version"] for member in gossip["members"] if member["answers"]}
         health = check_health(nodes, leader, admin, plan, [] if self._task.check_mode else params["enable"], versions)
         health.needs_user &= context is not None
-        health.problems += _find_machine_problems(self.variables, plan, {node.name for node in nodes})
+        in_sync = {member["name"] for member in gossip["members"] if member["in_sync"] and gossip["has_quorum"]}
+        health.problems += _find_machine_problems(self.variables, plan, {node.name for node in nodes}, in_sync)
         gossip = rules_quorum.settle_unknown_quorum(gossip, _list_stopped_voters(self.variables, plan))
         missing = requested_version.check_version_is_set(plan, gossip)
         if missing:  # the rest was found with the ports and the access of another version
@@ -70,11 +72,28 @@ def _list_stopped_voters(task_vars: t.Mapping[str, t.Any], plan: Plan) -> list[s
     return stopped
 
 
-def _find_machine_problems(task_vars: t.Mapping[str, t.Any], plan: Plan, answering: t.Container[str]) -> list[Problem]:
-    """Report stopped nodes with their reasons, and two databases, if playbook status has inspected them."""
+def _find_machine_problems(
+    task_vars: t.Mapping[str, t.Any], plan: Plan, answering: t.Container[str], in_sync: t.Container[str] = ()
+) -> list[Problem]:
+    """Report unfinished operations, stopped nodes, and two databases, if playbook status has inspected them."""
     machines = task_vars["hostvars"]
     nodes = identity.index_seen_nodes({host: machines[host].get("status_services") or {} for host in plan["hosts"]})
-    two = report_two_databases(nodes, plan)
     # The reason for which a node exited can be older than its last start.
     silent_nodes = {name: node for name, node in nodes.items() if name not in answering}
-    return [*start_failures.explain_stopped_nodes(silent_nodes), *([two] if two else [])]
+    problems = [
+        *unfinished.find_operations(nodes, plan["cluster_name"]),
+        *start_failures.explain_stopped_nodes(silent_nodes),
+    ]
+    if any(node.get("restore") for node in nodes.values()):  # which explains two databases, and has better remedies
+        return problems
+    two = report_two_databases(nodes, plan)
+    is_one_log = len({node.get("database") for node in nodes.values()}) == 1 and all(name in in_sync for name in nodes)
+    if two and is_one_log:
+        two = Problem(
+            "history-not-recorded",
+            "all nodes follow one leader, but their records name different restores: an earlier release has refilled a "
+            "node. Its next start would be refused",
+            "",
+            remedies=[Remedy("To correct the record while all nodes run", Playbook("start"))],
+        )
+    return [*problems, *([two] if two else [])]

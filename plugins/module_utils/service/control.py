@@ -16,6 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret i
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import (
+    activity,
     data,
     exit_reasons,
     lost_log,
@@ -124,6 +125,8 @@ class Control:
         return obstacles.find(self.running, stops=stops, check_mode=self._check_mode, has_files=has_files)
 
     def prepare(self, result: Outcome, *, present: bool | None) -> None:
+        if present and self._provider.unit and not self._check_mode:  # there an earlier task has not written its file
+            obstacles.refuse_unwritable(self.running)
         self.install(result, present=present, enabled=self._enabled)
 
     def permit(self, result: Outcome, stop: Stop) -> t.ContextManager[permission.Permission]:
@@ -137,7 +140,7 @@ class Control:
 
     def begin(self, result: Outcome, permitted: permission.Permission) -> None:
         self.start(result)
-        result.seen = permitted.wait_until_back(self.check_crash_loop)
+        result.seen = permitted.wait_until_back(self.check_crash_loop, self.measure_work)
 
     def settle(self, result: Outcome, state: str) -> None:
         if state == "started":
@@ -159,6 +162,10 @@ class Control:
         for place in self.running.places():
             if place.config and not place.in_memory and not data.noted(place.config) and data.find(place.db):
                 data.note(place.config, os.path.realpath(place.db))
+
+    def measure_work(self) -> float:
+        """Return a number that grows while the node reads or writes; 0 if it may be another node of its manager."""
+        return activity.count_steps(self.running.pids()) if len(self.running.node_commands) <= 1 else 0.0
 
     def check_crash_loop(self) -> str:
         """Return a message if the service or one of its nodes does not come back or keeps exiting, else ""."""
@@ -247,7 +254,12 @@ class Control:
                 return replace(seen, problem=seen.outdated)
             return None if fresh and seen.problem and self._lives_on() else seen
 
-        waited = wait_until(observe, lambda seen: seen is None or not seen.problem, timeout_s=timeout_s)
+        waited = activity.wait_while_working(
+            observe,
+            lambda seen: seen is None or not seen.problem,
+            timeout_s=timeout_s,
+            work=self.measure_work if self._definition.kind == "database" else float,
+        )
         if waited.last is None:
             if pid is not None and not ended():
                 _send_signal(pid, signal.SIGKILL)  # it has said that it exits, and would only be in the way

@@ -8,6 +8,9 @@ import os
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import locations
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import process_tree, readiness
 
@@ -81,4 +84,27 @@ def _check_other_options(running: Running) -> list[str]:
     return [f"{problem.where}: {problem.text}. {problem.hint}" for problem in problems]
 
 
-__all__ = ["find"]
+def refuse_unwritable(running: Running) -> None:
+    """Raise ServiceError if the unit that is about to be written would make a directory of a node read-only."""
+    writable = running.definition.writable
+    for place in running.places() if writable else ():
+        log = (
+            str(place.effective.value("Log") or "")
+            if place.effective and place.effective["Log"].source != layers.DEFAULT
+            else ""
+        )
+        needed = {"Log": log} if place.in_memory else {"Db": place.db, "Index": place.index, "Log": log}
+        for option, path in needed.items():
+            if os.path.isabs(path) and not any(locations.is_inside(path, directory) for directory in writable):
+                problem = Problem(
+                    "not-writable-in-unit",
+                    f"{option} of {place.config} is {path}, but the unit would let the node write only to "
+                    f"{', '.join(writable)}. It would fail at its next start",
+                    "Nothing was changed. Set the directory in the inventory back, or add it to writable",
+                    running.definition.name,
+                    [Remedy("To change the directory", Playbook("site" if option == "Log" else "move_data"))],
+                )
+                raise ServiceError.of(problem)
+
+
+__all__ = ["find", "refuse_unwritable"]

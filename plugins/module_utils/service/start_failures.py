@@ -9,7 +9,7 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import InspectedMachine, ServicePlan
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import exit_reasons, holds, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import exit_reasons, systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.daemon import ProcessProvider
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import Definition
 
@@ -24,8 +24,8 @@ def read_reasons(machine: InspectedMachine, down: t.Collection[str]) -> dict[str
 
 
 def explain_stopped_nodes(nodes: t.Mapping[str, t.Mapping[str, t.Any]]) -> list[Problem]:
-    """Say of each node that does not run why, where that is known. ``nodes``: as es_preflight has seen them."""
-    found = holds.find_problems(nodes)
+    """Say of each node that does not run and is not held why, if known. ``nodes``: as es_preflight has seen them."""
+    found = []
     for name, node in nodes.items():
         if node.get("reason") and not node.get("hold"):
             hint = "Fix the cause. If the node does not start by itself then, run playbook eventstore.cluster.start"

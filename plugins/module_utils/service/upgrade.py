@@ -19,10 +19,9 @@ from pathlib import Path, PurePath
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, HostError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import readiness
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import activity, readiness
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.control import Control
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import is_release
-from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import Running
@@ -66,7 +65,7 @@ class Change(Control):
             self.install(result, present=True, enabled=self._enabled)
             self.start(result)
             self.verify()
-            result.seen = permitted.wait_until_back(self.check_crash_loop)
+            result.seen = permitted.wait_until_back(self.check_crash_loop, self.measure_work)
         except ServiceError as failure:
             self._roll_back(result, permitted, failure)
 
@@ -88,7 +87,7 @@ class Change(Control):
             self.back(result)
             self._previous.install(result, present=True, enabled=self._enabled)
             self._previous.start(result)
-            permitted.wait_until_back(self._previous.check_crash_loop)
+            permitted.wait_until_back(self._previous.check_crash_loop, self._previous.measure_work)
 
         steps = Rollback(self._definition.name, self._start, self._end, self.stays, lambda: self.stop(result), revive)
         steps.take(permitted, failure)
@@ -232,10 +231,11 @@ class Upgrade(Change):
         """
         timeout_s = self._cluster.stall_s if self._cluster else self._definition.timeout_s
         for node in self.running.list_planned_nodes():
-            seen = wait_until(
+            seen = activity.wait_while_working(
                 functools.partial(self.running.inspect, node.effective),
                 lambda seen: not seen.problem or bool(self.check_crash_loop()),
                 timeout_s=timeout_s,
+                work=self.measure_work,
             ).last
             if seen.problem:
                 loops = self.check_crash_loop()  # if none does, one of them may only be slow

@@ -43,9 +43,12 @@ class Comeback:
         self._back_s: float | None = None
         self._most_behind = 0
 
-    def wait(self, cluster_name: str, problem: t.Callable[[], str]) -> dict[str, t.Any]:
+    def wait(
+        self, cluster_name: str, problem: t.Callable[[], str], work: t.Callable[[], float] = float
+    ) -> dict[str, t.Any]:
         """Wait, and return what was seen; raise ServiceError if ``problem`` reports one, or progress has stopped.
 
+        ``work`` grows while a node opens its database, of which gossip shows nothing.
         ``back_s``: seconds from the stop until its nodes were caught up for good; ``copied_bytes``: at the least.
         """
         stuck = state = ""
@@ -58,7 +61,7 @@ class Comeback:
             lacks = conditions.missing(cluster, self._stop)
             self._note_back(cluster, now, is_back=not lacks)
             lacks = lacks or self._report_absent(cluster)
-            for key, left in self._measure_progress(cluster, is_back=not lacks):
+            for key, left in self._measure_progress(cluster, work, is_back=not lacks):
                 if key not in self._best or left < self._best[key]:
                     self._best[key] = left
                     self._moved = now
@@ -97,11 +100,16 @@ class Comeback:
         elif self._back_s is None:
             self._back_s = round(now - self._watch.stopped_at, 3)
 
-    def _measure_progress(self, cluster: ClusterView, *, is_back: bool) -> t.Iterator[tuple[object, float]]:
+    def _measure_progress(
+        self, cluster: ClusterView, work: t.Callable[[], float], *, is_back: bool
+    ) -> t.Iterator[tuple[object, float]]:
         """Yield each thing that is waited for, with a number that falls with progress."""
         for node in cluster.nodes:
             lag = cluster.lag_bytes(node)
             yield (node.key, node.state, lag is None), lag or 0
+        own = conditions.find_stopped_nodes(cluster, self._stop)
+        if not own or any(not node.answers or node.state == "Initializing" for node in own):
+            yield "work", -int(work())
         if is_back:
             yield "calm", -self._watch.calm_s
 

@@ -53,7 +53,9 @@ class Permission:
     def confirm(self) -> None:
         """Decide again if the decision is too old. Call it right before the stop, in the process that sends it."""
 
-    def wait_until_back(self, _problem: t.Callable[[], str]) -> dict[str, t.Any]:
+    def wait_until_back(
+        self, _problem: t.Callable[[], str], _work: t.Callable[[], float] = float, /
+    ) -> dict[str, t.Any]:
         """Wait for the nodes after a restart, and return what was seen. A message from ``problem()`` ends the wait."""
         return {}
 
@@ -218,7 +220,7 @@ class Asked(Permission):
             raise ServiceError.of(problem)
         return True
 
-    def wait_until_back(self, problem: t.Callable[[], str]) -> dict[str, t.Any]:
+    def wait_until_back(self, problem: t.Callable[[], str], work: t.Callable[[], float] = float, /) -> dict[str, t.Any]:
         """Wait until all nodes are back and the cluster is stable; raise ServiceError on a problem or a stall."""
         # A leader that has got a larger ClusterSize has places for nodes that were clones before.
         size = max(self._size, *(target.cluster_size for target in self._policy.targets))
@@ -233,7 +235,7 @@ class Asked(Permission):
 
         policy, before = self._policy, self._cluster.in_sync
         comeback = Comeback(self._stop, before, look, self._watch, stall_s=policy.stall_s, calm_s=policy.calm_s)
-        return comeback.wait(policy.name, problem)
+        return comeback.wait(policy.name, problem, work)
 
     def keep(self) -> None:
         """Extend the lease by the time that the first stop had."""

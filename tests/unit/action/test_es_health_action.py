@@ -25,3 +25,21 @@ def test_two_databases_are_one_problem():
 
     found = _find_machine_problems({"hostvars": {"a": look("one"), "b": look("one"), "c": look("other")}}, PLAN, ())
     assert [problem.code for problem in found] == ["two-databases"]
+
+
+def report(in_sync, **nodes):
+    seen = {"name": "database", "database": "one", "log_end": 5000, "history": "b@1"}
+    looks = {host: {"status_services": {"nodes": [{**seen, **nodes.get(host, {})}]}} for host in "abc"}
+    names = {f"{host}/database" for host in in_sync}
+    return [problem.code for problem in _find_machine_problems({"hostvars": looks}, PLAN, names, names)]
+
+
+def test_nodes_that_follow_one_leader_are_one_database_whatever_their_records_say():
+    assert report("abc", c={"history": "original"}) == ["history-not-recorded"]
+    assert report("ab", c={"history": "original"}) == ["two-databases"]
+    assert report("abc", c={"database": "other"}) == ["two-databases"]
+
+
+def test_an_unfinished_restore_is_the_one_message_also_while_the_nodes_run():
+    assert report("abc", a={"restore": "b@1"}) == ["restore-unfinished"]
+    assert report("", a={"restore": "b@2", "history": "b@2"}) == ["restore-unfinished"]

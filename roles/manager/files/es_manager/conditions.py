@@ -16,6 +16,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import l
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS, option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import locations
+from ansible_collections.eventstore.cluster.plugins.module_utils.files.index_directory import require_safe_index
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import boot, data
 from ansible_collections.eventstore.cluster.plugins.module_utils.space import CHUNK_BYTES, MIB
 from es_manager import output
@@ -73,7 +75,9 @@ def _explain_lost_data(arguments: t.Sequence[str]) -> str:
     try:
         config = layers.find_config_file(option_set("database", VERSIONS[-1]), arguments)
         home = data.noted(config) or "" if config else ""
-        node = data.read_place(arguments, os.environ) if home else None
+        node = data.read_place(arguments, os.environ) if config and data.note_path(config).exists() else None
+        if node and not node.in_memory and locations.is_same(node.index, node.db):
+            require_safe_index(node.db, node.index)
         # A look at each chunk of data that are where they were would only delay the start.
         is_home = node and os.path.realpath(node.db) == home and os.path.exists(os.path.join(home, WRITER))
         losses = data.losses(node) if node and (node.in_memory or not is_home) else []

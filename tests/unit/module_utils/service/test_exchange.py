@@ -55,6 +55,9 @@ class Steps:
     def stop(self, _result, _confirm=None):
         self._step("stop")
 
+    def measure_work(self):
+        return 0.0
+
     def check_crash_loop(self):
         return ""
 
@@ -73,7 +76,7 @@ def log():
 
 
 def start(log, *, fails=(), previous=(), lost=False):
-    def wait_until_back(_problem):
+    def wait_until_back(_problem, _work):
         log.append("wait")
         if lost and log.count("wait") == 1:
             raise ServiceError("it is not in sync")

@@ -47,6 +47,9 @@ class Steps:
     def stop(self, _result):
         self._step("stop")
 
+    def measure_work(self):
+        return 0.0
+
     def check_crash_loop(self):
         return self._loops
 
@@ -71,7 +74,7 @@ def upgrade(log, monkeypatch):
             start="4.0.3", end="4.1.4", forward=lambda: log.append("forward"), back=lambda: log.append("back")
         )
 
-        def wait_until_back(problem):
+        def wait_until_back(problem, _work):
             log.append("wait")
             if back:
                 raise ServiceError(back)
