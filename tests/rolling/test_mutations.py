@@ -24,6 +24,7 @@ GUARD, LEASE, PERMISSION = (
     f"{UTILS}/stopping/permission.py",
 )
 POLICY, COMEBACK = f"{UTILS}/stopping/policy.py", f"{UTILS}/stopping/comeback.py"
+EXCLUSION, START = f"{UTILS}/stopping/exclusion.py", f"{UTILS}/starting/conditions.py"
 FAMILY = f"{UTILS}/service/process_tree.py"
 DATABASE, BOOT = f"{UTILS}/database.py", f"{UTILS}/service/boot.py"
 DATA, JOURNAL, UPGRADE = f"{UTILS}/service/data.py", f"{UTILS}/files/journal.py", f"{UTILS}/service/upgrade.py"
@@ -32,6 +33,8 @@ TESTS = {
     GUARD: "tests/unit/module_utils/stopping/test_conditions.py",
     LEASE: "tests/unit/module_utils/stopping/test_lease.py",
     PERMISSION: "tests/unit/module_utils/stopping/test_permission.py",
+    EXCLUSION: "tests/unit/module_utils/stopping/test_permission.py",
+    START: "tests/unit/module_utils/starting/test_start_conditions.py",
     POLICY: "tests/unit/module_utils/stopping/test_permission.py",
     COMEBACK: "tests/unit/module_utils/stopping/test_permission.py",
     FAMILY: "tests/unit/module_utils/service/test_process_tree.py",
@@ -83,26 +86,26 @@ MUTATIONS = [
         "        if not waited.ok:\n            raise self._explain_refusal",
         "        if False:\n            raise self._explain_refusal",
     ),
-    (PERMISSION, "del history[:-1]", "pass"),
+    (PERMISSION, "del sweeps[:-1]", "pass"),
     (PERMISSION, "                rests_since = time.monotonic()\n", ""),
-    (PERMISSION, "len(history) == 1 or ", ""),
+    (PERMISSION, "len(sweeps) == 1 or ", ""),
     (PERMISSION, " and time.monotonic() - rests_since >= self._rest_s", ""),
     (PERMISSION, "max(policy.settle_s, REST_S)", "policy.settle_s"),
     (PERMISSION, "max(policy.settle_s, REST_S)", "REST_S"),
     (PERMISSION, "max(policy.size, stop.cluster_size or 0, 1)", "max(policy.size, 1)"),
     (PERMISSION, "max(policy.size, stop.cluster_size or 0, 1)", "max(stop.cluster_size or 0, 1)"),
     (PERMISSION, "elif stop.cluster_size == 1:", "elif stop.cluster_size:"),
-    (PERMISSION, "if isinstance(waited.last, LeaseHeld):", "if False:"),
-    (PERMISSION, "                self._lease.release()", "                pass"),
-    (PERMISSION, "            self._lease.end(self._policy.break_lease)", "            pass"),
+    (EXCLUSION, "if isinstance(waited.last, LeaseHeld):", "if False:"),
+    (PERMISSION, "            self._exclusion.release()", "            pass"),
+    (EXCLUSION, "            self._client.end(self._breaks)", "            pass"),
     (PERMISSION, "if is_held and now() - self._asked_at <= FRESH_S:", "if is_held:"),
     (PERMISSION, "if is_held and now() - self._asked_at <= FRESH_S:", "if now() - self._asked_at <= FRESH_S:"),
-    (PERMISSION, "            self._acquire()\n            self.decide", "            self.decide"),
-    (PERMISSION, "            self._acquire()\n            self.decide()\n", "            self._acquire()\n"),
+    (PERMISSION, "            self._reserve()\n            self.decide", "            self.decide"),
+    (PERMISSION, "            self._reserve()\n            self.decide()\n", "            self._reserve()\n"),
     (
         PERMISSION,
-        "self._cluster, self._asked_at = history[-1], asked_at",
-        "self._cluster, self._asked_at = history[-1], now()",
+        "self._cluster, self._asked_at = sweeps[-1], asked_at",
+        "self._cluster, self._asked_at = sweeps[-1], now()",
     ),
     (COMEBACK, "not stuck and time.monotonic() - self._moved > self._stall_s", "False and stuck"),
     (COMEBACK, "                stuck = problem()", "                stuck = ''"),
@@ -127,6 +130,12 @@ MUTATIONS = [
     (RECOVERY, "        return self.writer > 0", "        return True"),
     (RECOVERY, "(-position.epoch, -position.writer, position.name)", "(-position.writer, position.name)"),
     (RECOVERY, 'if gossip["has_quorum"]:', "if False:"),
+    # A test removes each condition of a start by itself; these are their parts that decide.
+    (START, " and not node.last.is_vouched_for", ""),
+    (START, " and node.hold.operation != case.operation", ""),
+    (START, " or case.size_before not in (0, size)", ""),
+    (START, "not is_refill or any(member.is_starting for member in full)", "True"),
+    (START, "return not node.runs or case.start_empty", "return True"),
     # No node is started without the data that it had.
     (DATA, "if former.writer > 0 and not _is_kept", "if not _is_kept"),
     (DATA, " and not _is_kept(node, here, former)", ""),

@@ -11,13 +11,19 @@ import contextlib
 import time
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, Problem, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election, query, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import conditions
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.claim import Claim
+from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.exclusion import (
+    ByClaim,
+    ByLease,
+    Exclusion,
+    report_rival,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.lease import LEASE_S, LeaseClient, LeaseHeld
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.policy import StopPolicy
-from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
 # The claim of a machine that has lost power is in the kernels for up to 70 s.
 CLAIM_WAIT_S = 75.0
@@ -75,21 +81,7 @@ class Exclusive:
 
         LeaseHeld if a stop is in progress. A later loss is only added to ``warnings``: an operator may break a lease.
         """
-        lease, claim = self._make_lease(), self._make_claim(node)
-        # Its own node too, where a stop and other work on the same machine look.
-        nodes = [target.address for target in self._policy.targets]
-        if lease:
-            if self._policy.break_lease:
-                lease.end(self._policy.break_lease)
-            lease.take(LEASE_S)
-        else:
-            waited = wait_until(lambda: claim.attempt(nodes), lambda rivals: not rivals, timeout_s=CLAIM_WAIT_S)
-            if not waited.ok:
-                claim.drop()
-                where = ", ".join(dict.fromkeys(rival.host for rival in waited.last))
-                text = f"{self._refused}: a stop or other work with the data is in progress, on {where}"
-                raise LeaseHeld.of(Problem("lease-held", text, "Wait for it to end", node.name))
-        renewed = time.monotonic()
+        exclusion, renewed = self._make_exclusion(node), 0.0
 
         def keep() -> None:
             nonlocal renewed
@@ -98,18 +90,33 @@ class Exclusive:
                 return
             renewed = time.monotonic()
             try:
-                lease.take(LEASE_S) if lease else claim.renew(nodes)
+                exclusion.extend(LEASE_S)
             except LeaseHeld as loss:
                 self._warn(f"{node.name}: the lease was lost, so that nodes could be stopped meanwhile: {loss.problem}")
             if pause_s > LEASE_S:
                 self._warn(f"{node.name}: the work was paused, so that nodes could be stopped meanwhile")
 
         try:
+            exclusion.reserve()
+            if not exclusion.covers_the_decision:
+                # Its own node too, where a stop and other work on the same machine look.
+                exclusion.secure([target.address for target in self._policy.targets])
+            renewed = time.monotonic()
             yield keep
         finally:
-            claim.drop()
-            if lease:
-                lease.release()
+            exclusion.release()
+
+    def _make_exclusion(self, node: view.Target) -> Exclusion:
+        def explain(rivals: t.Sequence[Endpoint]) -> LeaseHeld:
+            where = ", ".join(dict.fromkeys(rival.host for rival in rivals))
+            return report_rival(
+                f"{self._refused}: a stop or other work with the data is in progress, on {where}", node.name
+            )
+
+        lease = self._make_lease()
+        if lease:
+            return ByLease(lease, seconds=LEASE_S, wait_s=0, breaks=self._policy.break_lease)
+        return ByClaim(self._make_claim(node), wait_s=CLAIM_WAIT_S, explain=explain)
 
     def _make_lease(self) -> LeaseClient | None:
         return self._policy.make_lease_client(self._refused)

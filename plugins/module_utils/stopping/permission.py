@@ -19,10 +19,17 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.watch im
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import conditions
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.claim import PORTS, Claim
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.comeback import Comeback
+from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.exclusion import (
+    ByClaim,
+    ByLease,
+    Exclusion,
+    report_rival,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.lease import LEASE_S, MAX_S, LeaseHeld
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
 if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
     from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.policy import StopPolicy
 
 # A cluster must be stable for so long before a stop: the next election came 1.0 s after that of a rejoin, and a node
@@ -107,58 +114,45 @@ class Asked(Permission):
         self._wait_s = policy.wait_s if waits else 0.0
         self._seconds = min(MAX_S, hold_s + self._rest_s + self._wait_s + LEASE_S)
         own = [address for addresses in stop.nodes for address in addresses]
-        self._watch, self._claim = Watch(own), Claim(own)
-        self._lease = policy.make_lease_client()
+        self._watch = Watch(own)
+        lease = policy.make_lease_client()
+        self._exclusion: Exclusion = (
+            ByLease(lease, seconds=self._seconds, wait_s=self._wait_s, breaks=policy.break_lease)
+            if lease
+            else ByClaim(Claim(own), wait_s=self._wait_s, explain=self._explain_rivals)
+        )
         self._cluster = ClusterView((), 1)
         self._asked_at = float("-inf")
 
     @contextlib.contextmanager
     def apart(self) -> t.Iterator[None]:
         """Keep other stops away: by the lease from now on, or by a claim right before the stop."""
-        if self._lease and self._policy.break_lease:
-            self._lease.end(self._policy.break_lease)
         try:
-            if not self._acquire():
+            if not self._reserve():
                 self.warnings.append(
                     f"the managers of {self._policy.name} do not support leases: two controllers can stop nodes at once"
                 )
             yield
         finally:
-            self._claim.drop()
-            if self._lease:
-                self._lease.release()
+            self._exclusion.release()
 
-    def _acquire(self) -> bool:
-        """Wait for the lease; False where the managers have none."""
-        client = self._lease
-        if not client:
-            return True
-
-        def attempt() -> LeaseHeld | bool:
-            try:
-                return client.take(self._seconds)
-            except LeaseHeld as refusal:
-                return refusal
-
-        waited = wait_until(attempt, lambda got: not isinstance(got, LeaseHeld), timeout_s=self._wait_s)
-        if isinstance(waited.last, LeaseHeld):
-            raise waited.last
-        return waited.last
+    def _reserve(self) -> bool:
+        return self._exclusion.reserve()
 
     def decide(self) -> None:
         """Return when the cluster can do without these nodes, and has had no election, start or stop for a while."""
-        history: list[ClusterView] = []
+        sweeps: list[ClusterView] = []
         rests_since = asked_at = 0.0
 
         def look() -> list[Problem]:
             nonlocal rests_since, asked_at
             asked_at = now()  # the answers are from then or later
-            history.append(self._sweep(self._size))
-            problems = self._policy.refusals(history, self._stop)
-            if len(history) == 1 or any(problem.code == conditions.NOT_SETTLED for problem in problems):
+            sweeps.append(self._sweep(self._size))
+            problems = self._policy.refusals(sweeps, self._stop)
+            if len(sweeps) == 1 or any(problem.code == conditions.NOT_SETTLED for problem in problems):
                 rests_since = time.monotonic()
-                del history[:-1]  # what was before the change counts no longer
-            del history[1:-1]
+                del sweeps[:-1]  # what was before the change counts no longer
+            del sweeps[1:-1]
             return problems
 
         def may_stop(problems: list[Problem]) -> bool:
@@ -167,24 +161,22 @@ class Asked(Permission):
         # The usual wait is for the end of the rest, which a long pause would miss.
         waited = wait_until(look, may_stop, timeout_s=self._rest_s + self._wait_s, longest_pause_s=0.04)
         if not waited.ok:
-            raise self._explain_refusal(history[-1], waited.last or [_UNSTABLE])
-        self._cluster, self._asked_at = history[-1], asked_at
+            raise self._explain_refusal(sweeps[-1], waited.last or [_UNSTABLE])
+        self._cluster, self._asked_at = sweeps[-1], asked_at
 
     def confirm(self) -> None:
         """Return when the decision is fresh and no one else can stop. Nothing that takes time may follow it."""
         for _attempt in range(ATTEMPTS):
-            is_held = self._lease.renew(self._seconds) if self._lease else self._claim_stop()
-            self._policy.alarm(
-                LATE_S
-            )  # a pause before this is seen in the next line, and a later one kills the process
+            is_held = self._secure()
+            # A pause before the alarm is seen in the line after it, and a later one kills the process.
+            self._policy.alarm(LATE_S)
             if is_held and now() - self._asked_at <= FRESH_S:
                 self._watch.stop(time.monotonic())
                 self.is_confirmed = True
                 return
             self._policy.alarm(0)
             # Others may have had the lease since then, and the cluster may be another one.
-            self._claim.drop()
-            self._acquire()
+            self._reserve()
             self.decide()
         problem = Problem(
             "paused",
@@ -195,23 +187,24 @@ class Asked(Permission):
         )
         raise ServiceError.of(problem)
 
-    def _claim_stop(self) -> bool:
-        """Claim the stop, and ask the nodes once more: False if it has to be decided again."""
-        cluster, self._asked_at = self._cluster, now()
+    def _list_others(self, cluster: ClusterView) -> list[Endpoint]:
+        """List the addresses of the nodes that answer, and stay."""
         away = conditions.find_stopped_nodes(cluster, self._stop)
-        others = [node.target.address for node in cluster.nodes if node.target and node.answers and node not in away]
-        waited = wait_until(lambda: self._claim.attempt(others), lambda rivals: not rivals, timeout_s=self._wait_s)
-        if not waited.ok:
-            names = {address.host: node.name for node in cluster.nodes for address in node.addresses}
-            where = ", ".join(f"{rival.host} ({names.get(rival.host, 'not a node')})" for rival in waited.last)
-            text = f"not stopped: another stop is in progress, by es_service on {where}"
-            raise LeaseHeld.of(Problem("lease-held", text, "Wait for it to end", self._where))
+        return [node.target.address for node in cluster.nodes if node.target and node.answers and node not in away]
+
+    def _secure(self) -> bool:
+        """Keep other stops away from now on; False if it has to be decided again."""
+        cluster, exclusion, began = self._cluster, self._exclusion, now()
+        is_held = exclusion.secure(self._list_others(cluster))
+        if exclusion.covers_the_decision:
+            return is_held
+        self._asked_at = began  # the nodes are asked once more, for a stop that was claimed before
         if self._policy.refusals([cluster, self._sweep(cluster.cluster_size)], self._stop):
             return False
-        if self._claim.unseen:  # by nodes that still answer
+        if exclusion.unseen:  # by nodes that still answer
             problem = Problem(
                 "claim-blocked",
-                f"not stopped: {'; '.join(self._claim.unseen.values())}, so that another controller could stop a node "
+                f"not stopped: {'; '.join(exclusion.unseen.values())}, so that another controller could stop a node "
                 "at the same time",
                 f"Allow TCP between the nodes from source ports {PORTS[0]} to {PORTS[-1]}. If no one else can stop a "
                 f"node now, skip all checks with the cluster's name: override: {self._policy.name}",
@@ -230,7 +223,7 @@ class Asked(Permission):
             nonlocal renewed
             if time.monotonic() - renewed > LEASE_S / 3:
                 renewed = time.monotonic()
-                self._renew(LEASE_S)
+                self._exclusion.extend(LEASE_S)
             return self._sweep(size)
 
         policy, before = self._policy, self._cluster.in_sync
@@ -238,8 +231,8 @@ class Asked(Permission):
         return comeback.wait(policy.name, problem, work)
 
     def keep(self) -> None:
-        """Extend the lease by the time that the first stop had."""
-        self._renew(self._seconds)
+        """Extend the exclusion by the time that the first stop had."""
+        self._exclusion.extend(self._seconds)
 
     def find_leader_version(self) -> str:
         """Return the version of the leader. After a stop of the leader, wait for the others to elect one."""
@@ -250,9 +243,10 @@ class Asked(Permission):
 
         return wait_until(look, bool, timeout_s=self._wait_s).last
 
-    def _renew(self, seconds: float) -> None:
-        if self._lease:
-            self._lease.take(seconds)
+    def _explain_rivals(self, rivals: t.Sequence[Endpoint]) -> LeaseHeld:
+        names = {address.host: node.name for node in self._cluster.nodes for address in node.addresses}
+        where = ", ".join(f"{rival.host} ({names.get(rival.host, 'not a node')})" for rival in rivals)
+        return report_rival(f"not stopped: another stop is in progress, by es_service on {where}", self._where)
 
     def _sweep(self, size: int) -> ClusterView:
         cluster = self._policy.sweep(size)

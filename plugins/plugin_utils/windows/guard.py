@@ -11,7 +11,8 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import HostError, Problem, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import conditions, permission
-from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.claim import ROOT_PORTS
+from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.claim import ROOT_PORTS, Claim
+from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.exclusion import ByClaim, report_rival
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.lease import LeaseHeld
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import answers, claim, script
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host, format_command_line
@@ -46,22 +47,25 @@ class Claimed(permission.Asked):
     def __init__(self, host: Host, policy: StopPolicy, stop: conditions.Stop, *, hold_s: float) -> None:
         super().__init__(policy, stop, hold_s=hold_s, waits=True)
         self._host = host
+        self._has_lease = self._exclusion.covers_the_decision
 
-    def _acquire(self) -> bool:
+    def _reserve(self) -> bool:
         """Take the lease where managers grant one: a machine with Linux and a manager makes no claim.
 
         The vendor's manager grants none, and its internal port need not be in reach of the controller.
         """
         machines = (self._host.plan or {}).get("hosts", {}).values()
         is_needed = any(machine["platform"] != "windows" and machine["manager"] for machine in machines)
+        if not self._has_lease:
+            return True
         try:
-            is_granted = super()._acquire()
+            is_granted = super()._reserve()
         except LeaseHeld as refusal:
             if is_needed or "no-lease" not in refusal.codes:
                 raise
             is_granted = False
-        if not is_granted:
-            self._lease = None
+        if not is_granted:  # a claim of the controller that is never made
+            self._has_lease, self._exclusion = False, ByClaim(Claim([]), wait_s=0, explain=self._explain_rivals)
         return is_granted or not is_needed
 
     def send(self, commands: Commands) -> answers.Ran:
@@ -76,19 +80,19 @@ class Claimed(permission.Asked):
             if failures >= permission.ATTEMPTS or (attempt.kind == claim.RIVALS and time.monotonic() > give_up_at):
                 raise self._explain_unclaimed(attempt)
             time.sleep(random.uniform(0, LONGEST_PAUSE_S))  # noqa: S311 -- no secret
-            self._acquire()
+            self._reserve()
             self.decide()
 
     def _attempt(self, commands: Commands) -> claim.Attempt:
         # The host's time is read before the sweep, so that the two clocks need not agree.
         deadline = claim.to_ticks(self._host.ask(script.query_time(), expected="TIME", where="clock"), claim.FRESH_S)
-        if self._lease and not self._lease.renew(self._seconds):
+        if self._has_lease and not self._exclusion.secure(()):
             return claim.Attempt(claim.LATE)
         cluster = self._sweep(self._size)
         if self._policy.refusals([self._cluster, cluster], self._stop):
             return claim.Attempt(claim.LATE)
         away = conditions.find_stopped_nodes(cluster, self._stop)
-        others = [node.target.address for node in cluster.nodes if node.target and node.answers and node not in away]
+        others = self._list_others(cluster)
         links = dict(zip(random.sample(ROOT_PORTS, len(others)), others))
         own = [address for addresses in self._stop.nodes for address in addresses]
         own += [node.target.address for node in away if node.target]
@@ -107,7 +111,7 @@ class Claimed(permission.Asked):
     def _explain_unclaimed(self, attempt: claim.Attempt) -> ServiceError:
         if attempt.kind == claim.RIVALS:
             text = f"not stopped: another stop is in progress, by es_service on {attempt.text}"
-            return LeaseHeld.of(Problem("lease-held", text, "Wait for it to end", self._where))
+            return report_rival(text, self._where)
         if attempt.kind == claim.BLOCKED:
             problem = Problem(
                 "claim-blocked",

@@ -55,6 +55,9 @@ def claims(monkeypatch):
         def attempt(self, _others):
             return rivals.pop(0) if len(rivals) > 1 else [*rivals, []][0]
 
+        def renew(self, _nodes):
+            pass
+
         def drop(self):
             pass
 
