@@ -7,7 +7,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.modules.es_scavenge import ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import Result
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.turns import ExclusiveAction
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.stop_lock import ExclusiveAction
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host

@@ -14,15 +14,15 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns i
 )
 from ansible_collections.eventstore.cluster.plugins.plugin_utils import runs
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result, TaskFailure
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.turns import (
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.restart_progress import show_progress
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.stop_lock import lock_stops
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.switchover import (
     Operator,
     hand_over,
-    lock_stops,
     make_pulse,
-    show_progress,
     warn_of_missing_password,
 )
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
@@ -41,7 +41,7 @@ class ActionModule(HostAction):
         from ansible_collections.eventstore.cluster.plugins.module_utils.service.task import (
             ARGUMENTS,
             RULES,
-            make_stop_policy,
+            make_peers,
         )
         from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import exchange, reload, service
 
@@ -49,10 +49,10 @@ class ActionModule(HostAction):
         service.refuse_unsupported(params)
         if params["state"] == "reloaded":
             return reload.reload(host, params)
-        policy = make_stop_policy(params)
+        peers = make_peers(params)
         if params["replaces"]:
-            return exchange.Exchange(host, params).bring_to(params["state"], policy)
-        return reload.add_reasons(host, params, service.WindowsService(host, params).bring_to(params["state"], policy))
+            return exchange.Exchange(host, params).bring_to(params["state"], peers)
+        return reload.add_reasons(host, params, service.WindowsService(host, params).bring_to(params["state"], peers))
 
     def _run_as_step(self, run: t.Callable[[], Result]) -> Result:
         """Run the module. In an operation, tell it which holds this run has made, and note those that it makes."""

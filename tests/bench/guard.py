@@ -18,7 +18,7 @@ sys.path[:0] = [str(ROOT), str(ROOT / "collections")]
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query
-from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import permission, policy
+from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import peers, permission
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.conditions import Stop
 from tests.lab_site import Site, has_full_cluster, wait_for
 
@@ -54,7 +54,7 @@ def measure(name: str, endpoints: list[dict[str, str]]) -> bool:
 
     def decide() -> float:
         began = time.perf_counter()
-        cluster = policy.StopPolicy({**asked, "owner": "bench"})
+        cluster = peers.Peers({**asked, "owner": "bench"})
         with permission.permit(cluster, stop, hold_s=1, check_mode=False):
             return time.perf_counter() - began
 

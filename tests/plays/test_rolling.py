@@ -18,7 +18,7 @@ import psutil
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import permission, policy
+from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import peers, permission
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.conditions import Stop
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.lease import LeaseClient
 from tests.lab_site import HOSTS, Site, changed, curl, has_full_cluster, wait_for
@@ -183,7 +183,7 @@ def test_of_many_that_ask_at_the_same_moment_one_at_a_time_is_permitted(cluster:
     worst: list[int] = []
 
     def ask(number: int) -> None:
-        asking = policy.StopPolicy(asked(cluster, wait=30.0, owner=f"controller{number}"))
+        asking = peers.Peers(asked(cluster, wait=30.0, owner=f"controller{number}"))
         addresses = frozenset({Endpoint(f"{cluster.net}.{11 + number % 3}", 2112)})
         stop = Stop("es-cluster1", (addresses,), 3)
         with permission.permit(asking, stop, hold_s=30, check_mode=False):
@@ -216,11 +216,11 @@ from ansible.module_utils import basic
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import permission
 from ansible_collections.eventstore.cluster.plugins.modules import es_service
 permission.MAX_S = 5.0  # a lease that ends soon
-confirm = permission.Asked.confirm
+confirm = permission.ClusterPermission.confirm
 def pause(*arguments):
     os.kill(os.getpid(), signal.SIGSTOP)
     confirm(*arguments)
-permission.Asked.confirm = pause
+permission.ClusterPermission.confirm = pause
 basic._ANSIBLE_ARGS, basic._ANSIBLE_PROFILE = sys.argv[1].encode(), "legacy"
 es_service.main()
 """

@@ -23,8 +23,9 @@ GUARD, LEASE, PERMISSION = (
     "roles/manager/files/es_manager/leases.py",
     f"{UTILS}/stopping/permission.py",
 )
-POLICY, COMEBACK = f"{UTILS}/stopping/policy.py", f"{UTILS}/stopping/comeback.py"
+PEERS, COMEBACK = f"{UTILS}/stopping/peers.py", f"{UTILS}/stopping/comeback.py"
 EXCLUSION, START = f"{UTILS}/stopping/exclusion.py", f"{UTILS}/starting/conditions.py"
+PLACE = f"{UTILS}/starting/place.py"
 FAMILY = f"{UTILS}/service/process_tree.py"
 DATABASE, BOOT = f"{UTILS}/database.py", f"{UTILS}/service/boot.py"
 DATA, JOURNAL, UPGRADE = f"{UTILS}/service/data.py", f"{UTILS}/files/journal.py", f"{UTILS}/service/upgrade.py"
@@ -35,10 +36,11 @@ TESTS = {
     PERMISSION: "tests/unit/module_utils/stopping/test_permission.py",
     EXCLUSION: "tests/unit/module_utils/stopping/test_permission.py",
     START: "tests/unit/module_utils/starting/test_start_conditions.py",
-    POLICY: "tests/unit/module_utils/stopping/test_permission.py",
+    PEERS: "tests/unit/module_utils/stopping/test_permission.py",
     COMEBACK: "tests/unit/module_utils/stopping/test_permission.py",
     FAMILY: "tests/unit/module_utils/service/test_process_tree.py",
     RECOVERY: "tests/unit/module_utils/reports/test_recovery.py",
+    PLACE: "tests/unit/module_utils/service/test_data.py",
     DATABASE: "tests/unit/module_utils/service/test_data.py",
     BOOT: "tests/unit/module_utils/service/test_data.py",
     DATA: "tests/unit/module_utils/service/test_data.py",
@@ -53,7 +55,7 @@ MUTATIONS = [
         for condition in (
             "_its_nodes_are_known",
             "_its_nodes_belong_to_no_other_cluster",
-            "_there_is_one_master",
+            "_there_is_one_leader",
             "_all_views_agree",
             "_size_is_right",
             "_a_majority_is_left",
@@ -70,7 +72,7 @@ MUTATIONS = [
     (GUARD, "if late and len(case.left) - len(late) < case.needed", "if late and len(case.left) < 0"),
     (GUARD, "{node.own.instance_id}", ""),
     (GUARD, "if node.own and node.own.is_in_sync", "if node.own"),
-    (GUARD, "master.own.epoch_number if master and master.own else None", "None"),
+    (GUARD, "leader.own.epoch_number if leader and leader.own else None", "None"),
     (GUARD, "_is_replica(node)) or not _is_caught_up(cluster, node)", "_is_replica(node))"),
     (GUARD, "if not (node in cluster.in_sync or _is_replica(node)) or", "if"),
     (GUARD, "    if unseen:", "    if False:"),
@@ -80,7 +82,7 @@ MUTATIONS = [
     (LEASE, "request.breaks or ", ""),
     (LEASE, " and not request.renew", ""),
     (LEASE, "or now >= self._until", ""),
-    (POLICY, "if typed != self.name:", "if False:"),
+    (PEERS, "if typed != self.name:", "if False:"),
     (
         PERMISSION,
         "        if not waited.ok:\n            raise self._explain_refusal",
@@ -90,10 +92,10 @@ MUTATIONS = [
     (PERMISSION, "                rests_since = time.monotonic()\n", ""),
     (PERMISSION, "len(sweeps) == 1 or ", ""),
     (PERMISSION, " and time.monotonic() - rests_since >= self._rest_s", ""),
-    (PERMISSION, "max(policy.settle_s, REST_S)", "policy.settle_s"),
-    (PERMISSION, "max(policy.settle_s, REST_S)", "REST_S"),
-    (PERMISSION, "max(policy.size, stop.cluster_size or 0, 1)", "max(policy.size, 1)"),
-    (PERMISSION, "max(policy.size, stop.cluster_size or 0, 1)", "max(stop.cluster_size or 0, 1)"),
+    (PERMISSION, "max(peers.settle_s, REST_S)", "peers.settle_s"),
+    (PERMISSION, "max(peers.settle_s, REST_S)", "REST_S"),
+    (PERMISSION, "max(peers.size, stop.cluster_size or 0, 1)", "max(peers.size, 1)"),
+    (PERMISSION, "max(peers.size, stop.cluster_size or 0, 1)", "max(stop.cluster_size or 0, 1)"),
     (PERMISSION, "elif stop.cluster_size == 1:", "elif stop.cluster_size:"),
     (EXCLUSION, "if isinstance(waited.last, LeaseHeld):", "if False:"),
     (PERMISSION, "            self._exclusion.release()", "            pass"),
@@ -149,7 +151,7 @@ MUTATIONS = [
     (DATABASE, "WRITER, otherwise=1)", "WRITER, otherwise=0)"),
     (DATA, "filter(None, [was, *used])", "filter(None, [was])"),
     (DATA, "filter(None, [was, *used])", "filter(None, used)"),
-    (DATA, '"EVENTSTORE_DB" if db.source == layers.ENVIRONMENT else "Db"', '"Db"'),
+    (PLACE, '"EVENTSTORE_DB" if db.source == layers.ENVIRONMENT else "Db"', '"Db"'),
     (BOOT, '[ -e "$file" ] && found=yes', "found=yes"),
     (BOOT, ' "$dir"/chunk-*; do', "; do"),
     (BOOT, '[ -e "$1{_DIRECTORY}" ] || exit 0; ', ""),

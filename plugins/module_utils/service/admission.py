@@ -20,7 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wai
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
     from ansible_collections.eventstore.cluster.plugins.module_utils.starting.place import Place
-    from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.policy import StopPolicy
+    from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.peers import Peers
 
 
 class NodeFiles(t.Protocol):
@@ -56,7 +56,7 @@ class Admission:
     def __init__(
         self,
         files: NodeFiles,
-        peers: StopPolicy | None,
+        peers: Peers | None,
         *,
         service: str,
         version: str,
@@ -317,7 +317,7 @@ class Admission:
             last_data.record(place.config, directory, mark._replace(history=known.pop()))
 
 
-def describe_cluster(peers: StopPolicy) -> conditions.Cluster:
+def describe_cluster(peers: Peers) -> conditions.Cluster:
     """Return the facts of the option ``cluster`` that a start depends on."""
     members = []
     for target in peers.targets:

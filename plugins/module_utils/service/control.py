@@ -36,9 +36,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.versions import
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import Running
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import ServiceProcesses
     from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.conditions import Stop
-    from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.policy import StopPolicy
+    from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.peers import Peers
 
 # How long the kernel may take to remove a killed process.
 KILL_TIMEOUT_S = 10.0
@@ -62,9 +62,9 @@ class Control:
 
     def __init__(
         self,
-        running: Running,
+        running: ServiceProcesses,
         *,
-        cluster: StopPolicy | None = None,
+        cluster: Peers | None = None,
         check_mode: bool = False,
         enabled: bool | None = None,
         start_empty: bool = False,
@@ -416,7 +416,7 @@ class Control:
             else:
                 end(found)
         finally:
-            signal.alarm(0)  # see StopPolicy
+            signal.alarm(0)  # see Peers
         timeout_s = self._definition.timeout_s
         waited = wait_until(observe, is_over, timeout_s=timeout_s)
         if not waited.ok:

@@ -23,7 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.definit
     read_if_exists,
     write,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import Running
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import ServiceProcesses
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.upgrade import Change
 from ansible_collections.eventstore.cluster.plugins.module_utils.software import vendor
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import is_release, parse_release
@@ -87,7 +87,7 @@ class OthersProvider(systemd.SystemdProvider):
         return []
 
 
-class Others(Running):
+class Others(ServiceProcesses):
     """The node of a service that this collection did not write. Nothing is noted next to its configuration."""
 
     working_directory = "/"
@@ -271,7 +271,7 @@ def _refuse_dependants(old: str, new: str) -> None:
         )
 
 
-def _describe_last_run(running: Running) -> Run:
+def _describe_last_run(running: ServiceProcesses) -> Run:
     """Describe the current run of the node from its process; if it is stopped, the last run from its files."""
     pids, configured = running.pids(), _describe_configured(running)
     used = next(filter(None, map(data.used_by, pids)), None)
@@ -291,13 +291,13 @@ def _describe_last_run(running: Running) -> Run:
     return Run(configured.service, directory, index, version)
 
 
-def _describe_next_run(running: Running) -> Run:
+def _describe_next_run(running: ServiceProcesses) -> Run:
     """Describe the run that a start of the service would bring."""
     version = _ask_version(running.definition.program) if isinstance(running, Others) else running.options.version
     return replace(_describe_configured(running), version=version)
 
 
-def _describe_configured(running: Running) -> Run:
+def _describe_configured(running: ServiceProcesses) -> Run:
     """Return the directories that the files of the service name."""
     place = data.make_place(running.effective, running.config) if running.effective else None
     if place is None or place.in_memory:
@@ -319,7 +319,9 @@ def _ask_version(program: str) -> str:
     return found[1] if found else ""
 
 
-def exchange_services(own: Running, replaces: str, state: str, **given: t.Any) -> tuple[Running, Outcome]:
+def exchange_services(
+    own: ServiceProcesses, replaces: str, state: str, **given: t.Any
+) -> tuple[ServiceProcesses, Outcome]:
     """Let the service run the node of ``replaces`` (``started``), or give it back (``stopped``).
 
     ``given``: as Control takes it. Gives the service that runs the node now, too.

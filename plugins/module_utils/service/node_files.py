@@ -12,7 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.starting import
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import Occasion
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import Running
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import ServiceProcesses
     from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import Node
     from ansible_collections.eventstore.cluster.plugins.module_utils.starting.place import Place
 
@@ -20,7 +20,7 @@ if t.TYPE_CHECKING:
 class LinuxNodeFiles:
     """Implements ``admission.NodeFiles``."""
 
-    def __init__(self, running: Running) -> None:
+    def __init__(self, running: ServiceProcesses) -> None:
         self._running = running
         self.keeps_down = running.definition.kind == "manager"
 

@@ -16,11 +16,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service import 
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import Definition
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import Running
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import ServiceProcesses
     from ansible_collections.eventstore.cluster.plugins.module_utils.starting.place import Place
 
 
-def find(running: Running, *, stops: bool, check_mode: bool, has_files: bool) -> list[str]:
+def find(running: ServiceProcesses, *, stops: bool, check_mode: bool, has_files: bool) -> list[str]:
     """Report all obstacles. ``stops``: what runs is stopped first. ``has_files``: no earlier task is left undone."""
     definition = running.definition
     if running.effective:
@@ -52,7 +52,7 @@ def _check_program(definition: Definition, *, check_mode: bool) -> list[str]:
     return []
 
 
-def _check_ports(running: Running, nodes: t.Sequence[Place], own: t.Container[int]) -> list[str]:
+def _check_ports(running: ServiceProcesses, nodes: t.Sequence[Place], own: t.Container[int]) -> list[str]:
     """Report the ports on which the manager or a node could not listen. The ``own`` processes free theirs."""
     name = running.definition.name
     problems = []
@@ -64,7 +64,7 @@ def _check_ports(running: Running, nodes: t.Sequence[Place], own: t.Container[in
     return problems
 
 
-def _check_other_processes(running: Running, own: t.Container[int]) -> list[str]:
+def _check_other_processes(running: ServiceProcesses, own: t.Container[int]) -> list[str]:
     """Report other processes with the service's files: the server refuses no second process on its database."""
     return [
         f"{procfs.describe(pid)} runs with a configuration file of {running.definition.name}; stop it, or use "
@@ -74,7 +74,7 @@ def _check_other_processes(running: Running, own: t.Container[int]) -> list[str]
     ]
 
 
-def _check_other_options(running: Running) -> list[str]:
+def _check_other_options(running: ServiceProcesses) -> list[str]:
     """Report options that a node from 20.6 on would read from other files than its own."""
     if not running.definition.is_dotnet:
         return []
@@ -84,7 +84,7 @@ def _check_other_options(running: Running) -> list[str]:
     return [f"{problem.where}: {problem.text}. {problem.hint}" for problem in problems]
 
 
-def refuse_unwritable(running: Running) -> None:
+def refuse_unwritable(running: ServiceProcesses) -> None:
     """Raise ServiceError if the unit that is about to be written would make a directory of a node read-only."""
     writable = running.definition.writable
     for place in running.places() if writable else ():

@@ -21,7 +21,7 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import Definition, Provider
 
 
-class Running:
+class ServiceProcesses:
     """One service: its definition, its provider, and its options as the files give them (None: they cannot be read).
 
     ``previous``: the same service in the version that an upgrade comes from, or another service that has run the node
@@ -37,7 +37,7 @@ class Running:
         options: OptionSet,
         config: str | None,
         effective: Effective | None,
-        previous: Running | None = None,
+        previous: ServiceProcesses | None = None,
         current: t.Callable[[Path], Path] = Path,
     ) -> None:
         self.definition = definition
@@ -229,4 +229,4 @@ def _was_replaced(program: str, started: float) -> bool:
         return False
 
 
-__all__ = ["Running"]
+__all__ = ["ServiceProcesses"]

@@ -28,7 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
-    from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.policy import Identity
+    from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.peers import Identity
 
 ANSWER_TIMEOUT_S = 2.0
 # A server that gives up prints this and can live on nevertheless (measured on 3.4.0).

@@ -20,7 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.definit
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import Running
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import ServiceProcesses
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.readiness import Readiness
 
 DONE = "configuration was successfully reloaded"
@@ -30,7 +30,7 @@ BUSY = "reload is already in progress"  # and this one was dropped
 SILENT_S = 10.0
 
 
-def refuse(running: Running, pid: int | None) -> None:
+def refuse(running: ServiceProcesses, pid: int | None) -> None:
     """Raise ServiceError if the service cannot reload."""
     definition = running.definition
     why = ""
@@ -44,7 +44,7 @@ def refuse(running: Running, pid: int | None) -> None:
         raise ServiceError(f"not reloaded: {why}", where=definition.name, hint=hint)
 
 
-def run(running: Running, pid: int) -> Readiness:
+def run(running: ServiceProcesses, pid: int) -> Readiness:
     """Reload, and return what the node answers then; ServiceError if it keeps what it had."""
     had_old_one = bool(running.inspect().outdated)
 

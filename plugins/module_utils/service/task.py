@@ -26,10 +26,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service import 
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.control import Control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.daemon import ProcessProvider
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import Definition, Provider
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import Running
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import ServiceProcesses
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import PRESENT, STOPS, Outcome
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.upgrade import StagedFiles, Upgrade
-from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.policy import StopPolicy
+from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.peers import Peers
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "name": {"type": "str", "required": True},
@@ -189,13 +189,13 @@ def _make_running(
     module: DiscreetModule,
     params: t.Mapping[str, t.Any],
     *,
-    previous: Running | None = None,
+    previous: ServiceProcesses | None = None,
     current: t.Callable[[Path], Path] = Path,
-) -> Running:
-    """Build the Running of the service with these arguments."""
+) -> ServiceProcesses:
+    """Describe the service that these arguments name, with its processes."""
     options = option_set(params["kind"], params["version"])
     definition = _make_definition(params)
-    return Running(
+    return ServiceProcesses(
         definition,
         _choose_provider(params, definition),
         options=options,
@@ -206,14 +206,14 @@ def _make_running(
     )
 
 
-def make_stop_policy(params: t.Mapping[str, t.Any], *more: t.Any) -> StopPolicy | None:
-    """Read the option ``cluster`` if the task stops or starts nodes, else None. ``more`` goes to StopPolicy."""
+def make_peers(params: t.Mapping[str, t.Any], *more: t.Any) -> Peers | None:
+    """Read the option ``cluster`` if the task stops or starts nodes, else None. ``more`` goes to Peers."""
     given = params["cluster"]
     if given is None or params["state"] not in (*STOPS, "started"):
         return None
     owner = given["owner"] or f"{accounts.get_user_name(os.geteuid())}@{socket.gethostname()}:{os.getpid()}"
     stall = max(given["stall"], params["timeout"])
-    return StopPolicy({**given, "owner": owner, "stall": stall}, *more)
+    return Peers({**given, "owner": owner, "stall": stall}, *more)
 
 
 def _make_upgrade(module: DiscreetModule, given: t.Mapping[str, t.Any], **control: t.Any) -> Upgrade:
@@ -239,7 +239,7 @@ def run(module: DiscreetModule) -> dict[str, t.Any]:
     if enabled is None and state in PRESENT and systemd.runs(params["provider"]):
         enabled = True
     given = {
-        "cluster": make_stop_policy(params, signal.alarm),
+        "cluster": make_peers(params, signal.alarm),
         "check_mode": module.check_mode,
         "enabled": enabled,
         "start_empty": params["start_empty"],
@@ -268,7 +268,7 @@ def run(module: DiscreetModule) -> dict[str, t.Any]:
     return _report(module, running, result)
 
 
-def _report(module: AnsibleModule, running: Running, result: Outcome) -> dict[str, t.Any]:
+def _report(module: AnsibleModule, running: ServiceProcesses, result: Outcome) -> dict[str, t.Any]:
     provider = running.provider
     active, pid, pids = provider.is_active(), provider.pid(), running.pids()
     compares = active and pid and module.params["state"] in (*PRESENT, "reloaded")
@@ -299,4 +299,4 @@ def _report(module: AnsibleModule, running: Running, result: Outcome) -> dict[st
     return outcome
 
 
-__all__ = ["ARGUMENTS", "RULES", "make_stop_policy", "run"]
+__all__ = ["ARGUMENTS", "RULES", "make_peers", "run"]

@@ -24,7 +24,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.control
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import is_release
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import Running
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import ServiceProcesses
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
     from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.permission import Permission
 
@@ -38,7 +38,7 @@ class Change(Control):
     service that exits by itself must not come back half changed.
     """
 
-    def __init__(self, running: Running, previous: Control, start: str, end: str, **given: t.Any) -> None:
+    def __init__(self, running: ServiceProcesses, previous: Control, start: str, end: str, **given: t.Any) -> None:
         super().__init__(running, **given)
         self._previous = previous
         self._start, self._end = start, end
@@ -209,7 +209,7 @@ class Upgrade(Change):
     """
 
     def __init__(
-        self, running: Running, previous: Control, files: StagedFiles, *, revive: bool, **given: t.Any
+        self, running: ServiceProcesses, previous: Control, files: StagedFiles, *, revive: bool, **given: t.Any
     ) -> None:
         super().__init__(running, previous, files.start, files.end, **given)
         self._files, self._may_revive = files, revive
@@ -253,10 +253,10 @@ def stays_stopped(start: str, end: str, permitted: Permission, *, revive: bool) 
     lost = server_traits.describe_rollback_loss(start, end)
     if not revive or not lost:
         return not revive, ""
-    master = permitted.find_leader_version()
-    if not master:  # or none that can be asked
+    leader = permitted.find_leader_version()
+    if not leader:  # or none that can be asked
         return False, f". If a leader of {end} has written, then on {start} {lost}"
-    if is_release(master, end):
+    if is_release(leader, end):
         return True, f", because a leader of {end} has written, and on {start} {lost}"
     return False, ""
 

@@ -42,37 +42,37 @@ class Stop:
 
 
 class Case:
-    """A stop and what is known of the cluster; ``history``: sweeps of the settle window, the latest last.
+    """A stop and what is known of the cluster; ``sweeps``: those of the settle window, the latest last.
 
     ``sizes``: the ClusterSize with which nodes run, of those that say it.
     """
 
-    def __init__(self, history: t.Sequence[ClusterView], stop: Stop, sizes: ByNode = _UNKNOWN) -> None:
+    def __init__(self, sweeps: t.Sequence[ClusterView], stop: Stop, sizes: ByNode = _UNKNOWN) -> None:
         self.stop = stop
         # A node that goes and does not count has no say: a stuck one could not be restarted otherwise.
-        self.history = [_ignore_views_of(cluster, find_stopped_nodes(cluster, stop)) for cluster in history]
-        self.cluster = self.history[-1]
-        self.stopped = find_stopped_nodes(history[-1], stop)
+        self.sweeps = [_ignore_views_of(cluster, find_stopped_nodes(cluster, stop)) for cluster in sweeps]
+        self.cluster = self.sweeps[-1]
+        self.stopped = find_stopped_nodes(sweeps[-1], stop)
         gone = {node.key for node in self.stopped}
         self.left = [node for node in self.cluster.in_sync if node.key not in gone]
         self.needed = self._count_needed(sizes)
 
     def _count_needed(self, sizes: ByNode) -> int:
         """Count the nodes that must remain: by the leader's ClusterSize, or without it by that of any successor."""
-        master = self.cluster.master
-        counting = [master] if master in self.left else self.left
+        leader = self.cluster.master
+        counting = [leader] if leader in self.left else self.left
         own = [quorum(sizes.get(node.key, self.cluster.cluster_size)) for node in counting if node]
         return max(own, default=self.cluster.quorum_size)
 
 
 def find_refusals(
-    history: t.Sequence[ClusterView], stop: Stop, sizes: ByNode = _UNKNOWN, *, whole: bool = False
+    sweeps: t.Sequence[ClusterView], stop: Stop, sizes: ByNode = _UNKNOWN, *, whole: bool = False
 ) -> list[Problem]:
     """Return the reasons against the stop; empty if the cluster keeps a majority without the service's nodes.
 
     ``whole``: a majority is not enough, as the machine will be away for long: no other node may be away.
     """
-    case = Case(history, stop, sizes)
+    case = Case(sweeps, stop, sizes)
     stops_voter = any(votes(node) for node in case.stopped) or not case.stopped
     asked = CONDITIONS if stops_voter else REPLICA_CONDITIONS
     found = [problem for condition in asked for problem in condition(case)]
@@ -108,12 +108,12 @@ def make_fingerprint(cluster: ClusterView) -> str:
 
     The others hear of a node up to a second later (gossip interval); that they have is its own condition.
     """
-    master = cluster.master
-    epoch = master.own.epoch_number if master and master.own else None
+    leader = cluster.master
+    epoch = leader.own.epoch_number if leader and leader.own else None
     instances = sorted(
         f"{node.key} {node.own.instance_id}" for node in cluster.nodes if node.own and node.own.is_in_sync
     )
-    return f"master {master.key if master else None}, epoch {epoch}, in sync: {', '.join(instances)}"
+    return f"master {leader.key if leader else None}, epoch {epoch}, in sync: {', '.join(instances)}"
 
 
 def _ignore_views_of(cluster: ClusterView, gone: t.Sequence[ServerView]) -> ClusterView:
@@ -171,7 +171,7 @@ def _its_nodes_belong_to_no_other_cluster(case: Case) -> t.Iterator[Problem]:
             )
 
 
-def _there_is_one_master(case: Case) -> t.Iterator[Problem]:
+def _there_is_one_leader(case: Case) -> t.Iterator[Problem]:
     claimants = case.cluster.claimants
     if len(claimants) > 1:
         names = ", ".join(node.name for node in claimants)
@@ -219,7 +219,7 @@ def _those_left_are_caught_up(case: Case) -> t.Iterator[Problem]:
 
 
 def _nothing_has_just_changed(case: Case) -> t.Iterator[Problem]:
-    if len({make_fingerprint(cluster) for cluster in case.history}) > 1:
+    if len({make_fingerprint(cluster) for cluster in case.sweeps}) > 1:
         yield Problem(NOT_SETTLED, "a node was restarted or a leader elected within the settle time", _WAIT)
 
 
@@ -238,7 +238,7 @@ def _no_other_is_away(case: Case) -> t.Iterator[Problem]:
 CONDITIONS: tuple[t.Callable[[Case], t.Iterator[Problem]], ...] = (
     _its_nodes_are_known,
     _its_nodes_belong_to_no_other_cluster,
-    _there_is_one_master,
+    _there_is_one_leader,
     _all_views_agree,
     _size_is_right,
     _a_majority_is_left,

@@ -23,7 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.exclus
     report_rival,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.lease import LEASE_S, LeaseClient, LeaseHeld
-from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.policy import StopPolicy
+from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.peers import Peers
 
 # The claim of a machine that has lost power is in the kernels for up to 70 s.
 CLAIM_WAIT_S = 75.0
@@ -43,31 +43,31 @@ class Exclusive:
     """One such job. ``cluster``: as in es_service. ``refused``: the start of a refusal, such as "not scavenged"."""
 
     def __init__(self, cluster: t.Mapping[str, t.Any], refused: str) -> None:
-        self._policy, self._refused = StopPolicy(cluster), refused
-        self.tls = self._policy.tls
+        self._peers, self._refused = Peers(cluster), refused
+        self.tls = self._peers.tls
         self.warnings: list[str] = []
 
     def target(self, name: str) -> view.Target:
         """Return the endpoint of this name."""
-        found = [target for target in self._policy.targets if target.name == name and target.kind != view.MANAGER]
+        found = [target for target in self._peers.targets if target.name == name and target.kind != view.MANAGER]
         if not found:
             raise ServiceError("no node in cluster.endpoints has this name", where=name, hint="Set name to one of them")
         return found[0]
 
     def version(self, target: view.Target) -> str:
         """Return the version that the node runs; GossipError if it does not answer."""
-        answer = next(seen for seen in self._policy.sweep().views if seen.target == target)
+        answer = next(seen for seen in self._peers.sweep().views if seen.target == target)
         if not answer.es_version:
             raise GossipError(f"{self._refused}: the node does not answer: {answer.text}", where=target.label)
         return answer.es_version
 
     def require_spare(self, target: view.Target) -> None:
         """Raise ServiceError unless the cluster would keep its quorum if this node failed now."""
-        cluster = election.await_election_end(self._policy.sweep)
+        cluster = election.await_election_end(self._peers.sweep)
         if cluster.single:
             return
         addresses = frozenset({target.address, target.internal or target.address})
-        problems = self._policy.refusals([cluster], conditions.Stop(target.name, (addresses,)))
+        problems = self._peers.refusals([cluster], conditions.Stop(target.name, (addresses,)))
         if problems:
             reasons = "; ".join(problem.text for problem in problems)
             text = (
@@ -100,7 +100,7 @@ class Exclusive:
             exclusion.reserve()
             if not exclusion.covers_the_decision:
                 # Its own node too, where a stop and other work on the same machine look.
-                exclusion.secure([target.address for target in self._policy.targets])
+                exclusion.secure([target.address for target in self._peers.targets])
             renewed = time.monotonic()
             yield keep
         finally:
@@ -115,11 +115,11 @@ class Exclusive:
 
         lease = self._make_lease()
         if lease:
-            return ByLease(lease, seconds=LEASE_S, wait_s=0, breaks=self._policy.break_lease)
+            return ByLease(lease, seconds=LEASE_S, wait_s=0, breaks=self._peers.break_lease)
         return ByClaim(self._make_claim(node), wait_s=CLAIM_WAIT_S, explain=explain)
 
     def _make_lease(self) -> LeaseClient | None:
-        return self._policy.make_lease_client(self._refused)
+        return self._peers.make_lease_client(self._refused)
 
     def _make_claim(self, node: view.Target) -> Claim:
         return Claim([node.address])

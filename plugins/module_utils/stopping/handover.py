@@ -110,10 +110,10 @@ def hand_over(look: t.Callable[[], ClusterView], post: Post, to: t.Collection[En
     problem = check_switchover(cluster, to)
     if problem:
         raise ServiceError.of(problem)
-    master = _get_leader(cluster)
-    wanted = set(to) or {node.key for node in cluster.in_sync} - {master.key}
-    result = Result(master.name, master.name)
-    if master.key in wanted:
+    leader = _get_leader(cluster)
+    wanted = set(to) or {node.key for node in cluster.in_sync} - {leader.key}
+    result = Result(leader.name, leader.name)
+    if leader.key in wanted:
         return result
     others = [node for node in cluster.in_sync if node.key not in wanted]
     try:

@@ -30,7 +30,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wai
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
-    from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.policy import StopPolicy
+    from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.peers import Peers
 
 # A cluster must be stable for so long before a stop: the next election came 1.0 s after that of a rejoin, and a node
 # exited 1.6 s later (measured on 5.0.11).
@@ -75,49 +75,47 @@ class Permission:
 
 
 @contextlib.contextmanager
-def permit(
-    policy: StopPolicy | None, stop: conditions.Stop, *, hold_s: float, check_mode: bool
-) -> t.Iterator[Permission]:
+def permit(peers: Peers | None, stop: conditions.Stop, *, hold_s: float, check_mode: bool) -> t.Iterator[Permission]:
     """Permit what harms no cluster, or what was asked for by name; ServiceError for all else.
 
     ``hold_s``: the time of the stop itself.
     """
-    if not stop.nodes or (policy and policy.override):
+    if not stop.nodes or (peers and peers.override):
         yield Permission()
-    elif policy:
-        asked = Asked(policy, stop, hold_s=hold_s, waits=not check_mode)
+    elif peers:
+        permitted = ClusterPermission(peers, stop, hold_s=hold_s, waits=not check_mode)
         if check_mode:
-            asked.decide()
+            permitted.decide()
             yield Permission()
             return
-        with asked.apart():
-            asked.decide()
-            yield asked
+        with permitted.apart():
+            permitted.decide()
+            yield permitted
     elif stop.cluster_size == 1:
         yield Permission()
     else:
         raise ServiceError.of(_report_missing_cluster(stop))
 
 
-class Asked(Permission):
+class ClusterPermission(Permission):
     """A permission that depends on the other nodes. The methods stand in the order in which a restart needs them."""
 
-    def __init__(self, policy: StopPolicy, stop: conditions.Stop, *, hold_s: float, waits: bool) -> None:
+    def __init__(self, peers: Peers, stop: conditions.Stop, *, hold_s: float, waits: bool) -> None:
         super().__init__()
-        if not policy.targets:
+        if not peers.targets:
             raise ServiceError("endpoints are missing", where="cluster", hint="Set the endpoints of all its nodes")
-        self._policy, self._stop = policy, stop
+        self._peers, self._stop = peers, stop
         self.is_confirmed = False
-        self._where = f"{stop.service} of {policy.name}"
-        self._size = max(policy.size, stop.cluster_size or 0, 1)
-        self._rest_s = max(policy.settle_s, REST_S) if waits else 0.0
-        self._wait_s = policy.wait_s if waits else 0.0
+        self._where = f"{stop.service} of {peers.name}"
+        self._size = max(peers.size, stop.cluster_size or 0, 1)
+        self._rest_s = max(peers.settle_s, REST_S) if waits else 0.0
+        self._wait_s = peers.wait_s if waits else 0.0
         self._seconds = min(MAX_S, hold_s + self._rest_s + self._wait_s + LEASE_S)
         own = [address for addresses in stop.nodes for address in addresses]
         self._watch = Watch(own)
-        lease = policy.make_lease_client()
+        lease = peers.make_lease_client()
         self._exclusion: Exclusion = (
-            ByLease(lease, seconds=self._seconds, wait_s=self._wait_s, breaks=policy.break_lease)
+            ByLease(lease, seconds=self._seconds, wait_s=self._wait_s, breaks=peers.break_lease)
             if lease
             else ByClaim(Claim(own), wait_s=self._wait_s, explain=self._explain_rivals)
         )
@@ -130,7 +128,7 @@ class Asked(Permission):
         try:
             if not self._reserve():
                 self.warnings.append(
-                    f"the managers of {self._policy.name} do not support leases: two controllers can stop nodes at once"
+                    f"the managers of {self._peers.name} do not support leases: two controllers can stop nodes at once"
                 )
             yield
         finally:
@@ -148,7 +146,7 @@ class Asked(Permission):
             nonlocal rests_since, asked_at
             asked_at = now()  # the answers are from then or later
             sweeps.append(self._sweep(self._size))
-            problems = self._policy.refusals(sweeps, self._stop)
+            problems = self._peers.refusals(sweeps, self._stop)
             if len(sweeps) == 1 or any(problem.code == conditions.NOT_SETTLED for problem in problems):
                 rests_since = time.monotonic()
                 del sweeps[:-1]  # what was before the change counts no longer
@@ -169,12 +167,12 @@ class Asked(Permission):
         for _attempt in range(ATTEMPTS):
             is_held = self._secure()
             # A pause before the alarm is seen in the line after it, and a later one kills the process.
-            self._policy.alarm(LATE_S)
+            self._peers.alarm(LATE_S)
             if is_held and now() - self._asked_at <= FRESH_S:
                 self._watch.stop(time.monotonic())
                 self.is_confirmed = True
                 return
-            self._policy.alarm(0)
+            self._peers.alarm(0)
             # Others may have had the lease since then, and the cluster may be another one.
             self._reserve()
             self.decide()
@@ -199,7 +197,7 @@ class Asked(Permission):
         if exclusion.covers_the_decision:
             return is_held
         self._asked_at = began  # the nodes are asked once more, for a stop that was claimed before
-        if self._policy.refusals([cluster, self._sweep(cluster.cluster_size)], self._stop):
+        if self._peers.refusals([cluster, self._sweep(cluster.cluster_size)], self._stop):
             return False
         if exclusion.unseen:  # by nodes that still answer
             problem = Problem(
@@ -207,7 +205,7 @@ class Asked(Permission):
                 f"not stopped: {'; '.join(exclusion.unseen.values())}, so that another controller could stop a node "
                 "at the same time",
                 f"Allow TCP between the nodes from source ports {PORTS[0]} to {PORTS[-1]}. If no one else can stop a "
-                f"node now, skip all checks with the cluster's name: override: {self._policy.name}",
+                f"node now, skip all checks with the cluster's name: override: {self._peers.name}",
                 self._where,
             )
             raise ServiceError.of(problem)
@@ -216,7 +214,7 @@ class Asked(Permission):
     def wait_until_back(self, problem: t.Callable[[], str], work: t.Callable[[], float] = float, /) -> dict[str, t.Any]:
         """Wait until all nodes are back and the cluster is stable; raise ServiceError on a problem or a stall."""
         # A leader that has got a larger ClusterSize has places for nodes that were clones before.
-        size = max(self._size, *(target.cluster_size for target in self._policy.targets))
+        size = max(self._size, *(target.cluster_size for target in self._peers.targets))
         renewed = time.monotonic()
 
         def look() -> ClusterView:
@@ -226,9 +224,9 @@ class Asked(Permission):
                 self._exclusion.extend(LEASE_S)
             return self._sweep(size)
 
-        policy, before = self._policy, self._cluster.in_sync
-        comeback = Comeback(self._stop, before, look, self._watch, stall_s=policy.stall_s, calm_s=policy.calm_s)
-        return comeback.wait(policy.name, problem, work)
+        peers, before = self._peers, self._cluster.in_sync
+        comeback = Comeback(self._stop, before, look, self._watch, stall_s=peers.stall_s, calm_s=peers.calm_s)
+        return comeback.wait(peers.name, problem, work)
 
     def keep(self) -> None:
         """Extend the exclusion by the time that the first stop had."""
@@ -238,8 +236,8 @@ class Asked(Permission):
         """Return the version of the leader. After a stop of the leader, wait for the others to elect one."""
 
         def look() -> str:
-            master = self._sweep(self._size).master
-            return master.view.es_version if master and master.view else ""
+            leader = self._sweep(self._size).master
+            return leader.view.es_version if leader and leader.view else ""
 
         return wait_until(look, bool, timeout_s=self._wait_s).last
 
@@ -249,14 +247,14 @@ class Asked(Permission):
         return report_rival(f"not stopped: another stop is in progress, by es_service on {where}", self._where)
 
     def _sweep(self, size: int) -> ClusterView:
-        cluster = self._policy.sweep(size)
+        cluster = self._peers.sweep(size)
         self._watch.add(cluster, time.monotonic())
         return cluster
 
     def _explain_refusal(self, cluster: ClusterView, problems: list[Problem]) -> ServiceError:
         names = ", ".join(node.name for node in conditions.find_stopped_nodes(cluster, self._stop))
         reasons = "; ".join(problem.text for problem in problems)
-        name = self._policy.name
+        name = self._peers.name
         return ServiceError(
             f"not stopped: it would take down {names or 'its database nodes'}, but {reasons}",
             where=self._where,
@@ -280,4 +278,4 @@ def _report_missing_cluster(stop: conditions.Stop) -> Problem:
     )
 
 
-__all__ = ["Asked", "Permission", "permit"]
+__all__ = ["ClusterPermission", "Permission", "permit"]

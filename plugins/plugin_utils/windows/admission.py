@@ -29,7 +29,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.restore
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
     from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import InspectedMachine, NodePlan
-    from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.policy import StopPolicy
+    from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.peers import Peers
     from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.servers import Files
 
 # The files that tell which database a directory has, and how far its log goes.
@@ -44,7 +44,7 @@ class WindowsNodeFiles:
 
     keeps_down = False
 
-    def __init__(self, host: Host, files: Files, peers: StopPolicy | None, opened: contextlib.ExitStack) -> None:
+    def __init__(self, host: Host, files: Files, peers: Peers | None, opened: contextlib.ExitStack) -> None:
         self._host, self._peers, self._opened = host, peers, opened
         self._planned = [make_place(node.effective, config) for config, node in files.nodes.items()]
         self._places: list[Place] | None = None  # with the paths of the mirror
@@ -153,7 +153,7 @@ class WindowsNodeFiles:
 
 
 def make_admission(
-    host: Host, params: t.Mapping[str, t.Any], peers: StopPolicy | None, files: WindowsNodeFiles
+    host: Host, params: t.Mapping[str, t.Any], peers: Peers | None, files: WindowsNodeFiles
 ) -> admission.Admission:
     """Make the admission of the service that these arguments of es_service name."""
     return admission.Admission(
@@ -168,7 +168,7 @@ def make_admission(
 
 
 def refuse_foreign_start(
-    host: Host, params: t.Mapping[str, t.Any], peers: StopPolicy | None, files: Files, *, is_stopped: bool
+    host: Host, params: t.Mapping[str, t.Any], peers: Peers | None, files: Files, *, is_stopped: bool
 ) -> None:
     """Do as ``Admission.refuse_foreign_start``."""
     with contextlib.ExitStack() as opened:

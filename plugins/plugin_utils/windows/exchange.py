@@ -31,7 +31,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host im
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.service import Params, WindowsService
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.policy import StopPolicy
+    from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.peers import Peers
 
 
 class ForeignService:
@@ -111,7 +111,7 @@ class Exchange(WindowsService):
         super().__init__(host, params)
         self._other = ForeignService(host, params["replaces"], self._timeout_s, self._result)
 
-    def bring_to(self, state: str, cluster: StopPolicy | None) -> dict[str, t.Any]:
+    def bring_to(self, state: str, cluster: Peers | None) -> dict[str, t.Any]:
         if not (self._is_node and state in ("started", "stopped") and self._config and self._program):
             hint = "Use it with kind: database, state: started or stopped, executable and config"
             raise ServiceError(
@@ -140,7 +140,7 @@ class Exchange(WindowsService):
 
     # -- to this service -----------------------------------------------------------------------------------------------
 
-    def _finish_take_over(self, cluster: StopPolicy | None) -> dict[str, t.Any]:
+    def _finish_take_over(self, cluster: Peers | None) -> dict[str, t.Any]:
         """Start this service where the other one is stopped already, but never on a directory without the data."""
         if not self._server.found.runs:
             record, files = self._read_record(), self._server.files(required=True)
@@ -154,7 +154,7 @@ class Exchange(WindowsService):
         self._other.set_start_mode(services.DISABLED)
         return super().bring_to("started", cluster)
 
-    def _take_over(self, files: servers.Files, cluster: StopPolicy | None) -> None:
+    def _take_over(self, files: servers.Files, cluster: Peers | None) -> None:
         other, machine = self._other, search.Machine(self._host)
         node = machine.find_node(other.name)
         if node is None:
@@ -211,7 +211,7 @@ class Exchange(WindowsService):
 
     # -- back to the other service -------------------------------------------------------------------------------------
 
-    def _give_back(self, files: servers.Files, cluster: StopPolicy | None) -> None:
+    def _give_back(self, files: servers.Files, cluster: Peers | None) -> None:
         record, other = self._read_record(), self._other
         coming = _make_run(
             other.name, record.data, record.index_directory, self._ask_version(other.find_program() or record.program)
@@ -257,7 +257,7 @@ class Exchange(WindowsService):
 
     # -- both ways -----------------------------------------------------------------------------------------------------
 
-    def _refuse_unfit(self, files: servers.Files, cluster: StopPolicy | None, *, is_stopped: bool) -> None:
+    def _refuse_unfit(self, files: servers.Files, cluster: Peers | None, *, is_stopped: bool) -> None:
         refuse_foreign_start(self._host, self._params, cluster, files, is_stopped=is_stopped)
 
     def _read_record(self) -> foreign.Replaced:

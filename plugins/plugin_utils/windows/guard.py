@@ -18,7 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.windows import 
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host, format_command_line
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.policy import StopPolicy
+    from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.peers import Peers
 
 Commands = t.Sequence[t.Sequence[str]]
 
@@ -28,24 +28,24 @@ LONGEST_PAUSE_S = 2.0
 
 @contextlib.contextmanager
 def permit(
-    host: Host, policy: StopPolicy | None, stop: conditions.Stop, *, hold_s: float
+    host: Host, peers: Peers | None, stop: conditions.Stop, *, hold_s: float
 ) -> t.Iterator[permission.Permission]:
-    """Do as ``permission.permit``, but yield a ``Claimed`` if the other nodes have to be asked."""
-    if policy and stop.nodes and not policy.override and not host.check_mode:
-        asked = Claimed(host, policy, stop, hold_s=hold_s)
-        with asked.apart():
-            asked.decide()
-            yield asked
+    """Do as ``permission.permit``, but yield a ``Claimed`` if the other nodes have to be permitted."""
+    if peers and stop.nodes and not peers.override and not host.check_mode:
+        permitted = Claimed(host, peers, stop, hold_s=hold_s)
+        with permitted.apart():
+            permitted.decide()
+            yield permitted
     else:
         with contextlib.ExitStack() as held:
-            yield held.enter_context(permission.permit(policy, stop, hold_s=hold_s, check_mode=host.check_mode))
+            yield held.enter_context(permission.permit(peers, stop, hold_s=hold_s, check_mode=host.check_mode))
 
 
-class Claimed(permission.Asked):
+class Claimed(permission.ClusterPermission):
     """A stop that the host claims, also with managers: the controller's table of connections shows no rival."""
 
-    def __init__(self, host: Host, policy: StopPolicy, stop: conditions.Stop, *, hold_s: float) -> None:
-        super().__init__(policy, stop, hold_s=hold_s, waits=True)
+    def __init__(self, host: Host, peers: Peers, stop: conditions.Stop, *, hold_s: float) -> None:
+        super().__init__(peers, stop, hold_s=hold_s, waits=True)
         self._host = host
         self._has_lease = self._exclusion.covers_the_decision
 
@@ -89,7 +89,7 @@ class Claimed(permission.Asked):
         if self._has_lease and not self._exclusion.secure(()):
             return claim.Attempt(claim.LATE)
         cluster = self._sweep(self._size)
-        if self._policy.refusals([self._cluster, cluster], self._stop):
+        if self._peers.refusals([self._cluster, cluster], self._stop):
             return claim.Attempt(claim.LATE)
         away = conditions.find_stopped_nodes(cluster, self._stop)
         others = self._list_others(cluster)
@@ -118,7 +118,7 @@ class Claimed(permission.Asked):
                 f"not stopped: {self._host.name} cannot connect to another node ({attempt.text}), so that another "
                 "controller could stop a node at the same time",
                 f"Allow TCP between the nodes from source ports {ROOT_PORTS[0]} to {ROOT_PORTS[-1]}. If no one else "
-                f"can stop a node now, skip all checks with the cluster's name: override: {self._policy.name}",
+                f"can stop a node now, skip all checks with the cluster's name: override: {self._peers.name}",
                 self._where,
             )
             return ServiceError.of(problem)

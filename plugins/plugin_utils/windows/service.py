@@ -24,7 +24,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service import 
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import Occasion
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import permission
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.conditions import Stop
-from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.policy import StopPolicy
+from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.peers import Peers
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import is_release
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import (
@@ -118,7 +118,7 @@ class WindowsService:
         self._result = states.Outcome()
         self._registration = Registration(host, self._server, params, self._result)
         self._is_new = False
-        self._peers: StopPolicy | None = None
+        self._peers: Peers | None = None
         self._opened = contextlib.ExitStack()
         self._staged: upgrade.StagedFiles | None = None
         self._running: servers.Running | None = None
@@ -126,7 +126,7 @@ class WindowsService:
         # What net.exe gave, where it was run together with the installer.
         self._started: list[answers.Ran] = []
 
-    def bring_to(self, state: str, cluster: StopPolicy | None) -> dict[str, t.Any]:
+    def bring_to(self, state: str, cluster: Peers | None) -> dict[str, t.Any]:
         """Bring the service to one of the states of es_service, and return the result of the task."""
         self._peers = cluster
         with self._opened:

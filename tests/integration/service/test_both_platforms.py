@@ -96,7 +96,7 @@ class Windows(Machine):
         params |= {"config": simulated.CONFIG, "executable": simulated.PROGRAMS[simulated.OLD]}
         try:
             WindowsService(Host(t.cast("t.Any", self._node), "one", False), params).bring_to(
-                state, task.make_stop_policy(params)
+                state, task.make_peers(params)
             )
         except EventStoreError as refusal:
             return refusal.codes or (str(refusal),)
@@ -209,8 +209,8 @@ def test_a_running_node_is_held_only_with_its_stop(machine: Machine, monkeypatch
     aside.rename(machine.program)
 
     with monkeypatch.context() as patch:
-        patch.setattr(permission.Asked, "decide", lambda _self: None)
-        patch.setattr(permission.Asked, "confirm", refuse)
+        patch.setattr(permission.ClusterPermission, "decide", lambda _self: None)
+        patch.setattr(permission.ClusterPermission, "confirm", refuse)
         patch.setattr(guard.Claimed, "_attempt", lambda *_arguments: claim.Attempt(claim.BLOCKED))
         patch.setattr(guard, "LONGEST_PAUSE_S", 0)
         assert machine.bring("stopped", hold="patch") == ("claim-blocked",)

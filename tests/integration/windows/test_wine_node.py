@@ -14,7 +14,7 @@ import typing as t
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.task import ARGUMENTS, make_stop_policy
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.task import ARGUMENTS, make_peers
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import services
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.service import WindowsService
@@ -52,7 +52,7 @@ class Node:
         params |= {"name": self.name, "kind": "database", "state": state, "version": version, "config": self.config}
         params |= {"executable": PROGRAMS[version], **more}
         host = Host(t.cast("t.Any", self._engine), "wine", False)
-        return WindowsService(host, params).bring_to(state, make_stop_policy(params))
+        return WindowsService(host, params).bring_to(state, make_peers(params))
 
     def list_pids(self) -> list[int]:
         """List the processes of the node, as Linux has them."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.turns import HandedOver
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.switchover import HandedOver
 
 
 @pytest.mark.parametrize(

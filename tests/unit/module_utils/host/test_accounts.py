@@ -33,7 +33,7 @@ os.setgid(424242)
 os.setuid(424242)
 made = daemon._choose_user_and_environment(types.SimpleNamespace(user=None, group=None, environment={}))
 given = {"name": "a", "owner": None, "settle": 0, "wait": 0, "stall": 0}
-cluster = task.make_stop_policy({"cluster": given, "state": "stopped", "timeout": 60})
+cluster = task.make_peers({"cluster": given, "state": "stopped", "timeout": 60})
 print(made["env"]["USER"], made["env"]["HOME"], cluster is not None)
 """
 

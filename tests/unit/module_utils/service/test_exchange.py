@@ -19,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service import 
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.control import Control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import Definition
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.exchange import Exchange
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import Running
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import ServiceProcesses
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import conditions, unfinished
 
@@ -133,7 +133,7 @@ class Machine:
         effective = layers.effective(known, file=config.read_text())
         definition = Definition(name=name, kind="database", argv=(str(program),))
         running = kind(definition, None, options=known, config=str(config), effective=effective)
-        running.pids = lambda: self.pids["own" if kind is Running else "package"]
+        running.pids = lambda: self.pids["own" if kind is ServiceProcesses else "package"]
         running.inspect = lambda: SimpleNamespace(answer={"version": self.last})
         return running
 
@@ -144,7 +144,7 @@ class Machine:
             program.write_text(f"#!/bin/sh\necho 'EventStoreDB version {self.packaged}'\n")
             program.chmod(0o755)
         (self.path / "units/es-orders.service").write_text(f"{systemd.MARK}ExecStart={paths['own']}\n")
-        own = self._service(Running, "es-orders", self.own, paths["own"])
+        own = self._service(ServiceProcesses, "es-orders", self.own, paths["own"])
         package = self._service(exchange.Others, "eventstore", self.package, paths["package"])
         if self.noted:
             data.note(own.config, self.noted)

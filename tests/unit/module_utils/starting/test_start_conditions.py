@@ -19,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.starting.condit
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.last_data import LastData, Mark
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.place import Place, make_place
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.unfinished import Hold
-from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.policy import StopPolicy
+from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.peers import Peers
 from tests.doubles.gossip.answers import HEALTHY, REFUSED, cluster_of, node
 
 ONE_DOWN = [node(1, HEALTHY), node(2, HEALTHY), node(3, REFUSED)]
@@ -72,7 +72,7 @@ def decide(start: Start) -> ServiceError | None:
     sweeps = list(start.sweeps)
     given = {"name": "c", "endpoints": ENDPOINTS, "cluster_size": 3, "data": BOTH, "stall": 0.2, **start.cluster}
     options = {"service": "es", "version": "4.1.4", "is_manager": False, "start_empty": start.start_empty}
-    admission = Admission(t.cast("t.Any", Files()), StopPolicy(given), check_mode=start.is_check, **options)
+    admission = Admission(t.cast("t.Any", Files()), Peers(given), check_mode=start.is_check, **options)
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(query, "ask", lambda *_asked: sweeps.pop(0) if sweeps[1:] else sweeps[0])
         patch.setattr(election, "LONGEST_S", 0.02)

@@ -19,8 +19,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import
     comeback,
     conditions,
     lease,
+    peers,
     permission,
-    policy,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.conditions import Stop
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import Waited
@@ -75,7 +75,7 @@ def sweeps(monkeypatch):
         seen.append(script[0])
         return script.pop(0) if len(script) > 1 else script[0]
 
-    monkeypatch.setattr(policy.query, "ask", ask)
+    monkeypatch.setattr(peers.query, "ask", ask)
     return script, seen
 
 
@@ -110,14 +110,14 @@ def lent(monkeypatch):
             self.calls.append(("end", owner))
 
     LeaseClient.calls = []
-    monkeypatch.setattr(policy, "LeaseClient", LeaseClient)
+    monkeypatch.setattr(peers, "LeaseClient", LeaseClient)
     return LeaseClient
 
 
 def cluster(endpoints=DATABASES, **changes):
     given = {"name": "c", "endpoints": endpoints, "cluster_size": 3, "owner": "me"}
     times = {"settle": 0.05, "wait": 0.3, "stall": 0.2, "calm": 0.0}
-    return policy.StopPolicy({**given, **times, **changes})
+    return peers.Peers({**given, **times, **changes})
 
 
 def permit(asked, members=NODE2, *, check_mode=False):
@@ -168,7 +168,7 @@ def test_an_election_within_the_settle_time_begins_it_anew(sweeps):
 
 def test_a_cluster_that_never_rests(monkeypatch):
     flapping = itertools.cycle([WHOLE, ELECTED])
-    monkeypatch.setattr(policy.query, "ask", lambda *_asked: next(flapping))
+    monkeypatch.setattr(peers.query, "ask", lambda *_asked: next(flapping))
     with pytest.raises(ServiceError, match="within the settle time"):
         permit(cluster())
 
@@ -182,7 +182,7 @@ def test_views_that_come_to_agree_are_no_election(monkeypatch):
         seen.append([*WHOLE, manager(1, HEALTHY if time.monotonic() > end else cluster_of("Master", "Slave"))])
         return seen[-1]
 
-    monkeypatch.setattr(policy.query, "ask", ask)
+    monkeypatch.setattr(peers.query, "ask", ask)
     permit(cluster(settle=0.1))
     assert time.monotonic() > end
     assert [view.ClusterView(views, 3).agreed for views in seen[-2:]] == [False, True]
@@ -404,7 +404,7 @@ def test_answers_from_before_a_pause_are_old(monkeypatch, boottime):
         boottime.now += permission.FRESH_S + 1
         return WHOLE
 
-    monkeypatch.setattr(policy.query, "ask", ask)
+    monkeypatch.setattr(peers.query, "ask", ask)
     with (
         permission.permit(cluster(DATABASES + MANAGERS), NODE2, hold_s=10, check_mode=False) as permitted,
         pytest.raises(ServiceError, match="3 times the sweep of the cluster was more than 5 s old"),
@@ -504,7 +504,7 @@ def test_it_waits_until_no_election_follows_that_of_the_rejoin(sweeps, monkeypat
             last = observe()
         return Waited(True, last, 0.0)
 
-    monkeypatch.setattr(policy.query, "ask", ask)
+    monkeypatch.setattr(peers.query, "ask", ask)
     monkeypatch.setattr(comeback, "wait_until", at_once)
     monkeypatch.setattr(permission.time, "monotonic", lambda: clock.now)
     watched = permitted.wait_until_back(lambda: "")["watched"]
@@ -525,7 +525,7 @@ def test_a_cluster_that_never_comes_to_rest(monkeypatch, sweeps):
     sweeps[0][:] = [WHOLE]
     permitted = permit(cluster(calm=5.0))
     elections = itertools.cycle([WHOLE, ELECTED])
-    monkeypatch.setattr(policy.query, "ask", lambda *_asked: next(elections))
+    monkeypatch.setattr(peers.query, "ask", lambda *_asked: next(elections))
     with pytest.raises(ServiceError, match=r"no progress for 0\.2 s: .* only for 0\.0 s; [0-9]+ elections: epoch"):
         permitted.wait_until_back(lambda: "")
 

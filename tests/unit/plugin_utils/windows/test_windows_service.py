@@ -16,7 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     ServiceError,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import readiness
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.task import make_stop_policy
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.task import make_peers
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import network, restarts, script, services
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import admission, service
 from tests.unit.plugin_utils.windows.scripted import (
@@ -56,7 +56,7 @@ PARAMS: dict[str, t.Any] = {
 
 def bring(there: t.Any, state_: str, **params: t.Any) -> dict[str, t.Any]:
     given = {**PARAMS, "state": state_, **params}
-    return service.WindowsService(there, given).bring_to(state_, make_stop_policy(given))
+    return service.WindowsService(there, given).bring_to(state_, make_peers(given))
 
 
 def look(name: str | None, values: dict[str, str] | None = None, *, pid: int = 0) -> list[Step]:
