@@ -726,6 +726,13 @@ codes:
     remedy: >-
       Wait for that run. If it was killed, the message has the command that finishes it, with its arguments, and the one
       that abandons it: playbook `start` with `-e release_hold=<host>`.
+  history-not-recorded:
+    severity: [warning]
+    meaning: >-
+      All nodes follow one leader, but the record of one names another restore than those of the others. An earlier
+      release of the collection has refilled it. Its next start would be refused as [two-databases].
+    remedy: >-
+      Run playbook `start` while all nodes run. It corrects the record, and restarts nothing.
   hold-lost:
     severity: [start]
     meaning: >-
@@ -1326,6 +1333,13 @@ codes:
     remedy: >-
       Run the playbook with `--become`, or choose another directory.
 
+  not-writable-in-unit:
+    severity: [start]
+    meaning: >-
+      The configuration in use names a directory to which the new systemd unit would not let the node write. The
+      inventory names another directory, and the change was not made yet.
+    remedy: >-
+      Run playbook `move_data` for the data or the index, and `site` for the logs; or set the variable back.
   nothing-runs:
     severity: [refusal]
     meaning: >-

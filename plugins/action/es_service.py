@@ -8,6 +8,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import STOPS
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.unfinished import HOLD_LOST
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns import (
     format_restart_line,
     list_write_loss_alarms,
@@ -68,8 +69,8 @@ class ActionModule(HostAction):
         result = self._run_exclusively(run)
         if state == "stopped" and not result.get("failed"):
             runs.note_hold(self.host, service, arguments["cluster"]["owner"])
-        elif state in ("started", "restarted", "absent"):  # also a start that fails has released the hold
-            runs.note_hold(self.host, service, "")
+        elif state in ("started", "restarted", "absent") and HOLD_LOST not in result.get("codes", ()):
+            runs.note_hold(self.host, service, "")  # also a start that fails has released the hold
         return result
 
     def _run_exclusively(self, run: t.Callable[[], Result]) -> Result:

@@ -19,6 +19,8 @@ description:
     machine, the ports are free, and no other process runs with the same file or has the database open. It reports all
     problems at once. The server itself does not refuse a second process on its database. Before a restart, the module
     makes these checks before the stop.
+  - On Linux, the module fails if files of a running node's log were deleted, and stops no such node, also not with
+    O(cluster.override). Its events would end with its process. The message has a command that saves them.
   - The module never restarts a running service because of RV(restart_needed); the play decides this.
 extends_documentation_fragment:
   - eventstore.cluster.attributes
@@ -120,12 +122,13 @@ options:
         and its logs, and for a manager also those of its nodes.
       - With systemd, the service can write only to these directories, and starts only if their disks are mounted.
         Without this option it can write everywhere except to C(/usr), C(/boot) and C(/etc).
+      - The module writes no unit that would leave out C(Db), C(Index) or C(Log) of a node's configuration.
     type: list
     elements: path
     default: []
   timeout:
     description: Seconds until a started service must answer, and until a stopping service is killed. A node opens its
-      database before it answers, and a large database takes minutes.
+      database before it answers; on Linux the wait goes on for as long as the node reads or writes much.
     type: int
     default: 60
   cluster:
@@ -220,7 +223,6 @@ options:
           - The name of the operation, such as a playbook, for which the nodes are stopped.
           - With O(state=stopped), the module first checks that the service could start again. The nodes then stay
             stopped, also after a reboot, until a task with the same name starts them. Other tasks are refused.
-          - On Windows, it is not checked first that the service could start again.
         type: str
         version_added: 2.1.0
       hold_arguments:
@@ -244,7 +246,8 @@ options:
         elements: str
         version_added: 2.3.0
       release_hold:
-        description: Whether to start nodes that another operation holds, because its run was killed.
+        description: Whether to start nodes that another operation holds, because its run was killed. Without
+          O(cluster.hold), an unfinished restore is abandoned too.
         type: bool
         default: false
         version_added: 2.1.0

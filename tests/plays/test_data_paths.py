@@ -151,8 +151,8 @@ def test_a_damaged_database_goes_aside_when_its_machine_is_named(cluster: Site, 
     alone = " ".join(cluster.play(*named, "--limit", "node2").stdout.split())
     assert "of 3 nodes are in sync and 2 are needed" in alone, alone
     failed = " ".join(cluster.play("playbooks/start.yml").stdout.split())
-    assert "A part of its database is missing or damaged. To start a machine without its data" in failed, failed
-    assert "-e start_empty=" in failed
+    assert "A part of its database is missing or damaged" in failed, failed
+    assert "-e start_empty=node2" in failed
     assert (data / "writer.chk").exists()
     done = cluster.play(*named)
     assert done.returncode == 0, done.stdout + done.stderr

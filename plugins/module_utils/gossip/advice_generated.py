@@ -12,6 +12,7 @@ ADVICE = frozenset(
         "default-password",
         "disk-nearly-full",
         "drift",
+        "history-not-recorded",
         "known-defect",
         "not-looked-at",
         "old-member",

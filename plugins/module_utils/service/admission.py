@@ -88,6 +88,10 @@ class Admission:
         """True if the task belongs to a playbook that holds the nodes which it stops."""
         return bool(self._case.operation)
 
+    def advise(self, problem: Problem) -> Problem:
+        """Name this machine in the advice to start empty."""
+        return conditions.advise_to_empty(problem, self._case.machine)
+
     # -- the decision --------------------------------------------------------------------------------------------------
 
     def decide(self, occasion: Occasion, obstacles: t.Sequence[str] = (), size_before: int = 0) -> list[str]:

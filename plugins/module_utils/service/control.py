@@ -330,14 +330,10 @@ class Control:
         return ServiceError(problem, where=self._definition.name, hint=hint)
 
     def _explain_damage(self, problem: str, output: str = "") -> ServiceError:
-        return ServiceError.of(
-            Problem(
-                order.DAMAGED,
-                f"{problem}. A part of its database is missing or damaged",
-                f"{data.EMPTY_HINT}. What is left of the data is moved aside{output}",
-                self._definition.name,
-            )
-        )
+        text = f"{problem}. A part of its database is missing or damaged"
+        hint = f"With start_empty, what is left of the data is moved aside. {data.EMPTY_HINT}"
+        advised = self.admission.advise(Problem(order.DAMAGED, text, hint, self.name))
+        return ServiceError.of(replace(advised, hint=f"{advised.hint}{output}"))
 
     def _check_running(self, result: Outcome, pid: int) -> None:
         with self._let_in(result, runs=True) as is_let_in:

@@ -17,7 +17,13 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS, option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import CHUNK, WRITER, Data, find
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, Problem, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    EventStoreError,
+    Playbook,
+    Problem,
+    Remedy,
+    ServiceError,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate, locations
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import process_tree
@@ -162,7 +168,7 @@ def _report_left_behind(node: Place, here: Data | None, there: Data) -> Problem:
     else:
         now = f"{node.option} is {node.db} now, which has {_describe_other(here, there)}"
         what = (
-            "run playbook eventstore.cluster.move_data; or stop the node, move them yourself "
+            "stop the node, move them yourself "
             f"(mv {there.directory} {node.db}) and run the task again; or set "
             f"{node.option} back to {there.directory} where you changed it (eventstore_data_dir, eventstore_nodes, "
             "eventstore_database_options or eventstore_environment)"
@@ -171,6 +177,7 @@ def _report_left_behind(node: Place, here: Data | None, there: Data) -> Problem:
         "data-left-behind",
         f"the data of {node.name} would be left behind: they are in {there.directory} ({there.amount}), and {now}",
         f"To keep them, {what}. {EMPTY_HINT}",
+        remedies=[] if node.in_memory else [Remedy("To have them moved", Playbook("move_data"))],
     )
 
 

@@ -210,7 +210,11 @@ def advise_to_empty(problem: Problem, machine: str) -> Problem:
         Playbook("start", {"start_empty": machine}),
         discards=f"events that only {machine} has",
     )
-    return replace(problem, hint=problem.hint.replace(EMPTY_HINT, "").strip(), remedies=[*problem.remedies, remedy])
+    return replace(
+        problem,
+        hint=problem.hint.replace(f"{EMPTY_HINT}. ", "").replace(EMPTY_HINT, "").strip(),
+        remedies=[*problem.remedies, remedy],
+    )
 
 
 # -- the conditions on the machine -------------------------------------------------------------------------------------

@@ -89,7 +89,9 @@ def read_hold(config: str) -> Hold | None:
     with contextlib.suppress(FormatError, KeyError, TypeError, AttributeError):
         content = parse_json(text)
         return Hold(
-            *(str(content[name]) for name in ("operation", "owner", "since")),
+            str(content["operation"]),
+            str(content["owner"]),
+            str(content["since"]),
             arguments={str(name): str(value) for name, value in content.get("arguments", {}).items()},
             limit=str(content.get("limit", "")),
             version=str(content.get("version", "")),
@@ -240,8 +242,10 @@ def _list_machines(nodes: t.Iterable[str]) -> list[str]:
 
 __all__ = [
     "HELD",
+    "HOLD_LOST",
     "HOLD_SUFFIX",
     "RESTORE_SUFFIX",
+    "RESTORE_UNFINISHED",
     "Hold",
     "Unfinished",
     "acquire",

@@ -4,7 +4,8 @@
 
 STAND_IN in the environment makes it misbehave: silent (no HTTP), html, gives-up, dies, stubborn (ignores SIGTERM),
 careless (a manager that leaves its nodes behind), sick (it is shutting down), older (another version), truncates (ends
-twice before it stays, as 24.10.4 does), loses-election (the same after SIGUSR1), surplus.
+twice before it stays, as 24.10.4 does), loses-election (the same after SIGUSR1), surplus, cleans (opens the files of
+its Db, and deletes them), verifies (reads for 4 s before it answers).
 
 With NodeIp in its file it is a node of 24.10: one port, over TLS unless Insecure, and with /gossip from
 the file gossip.json next to its configuration.
@@ -74,6 +75,13 @@ def truncate(counter: str) -> None:
         sys.exit(0)
 
 
+def read_for(seconds: float) -> None:
+    until = time.monotonic() + seconds
+    with open("/dev/zero", "rb", buffering=0) as stream:
+        while time.monotonic() < until:
+            stream.read(2**24)
+
+
 def serve_modern(options: dict[str, str], config: str) -> None:
     version = "23.10.6.0" if MODE == "older" else "24.10.4"
     state = "shuttingdown" if MODE == "sick" else "leader"
@@ -106,6 +114,12 @@ def main() -> None:
     if MODE == "surplus":
         print("THIS MEANS THAT THERE IS A SURPLUS OF NODES IN THE CLUSTER, SHUTTING DOWN.", flush=True)
         sys.exit(0)
+    if MODE == "cleans":
+        for entry in filter(os.DirEntry.is_file, os.scandir(options["Db"])):
+            os.open(entry.path, os.O_RDONLY)
+            os.unlink(entry.path)
+    if MODE == "verifies":
+        read_for(4.0)
     if MODE == "stubborn":
         signal.signal(signal.SIGTERM, signal.SIG_IGN)
     if MODE in ("silent", "gives-up"):

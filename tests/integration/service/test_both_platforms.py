@@ -227,3 +227,16 @@ def test_a_running_node_is_held_only_with_its_stop(machine: Machine, monkeypatch
     assert machine.bring("started", release_hold=True) == ()
     assert unfinished.read(config) == unfinished.Unfinished()
     assert last_data.read_directory(config) == machine.db_there
+
+
+def test_a_windows_node_that_exits_before_net_start_returns_is_started_again(tmp_path: Path) -> None:
+    node = simulated.Node(tmp_path, f"127.0.189.{next(LAST_BYTES)}")
+    node.set(slow_start=True)
+    try:
+        for state in ("started", "stopped"):
+            node.bring(state, timeout=120)
+        (node.machine.path(simulated.DATA) / "truncate.chk").write_bytes(bytes(8))
+        assert node.bring("started", timeout=120)["status"] == "RUNNING"
+        assert (node.machine.folder / "ran.jsonl").read_text().count('["start", ') > 2
+    finally:
+        services.end_all(node.machine)

@@ -62,3 +62,18 @@ def test_a_node_that_could_not_start_again_is_not_stopped_for_an_operation(place
     assert "is not executable" in refused["msg"]
     assert place.processes() == running
     assert not (place.path / "database.yaml.hold").exists()
+
+
+def test_a_node_that_has_deleted_its_log_fails_its_start_and_is_stopped_by_nothing(place, node):
+    arguments, _cluster = node
+    arguments = {**arguments, "environment": {"STAND_IN": "cleans"}, "cluster": {"name": "c", "override": "c"}}
+    assert place.run(arguments)["codes"] == ["log-deleted"]
+    running = place.processes()
+    for state in ("started", "restarted", "stopped", "absent"):
+        for check in (True, False):
+            assert place.run(arguments, state, check=check)["codes"] == ["log-deleted"]
+    assert place.processes() == running != []
+
+
+def test_a_node_that_reads_its_database_is_waited_for_beyond_the_timeout(place):
+    assert place.run(place.database(environment={"STAND_IN": "verifies"}, timeout=3))["answer"]["state"] == "master"

@@ -307,3 +307,11 @@ def test_auto_is_systemd_where_the_machine_was_booted_with_it(place, world, monk
 @pytest.mark.parametrize("words", [["restart", "x.service"], ["start", "x"], ["show", "--all", "x.service"], ["stop"]])
 def test_the_stand_in_refuses_what_it_does_not_know(words):
     assert subprocess.run(["systemctl", *words], capture_output=True, check=False).returncode != 0  # noqa: S607
+
+
+def test_no_unit_is_written_that_would_make_the_data_read_only(place, world):
+    place.write("database.yaml", IntIp=place.ip, ExtIp=place.ip, Db=place.path / "old")
+    for state in ("installed", "started"):
+        refused = place.run(place.database(provider="systemd", writable=[str(place.path / "new")]), state)
+        assert (refused["codes"], world.files()) == (["not-writable-in-unit"], [])
+    assert place.run(place.database(provider="systemd", writable=[str(place.path / "old")]), "installed")["changed"]

@@ -18,9 +18,12 @@ from tests.doubles import certificates
 def sent(tmp_path):
     """``sent(cluster)``: the arguments with which the module runs on the host."""
 
-    def run(cluster, **hostvars):
+    def run(cluster, state="started", **hostvars):
         task = MagicMock(
-            action="eventstore.cluster.es_service", async_val=0, check_mode=False, args={"cluster": cluster}
+            action="eventstore.cluster.es_service",
+            async_val=0,
+            check_mode=False,
+            args={"cluster": cluster, "state": state},
         )
         task.get_search_path.return_value = [str(tmp_path)]
         connection = MagicMock(transport="ssh")
@@ -86,3 +89,11 @@ def test_check_mode_warns_that_a_switchover_needs_the_password(variables, cluste
     action._execute_module = MagicMock(return_value={"changed": True})
     result = action.run(task_vars={"inventory_hostname": "node1", "hostvars": {}, **variables})
     assert ("Without eventstore_admin_password" in "".join(result.get("warnings", []))) == warns
+
+
+def test_the_steps_after_the_stop_of_an_operation_ask_for_its_hold_and_later_ones_do_not(sent, monkeypatch, tmp_path):
+    monkeypatch.setenv("ANSIBLE_HOME", str(tmp_path))
+    cluster = {"name": "c", "hold": "patch"}
+    assert sent(cluster)["hold_owner"] == ""
+    owner = sent(cluster, "stopped")["owner"]
+    assert [sent(cluster, state)["hold_owner"] for state in ("stopped", "started", "started")] == [owner, owner, ""]

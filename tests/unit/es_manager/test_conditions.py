@@ -47,3 +47,16 @@ def test_data_that_are_where_they_were_are_not_looked_through(tmp_path, monkeypa
     monkeypatch.undo()
     config.write_text(f"Db: {db}\nMemDb: true\n")
     assert "MemDb is true" in conditions.obstacle(node, conditions.End())
+
+
+def test_no_node_is_started_whose_index_has_become_its_data_or_whose_emptied_note_is_all_that_is_left(tmp_path):
+    config, db = tmp_path / "database.yaml", tmp_path / "db"
+    node = Node("database", ("eventstored", "--config", str(config)), tmp_path / "database.out")
+    config.write_text(f"Db: {db}\n")
+    data.note_path(str(config)).touch()
+    assert "there is no database" in conditions.obstacle(node, conditions.End())
+    db.mkdir()
+    (db / "writer.chk").write_bytes(bytes([1] * 8))
+    assert conditions.obstacle(node, conditions.End()) == ""
+    (db / "index").symlink_to(db)
+    assert "[unsafe-index]" in conditions.obstacle(node, conditions.End())

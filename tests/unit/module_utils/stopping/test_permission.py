@@ -477,6 +477,16 @@ def test_a_node_that_comes_no_nearer(sweeps):
         permitted.wait_until_back(lambda: "")
 
 
+def test_a_silent_node_is_waited_for_as_long_as_it_works(sweeps):
+    sweeps[0][:] = [WHOLE]
+    permitted = permit(cluster(stall=0.05), NODE3)
+    sweeps[0][:] = [*[ONE_DOWN] * 6, WHOLE]
+    assert permitted.wait_until_back(lambda: "", itertools.count().__next__)["state"]
+    sweeps[0][:] = [*[ONE_DOWN] * 6, WHOLE]
+    with pytest.raises(ServiceError, match="no progress"):
+        permitted.wait_until_back(lambda: "")
+
+
 def test_a_node_that_ends_again_and_again_is_not_waited_for(sweeps):
     sweeps[0][:] = [WHOLE]
     permitted = permit(cluster(stall=5.0))

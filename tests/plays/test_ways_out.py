@@ -1,0 +1,58 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The commands that status names lead out of a deleted log and out of a killed restore, with all events."""
+
+from __future__ import annotations
+
+import shutil
+import subprocess
+
+import pytest
+
+from tests.advice import read_advice
+from tests.lab_site import Site, has_full_cluster, lose_power, stored, wait_for
+from tests.plays.test_restore import RESTORE, added, back_up
+
+pytestmark = pytest.mark.slow  # unit/module_utils/service/test_lost_log.py, starting/test_unfinished.py
+STATUS, START = "playbooks/status.yml", "playbooks/start.yml"
+
+
+def test_a_deleted_log_is_saved_and_put_back(cluster: Site) -> None:
+    event, data = added(cluster), cluster.lab / "node3/data"
+    node = cluster.node("node3")
+    for path in filter(lambda path: path.is_file(), list(data.iterdir())):
+        path.unlink()
+    said = cluster.refused(STATUS)
+    assert "log-deleted" in said
+    assert "log-deleted" in cluster.refused("playbooks/stop.yml", "--limit", "node3", "-e", "stop_cluster=cluster1")
+    assert node.is_running()
+    (save,) = [command for advice in read_advice(said) for command in advice.commands if command.line]
+    subprocess.run(["/bin/sh", "-c", save.line], check=True)
+    lose_power(cluster, "node3")
+    (saved,) = data.parent.glob("data-saved-*")
+    assert {"writer.chk", "log-history"} <= {path.name for path in saved.iterdir()}
+    shutil.copytree(saved, data, dirs_exist_ok=True)
+    shutil.rmtree(saved)
+    cluster.done(START)
+    wait_for(lambda: has_full_cluster(cluster.net))
+    wait_for(lambda: event in stored(cluster.nodes[2]))
+
+
+def test_a_restore_that_was_killed_after_one_machine_is_abandoned_by_one_command(cluster: Site) -> None:
+    backup = back_up(cluster)
+    event = added(cluster)
+    there = {*cluster.lab.glob("node*/data/before-restore-*")}
+    with cluster.start(RESTORE, *backup, "-e", "stop_cluster=cluster1", "--forks", "1") as killed:
+        wait_for(lambda: "@" in (cluster.lab / "node1/config/database.yaml.history").read_text())
+        killed.kill()
+    finish, abandon = (
+        advice.commands[0]
+        for advice in read_advice(cluster.refused(STATUS))
+        if advice.commands[0].playbook in ("restore", "start") and advice.commands[0].arguments
+    )
+    assert backup[3] in finish.arguments
+    assert abandon.arguments == ("-e", "release_hold=node1,node2,node3", "-e", "start_empty=node1")
+    cluster.done(START, *abandon.arguments)
+    wait_for(lambda: all(event in stored(address) for address in cluster.nodes))
+    cluster.settled(STATUS)
+    for aside in {*cluster.lab.glob("node*/data/before-restore-*")} - there:
+        shutil.rmtree(aside)
