@@ -69,7 +69,8 @@ def summarise_play(
         lines += outcome_lines
         if not check and not not_met:
             lines += _name_absent_nodes(gossip, left)
-            lines += describe_connection(plan) if done == "deployed" else []
+            if done == "deployed" and any(result.get("changed") for result in results.values()):
+                lines += describe_connection(plan)
     failure = ""
     if not_met:
         why = not_met.splitlines()[0]
