@@ -36,9 +36,9 @@ def set_host(site: Site, host: str, **variables: object) -> None:
     path.write_text(yaml.safe_dump(inventory))
 
 
-def read_state(number: int) -> str:
+def read_state(number: int, key: str = "state") -> str:
     status, body = curl(f"http://{NET}.1{number}:2113/info")
-    return str(json.loads(body)["state"]).lower() if status == 200 else ""
+    return str(json.loads(body)[key]).lower() if status == 200 else ""
 
 
 def test_a_voter_and_a_replica_exchange_their_roles_only_while_both_are_stopped(site: Site) -> None:
@@ -75,3 +75,14 @@ def test_a_rescue_gets_the_code_of_a_refused_stop(site: Site) -> None:
     play.write_text(json.dumps([{"hosts": "node3", "gather_facts": False, "vars": variables, "tasks": tasks}]))
     assert "no-majority" in site.done(str(play)).partition("CAUGHT")[2]
     site.done("playbooks/start.yml")
+
+
+def test_start_in_a_half_done_upgrade_gives_each_node_its_last_version(site: Site) -> None:
+    site.build("24.10.14")
+    newer = ("-e", "eventstore_version=24.10.14")
+    site.done(*STOP)
+    alone = ("--limit", "node2", "-e", "preflight_last_version=24.10.14", "-e", "quorum_timeout=1")
+    site.play("playbooks/site.yml", *newer, *alone)  # it starts the node, and finds no quorum
+    site.done("playbooks/start.yml", *newer)
+    versions = [read_state(number, "esVersion").split(".")[2] for number in (1, 2, 3, 4)]
+    assert versions == ["4", "14", "4", "4"]

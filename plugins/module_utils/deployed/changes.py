@@ -58,6 +58,10 @@ REFUSED: dict[str, frozenset[str]] = {
 }
 
 
+# Changes of which no playbook makes two at once.
+_ONE_AT_A_TIME = ({DIRECTORY}, {LEAVING, NEW}, _OF_ALL_NODES, {ROLE})
+
+
 class Change(t.NamedTuple):
     """A difference between a deployed server and the plan. ``option``: the one that differs, where one does."""
 
@@ -157,7 +161,8 @@ def _describe_values(what: str, old: object, new: object) -> str:
 
 def list_stop_all_options(host: str, machine: MachinePlan, record: Record, version: str) -> list[str]:
     """List the options of a machine's running servers that the plan changes, and that all must change together."""
-    running = {server["name"] for server in (*record["nodes"], *record["managers"]) if server["running"]}
+    servers = (*record["nodes"], *record["managers"])
+    running = {server["name"] for server in servers if server["running"] and server["is_ours"]}
     changes = compare_machine(host, machine, record, version)
     return sorted(
         {change.option for change in changes if change.kind in _OF_ALL_NODES and change.server in running} - {""}
@@ -166,17 +171,22 @@ def list_stop_all_options(host: str, machine: MachinePlan, record: Record, versi
 
 def check_pending_changes(playbook: str, plan: Plan, looks: Looks) -> t.Iterator[Problem]:
     """Refuse the pending changes that a playbook neither makes nor can leave pending, and name the one that does."""
-    for change in find_changes(plan, looks):
-        if change.kind in REFUSED.get(playbook, ()):
-            text = f"{change.server} {change.text}"
-            if change.kind == UNKNOWN:
-                yield Problem(
-                    UNKNOWN_OPTIONS, text, "Nothing was changed", change.host, [_rewrite_file(change.host, plan)]
-                )
-            else:
-                hint, remedies = _advise(change, playbook, plan)
-                text = f"{text}. Playbook {playbook} does not make this change"
-                yield Problem(PENDING, text, f"Nothing was changed. {hint}", change.host, remedies)
+    changes = find_changes(plan, looks)
+    kinds = {change.kind for change in changes}
+    is_upgrade = any(node["version"] not in (None, plan["version"]) for node in index_own_nodes(looks).values())
+    are_several = is_upgrade + sum(not kinds.isdisjoint(group) for group in _ONE_AT_A_TIME) > 1
+    for change in changes:
+        if change.kind not in REFUSED.get(playbook, ()):
+            continue
+        text = f"{change.server} {change.text}"
+        if change.kind == UNKNOWN:
+            yield Problem(UNKNOWN_OPTIONS, text, "Nothing was changed", change.host, [_rewrite_file(change.host, plan)])
+            continue
+        hint, remedies = _advise(change, playbook, plan)
+        if are_several:  # the playbook for this change would refuse the other one
+            hint, remedies = f"The inventory has several changes: make one at a time. {hint}", []
+        text = f"{text}. Playbook {playbook} does not make this change"
+        yield Problem(PENDING, text, f"Nothing was changed. {hint}", change.host, remedies)
 
 
 def check_running_are_known(plan: Plan, looks: Looks) -> t.Iterator[Problem]:

@@ -47,7 +47,7 @@ def follow_record(plan: Plan, looks: Looks, playbook: str) -> Plan:
             name = endpoint["name"].rpartition("/")[2]
             if endpoint["host"] == host and name in servers:
                 _follow_endpoint(endpoint, servers[name])
-    if is_half_upgraded(plan, looks):
+    if playbook != "remove" and is_half_upgraded(plan, looks):
         for name, node in index_own_nodes(looks).items():
             _follow_version(followed["hosts"][name.rpartition("/")[0]], plan["version"], str(node["version"]))
     followed["cluster"]["endpoints"] = followed["endpoints"]

@@ -4,7 +4,9 @@
 from __future__ import annotations
 
 import functools
+import re
 import typing as t
+from pathlib import Path
 
 import pytest
 
@@ -188,6 +190,13 @@ def test_the_table_has_each_playbook():
     assert sorted(HEAD) == sorted(changes.REFUSED)
 
 
+@pytest.mark.parametrize("playbook", sorted(set(changes.REFUSED) - {"scale"}))  # its filter es_steps has the name
+def test_each_playbook_of_the_table_tells_the_checks_its_name(playbook):
+    text = (Path(__file__).resolve().parents[4] / f"playbooks/{playbook}.yml").read_text("utf-8")
+    text = text.replace("{{ services_hold }}", "restore")  # or clone, which imports it
+    assert re.search(rf"(?m)^    preflight_playbook: .*\b{playbook}\b", text)
+
+
 @pytest.mark.parametrize("version", [OLD, MODERN])
 @pytest.mark.parametrize("name", ["directory", "index", "log", "address", "port"])
 def test_start_and_stop_work_from_the_record(version, name):
@@ -288,6 +297,25 @@ def test_a_stopped_node_gets_another_address_only_from_the_inventory(is_found, c
     plan["hosts"]["es1"]["is_address_found"] = is_found
     hostvars = look_at(change("nothing", MODERN), plan, stopped=HOSTS)
     assert [problem["code"] for problem in check("site", plan, hostvars, gossip_of(plan, plan))] == codes
+
+
+def test_a_running_node_of_another_cluster_does_not_keep_a_change_from_a_stopped_one():
+    plan = change("port", MODERN)
+    record = look_at(change("nothing", MODERN), plan, stopped=HOSTS)["es1"]["preflight_look"]["deployed"]
+    record["nodes"].append({**record["nodes"][0], "is_ours": False, "running": True})
+    assert changes.list_stop_all_options("es1", plan["hosts"]["es1"], record, MODERN) == []
+
+
+@pytest.mark.parametrize(
+    ("playbook", "given"), [("move_data", {"replication_port": 1212}), ("rolling_upgrade", {"version": "26.1.1"})]
+)
+def test_two_changes_at_once_get_no_advice_in_a_circle(playbook, given):
+    deployed, plan = change("nothing", MODERN), plan_of(MODERN, {"data_dir": "/data", **given})
+    problems = check(playbook, plan, look_at(deployed, plan), gossip_of(deployed, plan))
+    assert {problem["hint"].partition(". To run")[0] for problem in problems} == {
+        "Nothing was changed. The inventory has several changes: make one at a time"
+    }
+    assert not any("ansible-playbook" in problem["hint"] for problem in problems)
 
 
 def check_roles(*, stopped=("es1", "es4"), leaders=("es2",), without="", plan=None) -> str:
