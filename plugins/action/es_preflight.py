@@ -31,7 +31,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.operations impo
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_use
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import planned
 from ansible_collections.eventstore.cluster.plugins.module_utils.software.archive import check_checksum, open_archive
-from ansible_collections.eventstore.cluster.plugins.module_utils.starting import unfinished
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import conditions, unfinished
 from ansible_collections.eventstore.cluster.plugins.modules.es_preflight import ARGUMENTS, RULES
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.runs import is_other_run_here
@@ -151,6 +151,9 @@ class ActionModule(HostAction):
         if result.get("software_installed") is False:
             result["problems"] += self._check_archive(plan["software"])
         for problem in [*result.get("problems", []), *result.get("unreached_peers", [])]:
+            if problem["code"] == "data-missing":  # only the controller knows the machine's name
+                missing = Problem(problem["code"], problem["text"], problem["hint"], problem["where"])
+                problem.update(conditions.advise_to_empty(missing, self.host).facts())
             problem["where"] = ": ".join(filter(None, (self.host, problem["where"])))
         return result
 

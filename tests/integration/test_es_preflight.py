@@ -23,7 +23,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import G
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import names
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, history, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data
 from tests.doubles.database import Database
 
 ABSENT = "192.0.2.1"  # TEST-NET-1, on no machine
@@ -736,7 +737,7 @@ def test_while_data_move_their_history_is_that_of_the_former_directory(machine, 
     config = given["nodes"][0]["config"]
     Path(config).parent.mkdir()
     data.note(config, str(former.path))
-    history.record(config, str(former.path), history.make_mark("backup@1", "3.4.0"))
+    last_data.record(config, str(former.path), last_data.make_mark("backup@1", "3.4.0"))
     assert look(given)["nodes"][0]["history"] == "backup@1"
 
 

@@ -16,6 +16,7 @@ from ansible.plugins.shell import powershell, sh
 
 from ansible_collections.eventstore.cluster.plugins.action.es_preflight import ActionModule
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import EMPTY_HINT
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import preflight as windows_preflight
 
 SECRET = "hunter2"  # noqa: S105 the word that must not get out
@@ -175,3 +176,12 @@ def test_a_controller_without_the_ca_is_told_to_fetch_it_from_a_machine(make_act
     assert error.value.result["codes"] == ["no-ca"]
     fetch = "ansible node2 --become -m ansible.builtin.fetch -a"
     assert f"{fetch} 'src=/etc/eventstore/certs/ca/ca.crt dest=certificates/ca/ flat=true'" in str(error.value)
+
+
+def test_the_advice_for_missing_data_names_the_machine(make_action, machine):
+    action = make_action({"plan": machine})
+    missing = {"code": "data-missing", "text": "no database", "hint": f"Mount it. {EMPTY_HINT}", "where": ""}
+    action._execute_module.return_value = {"changed": False, "problems": [missing]}
+    (problem,) = action.run(task_vars={"inventory_hostname": "node1"})["problems"]
+    assert problem["remedies"][0]["commands"][0]["variables"] == {"start_empty": "node1"}
+    assert "<host>" not in problem["hint"]

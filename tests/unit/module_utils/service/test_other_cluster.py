@@ -12,7 +12,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, planned, process_tree, systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import Running
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import ServiceProcesses
 
 
 @pytest.fixture(autouse=True)
@@ -77,4 +77,7 @@ def test_a_node_of_another_service_is_no_orphan(
     definition: t.Any = types.SimpleNamespace(name=name, kind="database")
     provider: t.Any = types.SimpleNamespace(pid=lambda: None, members=list)
     options: t.Any = None
-    assert Running(definition, provider, options=options, config="database.yaml", effective=None).pids() == stopped
+    assert (
+        ServiceProcesses(definition, provider, options=options, config="database.yaml", effective=None).pids()
+        == stopped
+    )
