@@ -40,7 +40,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.log import (
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import exit_reasons
 from ansible_collections.eventstore.cluster.plugins.module_utils.software import package
 from ansible_collections.eventstore.cluster.plugins.module_utils.software.archive import open_archive
-from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import policy
+from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import peers
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import Version
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import acl, answers, network, services, urlacl
 from es_manager import leases
@@ -210,7 +210,7 @@ def parsers() -> dict[str, Parser]:
         "versions": Parser(Version.parse, ["3.4.0", "5.0.11"]),
         "watchdog": Parser(watchdog.parse, ["# --config /etc/a.yaml\n# --config /etc/b.yaml --mem-db\n"]),
         "sizes": Parser(
-            policy.parse_cluster_size, [b'[{"name": "Db", "value": "/x"}, {"name": "ClusterSize", "value": "3"}]']
+            peers.parse_cluster_size, [b'[{"name": "Db", "value": "/x"}, {"name": "ClusterSize", "value": "3"}]']
         ),
         "whatif": Parser(whatif.parse, [DUMP]),
         "windows acl": Parser(urlacl.parse_show, [ACL]),

@@ -23,7 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.sources im
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.surveying import PROPOSAL
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import format_second
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import history
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.surveying import Offer
@@ -91,7 +91,7 @@ class _Deriver:
     def __init__(self, new: store.Backup, base: Source | None, donor: Source) -> None:
         self._new, self._base, self._donor = new, base, donor
         self._donor_backup = store.load(donor.directory.parent) if donor.kind == BACKUP else None
-        mark = history.read_mark(str(donor.directory))
+        mark = last_data.read_mark(str(donor.directory))
         new.version = self._donor_backup.version if self._donor_backup else mark.version if mark else new.version
 
     def fill(self, proposal: int) -> None:

@@ -14,7 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup import s
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import read_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import history
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data
 
 BACKUP, NODE, ASIDE = "backup", "node", "aside"
 
@@ -47,7 +47,7 @@ def list_sources(backups: store.Store, data: t.Iterable[str], named: str = "") -
         asides = [path for path in sorted(db.glob(f"{database.ASIDE}*")) if not path.is_symlink()]
         for directory in (*asides, db):
             if (directory / database.WRITER).exists():
-                mark = history.read_mark(str(directory))
+                mark = last_data.read_mark(str(directory))
                 kind, name = NODE if directory == db else ASIDE, mark.history if mark else identity.ORIGINAL
                 sources.append(Source(kind, str(directory), directory, _keep_known(name)))
     return sources

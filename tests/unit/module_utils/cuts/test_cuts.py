@@ -15,7 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import spa
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import format_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import open_log
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import history
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data
 from tests.doubles import logs
 from tests.doubles.logs import NOON, SECOND
 
@@ -46,7 +46,7 @@ class Machine:
         """Give the node this log, or put it aside under a name."""
         shutil.copytree(db, self.db / name, dirs_exist_ok=True)
         if of_history:
-            history.record("", str(self.db / name), history.make_mark(of_history, "26.1.0"))
+            last_data.record("", str(self.db / name), last_data.make_mark(of_history, "26.1.0"))
 
     def choose(self, until: object, *others: Machine, **more: str) -> dict[str, t.Any]:
         asked = {"until": None if until is None else str(until), **more}
