@@ -13,7 +13,7 @@ permissions:
 jobs:
   cluster:
     runs-on: ${{ matrix.os }}
-    timeout-minutes: 180
+    timeout-minutes: 240
     strategy:
       fail-fast: false
       matrix:
@@ -31,6 +31,11 @@ jobs:
         shell: powershell
         run: |
           .\scripts\windows\install_package.ps1 -Name eventstoredb-ee -Series '24.10' -Source https://nuget.eventstore.com/eventstore/v2/
+          .\scripts\windows\install_package.ps1 -Name kurrentdb -Series '26.0'
+          # Chocolatey keeps one version of a package. This one is packed as the guide says, with backslashes in its names.
+          Copy-Item C:\ProgramData\chocolatey\lib\kurrentdb C:\es-ci\26.0\kurrentdb -Recurse
+          Compress-Archive C:\es-ci\26.0\kurrentdb\* C:\es-ci\26.0\kurrentdb.zip
+          choco uninstall kurrentdb --yes
           .\scripts\windows\install_package.ps1 -Name kurrentdb -Series '26.1'
       - uses: Vampire/setup-wsl@v7
         with:
@@ -45,14 +50,15 @@ jobs:
           mkdir /opt/cluster
           git -c safe.directory='*' -c core.autocrlf=false archive HEAD | tar -x -C /opt/cluster
           /opt/cluster/scripts/venv dev
-      - name: Deploy a cluster, restart, upgrade and remove it
+      - name: Deploy a cluster, and restart, upgrade, restore, take over and remove it
         shell: wsl-bash {0}
-        timeout-minutes: 140 # less than the job's, so that the report is uploaded
+        timeout-minutes: 200 # less than the job's, so that the report is uploaded
         run: |
           umask 022
           packages=/mnt/c/ProgramData/chocolatey/lib
           /opt/cluster/.venv/bin/python /opt/cluster/scripts/windows/job.py --connection ${{ matrix.connection }} \
-            --password-file /mnt/c/es-ci-password --report /mnt/c/es-ci/report "$packages/eventstoredb-ee" "$packages/kurrentdb"
+            --password-file /mnt/c/es-ci-password --report /mnt/c/es-ci/report \
+            "$packages/eventstoredb-ee" /mnt/c/es-ci/26.0/kurrentdb "$packages/kurrentdb"
       - name: Upload the raw output of sc, reg, netsh and netstat, and the logs
         if: ${{ !cancelled() }}
         uses: actions/upload-artifact@v7

@@ -29,10 +29,14 @@ class Failure(Exception):
 
 
 class Node(t.NamedTuple):
-    """One host of the inventory. All are the same machine, so each has its own address, service and directories."""
+    """One host of the inventory. All are the same machine, so each has its own address, service and directories.
+
+    ``has_defaults``: its software, configuration and backups are where an inventory has them that names no place.
+    """
 
     name: str
     ip: str
+    has_defaults: bool = False
 
     @property
     def address(self) -> str:
@@ -56,8 +60,21 @@ class Node(t.NamedTuple):
 
     @property
     def root(self) -> str:
-        """The directory of the software. It has a space, so the service's command line needs quotes."""
-        return rf"C:\Program Files\es-ci\{self.name}"
+        """The directory of the software. With a space, the service's command line needs quotes."""
+        return r"c:\EventStore" if self.has_defaults else rf"C:\Program Files\es-ci\{self.name}"
+
+    @property
+    def config_dir(self) -> str:
+        return r"c:\EventStore-Config" if self.has_defaults else self.locate("config")
+
+    @property
+    def config(self) -> str:
+        return rf"{self.config_dir}\database.yaml"
+
+    @property
+    def former_service(self) -> str:
+        """The service that an operator has made by hand, for the take-over."""
+        return f"former-{self.name}"
 
     def locate(self, path: str) -> str:
         """Return a path below the node's own directory, which has config, data and log."""
@@ -100,6 +117,12 @@ def has_file(path: str) -> bool:
     return evaluate(f"if ([IO.File]::Exists('{path}')) {{ 'yes' }} else {{ 'no' }}") == "yes"
 
 
+def has_data_disk() -> bool:
+    """Tell whether the machine has a drive D: other than the temporary disk of Azure."""
+    has_drive = evaluate(r"if ([IO.Directory]::Exists('D:\')) { 'yes' } else { 'no' }") == "yes"
+    return has_drive and not has_file(r"D:\DATALOSS_WARNING_README.txt")
+
+
 def find_listeners(node: Node) -> dict[int, int]:
     """Map each of the node's two ports that is open to the pid of its process."""
     pattern = rf"^ *TCP +{re.escape(node.ip)}:({HTTP_PORT}|{REPLICATION_PORT}) +\S+ +LISTENING +(\d+)"
@@ -132,6 +155,26 @@ def read_info(node: Node, key: str) -> str:
     return str(json.loads(body).get(key, "")) if status == 200 else ""
 
 
+# -- a cluster that was set up by hand --------------------------------------------------------------------------------
+
+
+def copy_for_former_service(node: Node, version: str) -> None:
+    """Copy the node's software and configuration to a directory that the collection does not know."""
+    options = ("/E", "/R:2", "/W:5", "/NFL", "/NDL", "/NP", "/XF", ".es_distribution.json", "/XD", node.locate("data"))
+    copied = run_program("robocopy.exe", rf"{node.root}\{version}", node.locate("former"), *options)
+    expect(f"exit code of robocopy.exe for {node.name}, which is 1 if it has copied files", 1, copied.returncode)
+    config = node.locate(r"former\es.yml")
+    evaluate(f"[IO.File]::WriteAllBytes('{config}', [IO.File]::ReadAllBytes('{node.config}'))")
+
+
+def start_former_service(node: Node, program: str) -> None:
+    """Create and start a service of LocalSystem that runs the copy, as the vendor's page shows it."""
+    line = rf"{node.locate('former')}\{program} --config={node.locate('former')}\es.yml"
+    read_output("sc.exe", "create", node.former_service, "start=", "disabled", "binpath=", line)
+    read_output("sc.exe", "config", node.former_service, "start=", "auto")
+    read_output("net.exe", "start", node.former_service)
+
+
 # -- checks ------------------------------------------------------------------------------------------------------------
 
 
@@ -139,9 +182,9 @@ def check_service(node: Node, version: str, program: str) -> None:
     """Check that the node runs in this version, as a service with the settings that the Windows guide promises."""
     printed = read_output("reg.exe", "query", node.registry_key)
     values = dict(re.findall(r"^ +(\w+) +reg_\w+ +(.*)$", printed.lower(), re.MULTILINE))
-    config = node.locate(r"config\database.yaml")
+    path = rf"{node.root}\{version}\{program}"
     promised = {
-        "ImagePath": rf'"{node.root}\{version}\{program}" --config={config}',
+        "ImagePath": f"{subprocess.list2cmdline([path])} --config={node.config}",
         "ObjectName": r"NT AUTHORITY\LocalService",
         "Start": "0x2",
         "DelayedAutostart": "0x1",
@@ -163,11 +206,19 @@ def check_service(node: Node, version: str, program: str) -> None:
 
 def check_permissions(node: Node) -> None:
     """Check that only administrators and LOCAL SERVICE may use the node's directories, and what the latter may do."""
-    rights = {node.root: READ, node.locate("config"): READ, node.locate("data"): MODIFY, node.locate("log"): MODIFY}
+    rights = {node.root: READ, node.config_dir: READ, node.locate("data"): MODIFY, node.locate("log"): MODIFY}
     for path, right in rights.items():
         sddl = evaluate(f"(Get-Acl -LiteralPath '{path}' -ErrorAction Stop).Sddl")
         allowed = set(re.findall(r"\(A;\w*;(\w+);;;([\w-]+)\)", sddl))
         expect(f"ACL of {path}", sorted({*ADMINISTRATORS, (right, "LS")}), sorted(allowed))
+
+
+def check_taken_over(node: Node) -> None:
+    """Check that the former service is stopped and disabled, and still there for a rollback."""
+    name = node.former_service
+    expect(f"state of {name}", ["STOPPED"], re.findall(r"STATE +: \d+ +(\w+)", read_output("sc.exe", "query", name)))
+    printed = read_output("reg.exe", "query", rf"HKLM\SYSTEM\CurrentControlSet\Services\{name}")
+    expect(f"Start of {name}", ["0x4"], re.findall(r" Start +REG_DWORD +(\w+)", printed))
 
 
 def check_removed(node: Node, version: str, program: str) -> None:
@@ -178,7 +229,7 @@ def check_removed(node: Node, version: str, program: str) -> None:
     task = run_program("schtasks.exe", "/Query", "/TN", node.task, "/XML")
     expect(f"exit code of schtasks.exe /Query /TN {node.task}", 1, task.returncode)
     expect(f"ports of {node.ip} with their processes", {}, find_listeners(node))
-    for path in (rf"{node.root}\{version}\{program}", node.locate(r"config\database.yaml")):
+    for path in (rf"{node.root}\{version}\{program}", node.config):
         expect(f"whether {path} exists", False, has_file(path))
     writer = node.locate(r"data\writer.chk")
     expect(f"whether {writer} exists", True, has_file(writer))

@@ -199,7 +199,7 @@ def _create(machine: Machine, name: str, words: list[str]) -> int:
     if len(words) != 4 or words[:3] != ["start=", "disabled", "binpath="]:
         raise NotUnderstood(f"sc.exe create {name} {' '.join(words)}")
     code = services.install(machine, name, words[3], "", "", account="LocalSystem")
-    return code or services.change(machine, name, start=services.OFF, delayed=False)
+    return code or services.change(machine, name, image=words[3], start=services.OFF, delayed=False)
 
 
 def _failure(machine: Machine, name: str, words: list[str]) -> int:

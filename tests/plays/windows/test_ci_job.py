@@ -6,6 +6,7 @@ from __future__ import annotations
 import json
 import pathlib
 import subprocess
+import typing as t
 
 import pytest
 
@@ -14,7 +15,7 @@ from tests.doubles.windows import programs, shells
 from tests.doubles.windows.machine import Machine, NotUnderstood
 from tests.integration.windows.machines import PASSWORD, Windows
 from tests.plays.windows.apart import networks
-from tests.unit.scripts.chocolatey_packages import install_package
+from tests.unit.scripts.chocolatey_packages import compress, install_package
 
 pytestmark = pytest.mark.slow  # each check alone: tests/unit/scripts/test_windows_job.py
 
@@ -37,15 +38,18 @@ def test_all_steps_pass(
     connection: str, tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     old = install_package(tmp_path, "eventstoredb-ee", "24.10.14")
+    middle = install_package(tmp_path / "26.0", "kurrentdb", "26.0.3")
+    compress(middle)
     new = install_package(tmp_path, "kurrentdb", "26.1.0")
     password, report = tmp_path / "password", tmp_path / "report"
     password.write_text(PASSWORD)
     monkeypatch.setenv("ANSIBLE_HOME", str(tmp_path / "controller"))
-    arguments = ["--connection", connection, "--password-file", password, "--report", report, old, new]
-    addresses = [node.ip for node in job.NODES]
+    arguments = ["--connection", connection, "--password-file", password, "--report", report, old, middle, new]
+    settings: dict[str, t.Any] = {"addresses": [node.ip for node in job.NODES], "has_runtime": True}
+    settings["drives"] = {"winrm": "C", "psrp": "CD"}[connection]
 
     # In a network of its own, as the job's addresses are those of make lab.
-    with networks(), Windows(tmp_path / "runner", connection, "127.0.0.1", addresses=addresses) as runner:
+    with networks(), Windows(tmp_path / "runner", connection, "127.0.0.1", **settings) as runner:
         for directory in (r"C:\Windows\Temp", r"C:\Program Files"):
             runner.machine.make_directory(directory)
         monkeypatch.setattr(judge, "run_program", lambda *command: run_simulated(runner.machine, *command))
@@ -54,9 +58,10 @@ def test_all_steps_pass(
     output = "".join(capsys.readouterr())
     print(output)
     assert (code, runner.refused()) == (0, [])
-    assert (runner.services, runner.machine.read("tasks"), runner.urlacl) == ({}, {}, {})
-    assert b"RUNNING" in (report / "02-deploy/node1-sc-query.stdout").read_bytes()
-    assert b"26.1.0\\KurrentDB.exe" in next(report.glob("*-upgrade/node3-reg.stdout")).read_bytes()
+    assert sorted(runner.services) == [node.former_service for node in job.NODES]
+    assert (runner.machine.read("tasks"), runner.urlacl) == ({}, {})
+    assert b"RUNNING" in (report / "03-deploy/node1-sc-query.stdout").read_bytes()
+    assert b"26.1.0\\KurrentDB.exe" in max(report.glob("*-upgrade/node3-reg.stdout")).read_bytes()
     assert b"FAILED 1060:\r\n" in next(report.glob("*-remove/node1-sc-query.stdout")).read_bytes()
     assert PASSWORD not in output + json.dumps(runner.ran())
     assert [path for path in report.rglob("*.*") if PASSWORD.encode() in path.read_bytes()] == []

@@ -20,6 +20,8 @@ def install_package(lib: pathlib.Path, name: str, version: str, *, downloads: bo
         "tools/chocolateyinstall.ps1": "",
     }
     program = {PROGRAMS[name].format(version): version}
+    if version.startswith("26.0."):
+        program[PROGRAMS[name].format(version).replace("KurrentDB.exe", "duckdb.dll")] = "MZ VCRUNTIME140_1.dll"
     for path, text in {**files, **program}.items():
         (folder / path).parent.mkdir(parents=True, exist_ok=True)
         (folder / path).write_text(text)
@@ -28,3 +30,10 @@ def install_package(lib: pathlib.Path, name: str, version: str, *, downloads: bo
         for path, text in packed.items():
             nupkg.writestr(path, text)
     return folder
+
+
+def compress(folder: pathlib.Path) -> None:
+    """Pack the files of a directory next to it, as Compress-Archive of Windows PowerShell 5.1 does."""
+    with zipfile.ZipFile(folder.with_name(f"{folder.name}.zip"), "w") as packed:
+        for path in filter(pathlib.Path.is_file, folder.rglob("*")):
+            packed.writestr("\\".join(path.relative_to(folder).parts), path.read_bytes())

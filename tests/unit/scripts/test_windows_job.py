@@ -76,6 +76,7 @@ def cluster(tmp_path: Path) -> job.Job:
     (tmp_path / "work").mkdir()
     options = argparse.Namespace(connection="psrp", password_file=tmp_path / "password", report=tmp_path / "report")
     options.old = install_package(tmp_path, "eventstoredb-ee", "24.10.14")
+    options.middle = install_package(tmp_path / "26.0", "kurrentdb", "26.0.3")
     options.new = install_package(tmp_path, "kurrentdb", "26.1.0")
     return job.Job(options, tmp_path / "work")
 
@@ -139,6 +140,29 @@ def test_a_wrong_removal_fails(monkeypatch: pytest.MonkeyPatch, word: str, wrong
         judge.check_removed(NODE, *RELEASE)
 
 
+@pytest.mark.parametrize(("state", "start", "message"), [("4  RUNNING", 4, "state of"), ("1  STOPPED", 2, "Start of")])
+def test_a_former_service_that_could_run_fails(
+    monkeypatch: pytest.MonkeyPatch, state: str, start: int, message: str
+) -> None:
+    answer_with(monkeypatch, {"sc.exe": f"STATE  : {state}", "reg.exe": f"  Start  REG_DWORD  0x{start}"})
+    with pytest.raises(Failure, match=f"{message} former-node1"):
+        judge.check_taken_over(NODE)
+
+
+def test_a_wrong_assumption_about_the_runtime_fails(cluster: job.Job) -> None:
+    job.compare_runtimes(cluster)
+    with zipfile.ZipFile(cluster.packages[1].archive, "a") as archive:
+        archive.writestr("vcruntime140_1.dll", "")
+    with pytest.raises(Failure, match=r"26\.0\.3 needs the Visual C\+\+ runtime: expected True"):
+        job.compare_runtimes(cluster)
+
+
+def test_a_backup_without_load_fails(monkeypatch: pytest.MonkeyPatch) -> None:
+    answer_with(monkeypatch, DEPLOYED)
+    with pytest.raises(Failure, match="at least 1000 acknowledged events"), job.write_batches():
+        pass
+
+
 # -- the events --------------------------------------------------------------------------------------------------------
 
 
@@ -185,6 +209,12 @@ def test_a_restart_takes_each_node_alone(
 ) -> None:
     watch_with(monkeypatch, "first", {"first"}, **seen)
     with pytest.raises(Failure, match=message), cluster.write_events(down=job.NODES):
+        pass
+
+
+def test_a_failed_upgrade_takes_down_one_node_only(cluster: job.Job, monkeypatch: pytest.MonkeyPatch) -> None:
+    watch_with(monkeypatch, "first", {"first"}, worst=1, outages=[(address, 0, 1) for address in ADDRESSES[:2]])
+    with pytest.raises(Failure, match="number of nodes that went down"), cluster.write_events(down=1):
         pass
 
 
@@ -254,9 +284,9 @@ def test_a_failed_step_ends_the_job_and_leaves_the_raw_outputs(
 
 def test_the_nupkg_itself_is_the_archive(cluster: job.Job, tmp_path: Path) -> None:
     digest = hashlib.sha256((tmp_path / "kurrentdb/kurrentdb.nupkg").read_bytes()).hexdigest()
-    assert cluster.newer[:2] == RELEASE
-    assert cluster.newer.list_variables()["eventstore_archive_checksum"] == f"sha256:{digest}"
-    assert "kurrentdb-26.1.0-windows.x64/KurrentDB.exe\n" in (cluster.report / "kurrentdb.nupkg.txt").read_text()
+    assert cluster.packages[2][:2] == RELEASE
+    assert cluster.packages[2].list_variables()["eventstore_archive_checksum"] == f"sha256:{digest}"
+    assert "kurrentdb-26.1.0-windows.x64/KurrentDB.exe\n" in (cluster.report / "26.1.0-kurrentdb.nupkg.txt").read_text()
 
 
 def test_a_program_that_came_with_the_installation_is_packed(tmp_path: Path) -> None:
@@ -271,6 +301,6 @@ def test_a_program_that_came_with_the_installation_is_packed(tmp_path: Path) -> 
 
 def test_a_package_that_is_not_installed_is_named(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     (tmp_path / "password").write_text(PASSWORD)
-    files = ["--password-file", tmp_path / "password", "--report", tmp_path, tmp_path / "old", tmp_path / "new"]
+    files = ["--password-file", tmp_path / "password", "--report", tmp_path, *[tmp_path / "old"] * 3]
     assert job.main(["--connection", "winrm", *map(str, files)]) == 1
     assert "expected old.nupkg and old.nuspec. Run install_package.ps1 first" in capsys.readouterr().err
