@@ -44,7 +44,7 @@ DEFAULTS: dict[str, t.Any] = {
     "umlauts_lost": False,  # native output in a code page that the reader does not expect
     "logged_in": True,  # someone sits at the machine: the vendor's installer works
     "marked_s": 0.0,  # how long an uninstalled service stays marked for deletion
-    "slow_start": False,  # net start returns only when the node listens, or has exited
+    "slow_start": True,  # net start returns only when the node listens, or has exited
     "locks_new_tables": True,  # a table that the map of its index does not name yet cannot be opened
     "has_runtime": False,  # the Visual C++ runtime is installed
     "own_rules": [],  # of the firewall, next to those of a fresh server: [{"protocol", "localport", "program"}]

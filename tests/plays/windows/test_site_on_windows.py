@@ -87,7 +87,7 @@ def test_check_mode_shows_the_commands_of_the_page_and_does_nothing(site: Site) 
 
 
 # A start of PowerShell takes about a second on a real host, so a run asks much at once: at most so many of a machine.
-FIRST_RUN, NO_CHANGE = 13, 6
+FIRST_RUN, NO_CHANGE = 15, 6
 
 
 def test_one_command_makes_a_cluster_with_quorum(site: Site) -> None:
