@@ -34,18 +34,18 @@ class ActionModule(ControllerAction):
         if not gossip:
             raise GossipError("the fact es_gossip is missing", hint="Run es_gossip_facts first")
         # In an upgrade, the plan can have other addresses than those of the nodes that still run.
-        answering = {member["address"] for member in gossip["members"] if member["answers"]}
+        versions = {member["address"]: member["es_version"] for member in gossip["members"] if member["answers"]}
         endpoints = query.read_endpoints(plan["endpoints"], names=True)
-        nodes = [endpoint for endpoint in endpoints if str(endpoint.address) in answering]
+        nodes = [endpoint for endpoint in endpoints if str(endpoint.address) in versions]
         leader = next((node for node in nodes if gossip["master"] and node.name == gossip["master"]["name"]), None)
         context = self.load_trust(plan["tls"])
         # The password is sent over TLS only. Later nodes without TLS have no users, and earlier ones no known faults.
         admin = Admin(context, params["user"], (params["password"] or "") if context else "")
-        versions = {member["address"]: member["es_version"] for member in gossip["members"] if member["answers"]}
         health = check_health(nodes, leader, admin, plan, [] if self._task.check_mode else params["enable"], versions)
         health.needs_user &= context is not None
-        in_sync = {member["name"] for member in gossip["members"] if member["in_sync"] and gossip["has_quorum"]}
-        health.problems += _find_machine_problems(self.variables, plan, {node.name for node in nodes}, in_sync)
+        health.problems += _find_machine_problems(
+            self.variables, plan, {node.name for node in nodes}, _list_in_sync(gossip)
+        )
         gossip = rules_quorum.settle_unknown_quorum(gossip, _list_stopped_voters(self.variables, plan))
         missing = requested_version.check_version_is_set(plan, gossip)
         if missing:  # the rest was found with the ports and the access of another version
@@ -60,6 +60,11 @@ class ActionModule(ControllerAction):
             "problems": [problem.facts() for problem in health.problems],
             "ansible_facts": {"es_gossip": health.added_to(gossip)},
         }
+
+
+def _list_in_sync(gossip: Result) -> list[str]:
+    """Return the nodes that have the log of one leader with quorum."""
+    return [member["name"] for member in gossip["members"] if member["in_sync"]] if gossip["has_quorum"] else []
 
 
 def _list_stopped_voters(task_vars: t.Mapping[str, t.Any], plan: Plan) -> list[str]:

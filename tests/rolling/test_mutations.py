@@ -82,7 +82,7 @@ MUTATIONS = [
     (LEASE, "request.breaks or ", ""),
     (LEASE, " and not request.renew", ""),
     (LEASE, "or now >= self._until", ""),
-    (PEERS, "if typed != self.name:", "if False:"),
+    (PEERS, "if typed != name:", "if False:"),
     (
         PERMISSION,
         "        if not waited.ok:\n            raise self._explain_refusal",

@@ -55,8 +55,7 @@ class Peers:
         self.alarm = alarm
         self.owner: str = given.get("owner") or ""
         self.hold: str = given.get("hold") or ""
-        arguments = (given.get("hold_arguments") or {}).items()
-        self.hold_arguments = {str(name): str(value) for name, value in arguments if value not in ("", None)}
+        self.hold_arguments = _select_given(given.get("hold_arguments") or {})
         self.hold_limit: str = given.get("hold_limit") or ""
         self.hold_owner: str = given.get("hold_owner") or ""
         self.release_hold = bool(given.get("release_hold"))
@@ -66,15 +65,7 @@ class Peers:
         self._sizes: dict[str, int | None] = {}  # with which each process runs
         times: dict[str, float] = {option: given.get(option, 0.0) for option in ("settle", "wait", "stall", "calm")}
         self.settle_s, self.wait_s, self.stall_s, self.calm_s = times.values()
-        for option, seconds in times.items():
-            if not 0 <= seconds < float("inf"):
-                raise ServiceError(f"expected a number of 0 or more, got {seconds}", where=f"cluster.{option}")
-        for option, hint in _TYPED.items():
-            typed = given.get(option) or self.name
-            if typed != self.name:
-                raise ServiceError(
-                    f"{option} is {typed!r}, but the cluster is {self.name!r}", where="cluster", hint=hint
-                )
+        _refuse_bad_values(given, times)
 
     def introduce(self, identity: Identity) -> None:
         """Ask the nodes with the certificate of one, for what they tell only each other."""
@@ -114,6 +105,22 @@ class Peers:
         """Make a client for the lease; None without managers. ``refused``: what a refusal begins with."""
         managers = [target.internal or target.address for target in self.targets if target.kind == view.MANAGER]
         return LeaseClient(managers, self.owner, cluster=self.name, refused=refused) if managers else None
+
+
+def _select_given(arguments: t.Mapping[str, t.Any]) -> dict[str, str]:
+    return {str(name): str(value) for name, value in arguments.items() if value not in ("", None)}
+
+
+def _refuse_bad_values(given: t.Mapping[str, t.Any], times: t.Mapping[str, float]) -> None:
+    """Raise ServiceError for a time that is none, and for a confirmation that is not the cluster's name."""
+    name = given["name"]
+    for option, seconds in times.items():
+        if not 0 <= seconds < float("inf"):
+            raise ServiceError(f"expected a number of 0 or more, got {seconds}", where=f"cluster.{option}")
+    for option, hint in _TYPED.items():
+        typed = given.get(option) or name
+        if typed != name:
+            raise ServiceError(f"{option} is {typed!r}, but the cluster is {name!r}", where="cluster", hint=hint)
 
 
 def parse_cluster_size(body: bytes) -> int | None:

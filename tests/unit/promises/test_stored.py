@@ -20,16 +20,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host import pro
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import moving, results
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_use
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import (
-    boot,
-    data,
-    exchange,
-    history,
-    holds,
-    systemd,
-)
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import boot, data, exchange, systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.daemon import Record
 from ansible_collections.eventstore.cluster.plugins.module_utils.software import installed
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data, unfinished
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.last_version import (
     locate_full_stop_mark,
     parse_command_version,
@@ -46,7 +40,7 @@ EVENTS = 9
 LATEST = "2.1.0-dev"  # commit 7969b57d
 # Of release 2.1.0: its backup, an earlier one of which only notes are stored, and the mark of the restored data.
 BACKUP, EARLIER_BACKUP = "20261226T062500Z-node1-database", "20261225T062500Z-node1-database"
-MARK = history.Mark("5cf43636ea354f059d0b45713a92b58c", BACKUP, "3.4.0")
+MARK = last_data.Mark("5cf43636ea354f059d0b45713a92b58c", BACKUP, "3.4.0")
 
 
 def open_unit(path: Path) -> None:
@@ -104,21 +98,21 @@ def open_backup_notes(path: Path) -> None:
 
 
 def open_history_mark(path: Path) -> None:
-    assert history.read_mark(str(path.parent)) == MARK
+    assert last_data.read_mark(str(path.parent)) == MARK
     assert gate.survey(path.parent).foreign == []
 
 
 def open_history_note(path: Path) -> None:
     """The node may start with the data of the same release, and not with others; the unit's shell says the same."""
     config, directory = str(path.with_suffix("")), path.parents[1] / "data"
-    holds.release(config)
+    unfinished.release(config)
     data.note(config, str(directory))
     (directory / "writer.chk").touch()
-    assert history.read_noted(config) == [MARK]
-    assert history.read_history(config, str(directory)) == BACKUP
+    assert last_data.read_noted(config) == [MARK]
+    assert last_data.read(config, str(directory)).history == BACKUP
     assert subprocess.run(boot.make_check(config), check=False).returncode == 0
     (directory / "log-history").unlink()
-    assert history.is_exchanged(config, str(directory))
+    assert last_data.read(config, str(directory)).is_exchanged
     assert subprocess.run(boot.make_check(config), check=False).returncode == 1
 
 
@@ -126,10 +120,14 @@ def open_hold(path: Path) -> None:
     assert "held by playbook restore of alice@controller:4242:node1 since 2026-12-26" in boot.find_obstacle(
         str(path.with_suffix(""))
     )
+    if "2.3.0" in path.parts:
+        assert "restore -e backup_name=20261226T062530Z-node2-database -e stop_cluster=cluster1`" in boot.find_obstacle(
+            str(path.with_suffix(""))
+        )
 
 
 def open_unfinished_restore(path: Path) -> None:
-    assert history.read_unfinished(str(path.with_suffix(""))) == BACKUP
+    assert unfinished.read_restore(str(path.with_suffix(""))) == BACKUP
 
 
 def open_full_stop_mark(path: Path) -> None:
@@ -183,7 +181,7 @@ def open_move_origin(path: Path) -> None:
     shutil.copy(release / "data/chaser.chk", path.parent)
     old, new = (data.Place(config, str(db), f"{db}/index", False, "Db") for db in (release / "data", path.parent))
     moving.Mover(old, new).look()
-    history.record(config, old.db, history.make_mark(BACKUP, "3.4.0"))
+    last_data.record(config, old.db, last_data.make_mark(BACKUP, "3.4.0"))
     with pytest.raises(ServiceError, match="files that the move would replace"):
         moving.Mover(old, new).look()
 
