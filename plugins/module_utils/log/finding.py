@@ -124,7 +124,8 @@ def _find_start_of_batch(record: Record) -> int:
 def _may_reopen(record: Record) -> bool:
     limits = deletions.read_limits(record)
     is_alone = record.flags & COMMITTED and record.flags & ENDS and record.transaction == record.position
-    return bool(is_alone) and record.number > 0 and deletions.TRUNCATE_BEFORE in limits
+    truncates = deletions.TRUNCATE_BEFORE in limits and not deletions.is_soft_delete(limits)
+    return bool(is_alone) and record.number > 0 and truncates
 
 
 def _find_reopening_write(log: Log, metadata: Record) -> int:
@@ -147,7 +148,9 @@ def _find_reopening_write(log: Log, metadata: Record) -> int:
     former = log.find_last_of(metadata.stream, start)
     is_scavenged = former is None and metadata.number > (write.stream == metadata.stream)  # so it cannot be known
     was_deleted = is_scavenged or (former is not None and deletions.is_soft_delete(deletions.read_limits(former)))
-    return start if was_deleted else metadata.position
+    if not was_deleted or (write.stream == metadata.stream and _find_start_of_write(log, write) < start):
+        return metadata.position  # the stream was open, or that record has reopened it
+    return start
 
 
 __all__ = ["AMBIGUOUS", "Crossing", "find_crossing", "find_cut", "find_position"]

@@ -93,3 +93,13 @@ def test_a_time_that_the_log_passes_twice_is_refused(tmp_path: Path, is_elected:
     assert raised.value.codes == ("time-ambiguous",)
     assert finding.find_cut(log, Point(NOON + 30 * SECOND, is_time=True)) == first[30]
     assert finding.find_cut(log, Point(NOON + 110 * SECOND, is_time=True)) == second[70]
+
+
+def test_a_clients_truncation_right_after_a_reopening_is_a_write_of_its_own(tmp_path: Path) -> None:
+    writer = logs.Writer(tmp_path)
+    writer.elect()
+    writer.write(b"$$order-1", 0, b'{"$tb": 9223372036854775807}')
+    write = writer.write(b"order-1", 3)
+    reopening, own = (writer.write(b"$$order-1", number, b'{"$tb": 3}') for number in (1, 2))
+    log = Log(writer.close())
+    assert [finding.find_cut(log, Point(position, is_time=False)) for position in (reopening, own)] == [write, own]
