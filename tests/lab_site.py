@@ -30,7 +30,9 @@ ANSIBLE_COMPLAINS = re.compile(r"DEPRECATION WARNING|Callback dispatch|Failure u
 # Python takes the same code from the compiled files of the clone. So it cannot show that something is missing in what
 # is sent; the tests of site.yml can, which use a plain one.
 COMPILED = f"""#!{sys.executable}
-import gc, sys
+import gc, os, sys
+if sys.argv[1:2] == ["-I"]:  # a program of the controller, and no module
+    os.execv(sys.executable, [sys.executable, *sys.argv[1:]])
 gc.disable()
 sys.path.insert(0, {str(ROOT / "collections")!r})
 import ansible.module_utils.basic

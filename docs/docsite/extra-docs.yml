@@ -30,6 +30,7 @@ sections:
       - guide_logs
       - guide_backup
       - guide_restore
+      - guide_undo
       - guide_recovery
   - title: Reference
     toctree:

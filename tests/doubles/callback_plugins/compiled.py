@@ -23,9 +23,9 @@ from ansible.utils.collection_loader._collection_finder import _AnsibleCollectio
 CACHE = Path(__file__).with_name("__pycache__")
 
 
-def parse_imports(name: str, source: bytes) -> ast.Module:
+def parse_imports(name: str, source: str | bytes) -> ast.Module:
     """Parse a file of module_utils without the statements that have no import, which is all that Ansible looks for."""
-    if ".module_utils." not in name:
+    if isinstance(source, str) or ".module_utils." not in name:  # a str stands in for a missing __init__.py
         return ast.parse(source)
     kept = CACHE / f"{hashlib.sha256(source).hexdigest()}.imports"
     if not kept.exists():
