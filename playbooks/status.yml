@@ -31,7 +31,7 @@
     - name: Look at the nodes and services of each machine
       eventstore.cluster.es_servers:
         nodes: "{{ preflight_plan.hosts[inventory_hostname].nodes }}"
-      when: status_can_ask and inventory_hostname in groups[status_group] and preflight_plan.hosts[inventory_hostname].platform == 'linux'
+      when: status_can_ask and inventory_hostname in groups[status_group]
       register: status_services
 
     - name: Show the cluster

@@ -10,7 +10,7 @@ import threading
 import pytest
 from ansible import constants
 
-from ansible_collections.eventstore.cluster.plugins.plugin_utils import turns
+from ansible_collections.eventstore.cluster.plugins.plugin_utils import restart_progress, stop_lock, switchover
 from tests.doubles.gossip.answers import HEALTHY, REFUSED, node
 
 CLUSTER = {"name": "cluster1", "endpoints": ["10.0.0.1:2113", "10.0.0.2:2113", "10.0.0.3:2113"]}
@@ -24,7 +24,7 @@ def home(tmp_path, monkeypatch):
 
 def test_the_file_of_a_lock_names_its_owner(home):
     for owner in ("alice@a:1:node11", "alice@a:1:node2"):
-        with turns.lock_stops(CLUSTER, owner, shared=False):
+        with stop_lock.lock_stops(CLUSTER, owner, shared=False):
             assert {path.read_text() for path in home.glob("*/*.lock")} == {f"{owner}\n"}
 
 
@@ -56,10 +56,10 @@ def test_who_meets_at_a_lock(home, first, second, meet, monkeypatch):
         assert text.startswith(f"waiting for another stop in {second['name']}: alice (")
         raise WaitsError
 
-    monkeypatch.setattr(turns, "show", told)
-    with turns.lock_stops(first, "alice", shared=False):
+    monkeypatch.setattr(stop_lock, "show", told)
+    with stop_lock.lock_stops(first, "alice", shared=False):
         expected = pytest.raises(WaitsError) if meet else contextlib.nullcontext()
-        with expected, turns.lock_stops(second, "bob", shared=False):
+        with expected, stop_lock.lock_stops(second, "bob", shared=False):
             pass
     assert all(path.parent == home / "eventstore.cluster" for path in home.rglob("*.lock"))
 
@@ -71,7 +71,7 @@ def test_two_that_have_some_endpoints_in_common_do_not_wait_for_each_other():
     def stop(*endpoints):
         for _time in range(50):
             began.wait(10)
-            with turns.lock_stops(given("c", *endpoints), "x", shared=False):
+            with stop_lock.lock_stops(given("c", *endpoints), "x", shared=False):
                 pass
 
     threads = [threading.Thread(target=stop, args=endpoints) for endpoints in ((THREE, ONE, TWO), (TWO, THREE, ONE))]
@@ -88,14 +88,14 @@ def test_two_that_have_some_endpoints_in_common_do_not_wait_for_each_other():
 )
 def test_who_waits_for_whom(first, second, waits, monkeypatch):
     waiting, inside = threading.Event(), threading.Event()
-    monkeypatch.setattr(turns, "show", lambda _text: waiting.set())
+    monkeypatch.setattr(stop_lock, "show", lambda _text: waiting.set())
 
     def other():
-        with turns.lock_stops(CLUSTER, "bob", shared=second):
+        with stop_lock.lock_stops(CLUSTER, "bob", shared=second):
             inside.set()
 
     thread = threading.Thread(target=other)
-    with turns.lock_stops(CLUSTER, "alice", shared=first):
+    with stop_lock.lock_stops(CLUSTER, "alice", shared=first):
         thread.start()
         assert (waiting if waits else inside).wait(10)
         assert inside.is_set() != waits
@@ -107,20 +107,20 @@ def test_who_waits_for_whom(first, second, waits, monkeypatch):
 @pytest.mark.parametrize("size", [3, "3", None])  # a template gives a text, up to ansible-core 2.18
 def test_meanwhile_it_is_told_who_is_not_in_sync(size, monkeypatch):
     said = queue.Queue()
-    monkeypatch.setattr(turns, "PROGRESS_INTERVAL_S", 0.01)
-    monkeypatch.setattr(turns, "show", said.put)
+    monkeypatch.setattr(restart_progress, "PROGRESS_INTERVAL_S", 0.01)
+    monkeypatch.setattr(restart_progress, "show", said.put)
     views = [node(1, HEALTHY), node(2, HEALTHY), node(3, REFUSED)]
-    monkeypatch.setattr(turns.query, "ask", lambda *_asked: views)
+    monkeypatch.setattr(restart_progress.query, "ask", lambda *_asked: views)
     given = {"endpoints": [f"10.0.0.{number}:2113" for number in (1, 2, 3)], "cluster_size": size}
-    with turns.show_progress(given, "node1"):
+    with restart_progress.show_progress(given, "node1"):
         assert said.get(timeout=10) == "node1: n3 is not up yet"
 
 
 @pytest.mark.parametrize("given", [{"endpoints": ["x"]}, {"endpoints": ["10.0.0.1:1"], "cluster_size": "three"}])
 def test_what_cannot_be_asked_is_left_to_the_module(given, monkeypatch):
-    monkeypatch.setattr(turns, "PROGRESS_INTERVAL_S", 0.0)
+    monkeypatch.setattr(restart_progress, "PROGRESS_INTERVAL_S", 0.0)
     monkeypatch.setattr(threading, "Thread", None)
-    with turns.show_progress(given, "node1"):
+    with restart_progress.show_progress(given, "node1"):
         pass
 
 
@@ -134,4 +134,4 @@ def test_what_cannot_be_asked_is_left_to_the_module(given, monkeypatch):
     ],
 )
 def test_the_cost_of_no_switchover_is_told_only_of_a_leader_that_was_stopped(result, has_ended, warns):
-    assert turns.HandedOver((), "the cost", lambda: has_ended).after(result) == ["the cost"] * warns
+    assert switchover.HandedOver((), "the cost", lambda: has_ended).after(result) == ["the cost"] * warns
