@@ -4,6 +4,7 @@ requires_ansible: ">=2.16.0"
 action_groups:
   es:
     - es_backup
+    - es_backup_find
     - es_backup_info
     - es_backup_proof
     - es_backup_receive

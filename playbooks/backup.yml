@@ -14,47 +14,18 @@
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   strategy: ansible.builtin.linear
   gather_facts: false
+  vars:
+    preflight_playbook: backup
   tasks:
-    - name: Ask every node
-      eventstore.cluster.es_gossip_facts:
-        cluster: "{{ preflight_plan.cluster }}"
-        await_election: true
-      run_once: true
+    - name: Read what is deployed
+      ansible.builtin.import_role:
+        name: eventstore.cluster.preflight
+        tasks_from: look
 
-    - name: Choose the node
-      ansible.builtin.set_fact:
-        backup_name: "{{ backup_choice.name }}"
-      vars: &choice
-        backup_choice: "{{ ansible_facts.es_gossip | eventstore.cluster.es_backup_node(ansible_play_hosts, explain=true) }}"
-      run_once: true
+    - name: Use the directories of the nodes, also before or during a move
+      ansible.builtin.import_role:
+        name: eventstore.cluster.preflight
+        tasks_from: follow
 
-    - name: Check that a node can be backed up
-      ansible.builtin.fail:
-        msg: "{{ backup_choice.refusal }}"
-      vars: *choice
-      when: backup_name == ''
-      run_once: true
-
-    # For backup_verify. Nodes from 20.6 on take it with EnableAtomPubOverHttp.
-    - name: Write an event that will be in the backup
-      eventstore.cluster.es_canary:
-        cluster: "{{ preflight_plan.cluster }}"
-        user: "{{ eventstore_admin_user | default(omit) }}"
-        password: "{{ eventstore_admin_password | default(omit) }}"
-        required: false
-      register: backup_event
-      run_once: true
-
-    - name: Back up the node
-      eventstore.cluster.es_backup:
-        name: "{{ backup_name }}"
-        data: "{{ backup_options.Db }}"
-        index: "{{ backup_options.Index | default(omit) }}"
-        path: "{{ eventstore_backup_dir | default(omit) }}"
-        keep: "{{ eventstore_backup_keep | default(omit) }}"
-        fetch: "{{ eventstore_backup_fetch | default(omit) }}"
-        event: "{{ backup_event.event }}"
-        cluster: "{{ preflight_plan.cluster | combine({'break_lease': break_lease | default(none)}) }}"
-      vars:
-        backup_options: "{{ (preflight_plan.hosts[inventory_hostname].nodes | selectattr('name', 'eq', backup_name.split('/') | last) | first).options }}"
-      when: backup_name.split('/') | first == inventory_hostname
+    - name: Make the backup
+      ansible.builtin.import_tasks: tasks/back_up.yml

@@ -16,10 +16,11 @@
       eventstore.cluster.es_backup_proof:
         path: "{{ eventstore_backup_dir | default(omit) }}"
         cluster: "{{ preflight_plan.cluster_name }}"
-        backup: "{{ backup_name | default(omit) }}"
+        backup: "{{ omit if backup_name | default('latest') == 'latest' else backup_name }}"
         executable: "{{ backup_software.home }}/{{ backup_software.executable }}"
         version: "{{ preflight_plan.version }}"
         options: "{{ preflight_plan.hosts[inventory_hostname].nodes | map(attribute='options') | first | default({}) }}"
+        environment: "{{ preflight_plan.hosts[inventory_hostname].nodes | map(attribute='environment') | first | default({}) }}"
         timeout: "{{ backup_timeout | default(omit) }}"
       vars:
         backup_software: "{{ preflight_plan.hosts[inventory_hostname].software }}"

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Lists the backups on all machines: name, machine, database, position, size, and when each was verified and sent. Also shows the jobs that have failed.
+#   eventstore_backup_list  command that prints the names of the backups in other storage, which are then listed too
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
 
@@ -16,8 +17,33 @@
         data: "{{ preflight_plan.hosts[inventory_hostname].nodes | map(attribute='options.Db') | first | default(omit) }}"
       register: backups_found
 
+    - name: List the backups in other storage
+      eventstore.cluster.es_backup_info:
+        cluster: "{{ preflight_plan.cluster_name }}"
+        command: "{{ eventstore_backup_list }}"
+      when: eventstore_backup_list | default('', true) | length > 0
+      register: backups_away
+      run_once: true
+
     - name: Show the backups
       eventstore.cluster.es_jobs:
+        away: "{{ backups_away.away | default(omit) }}"
         registered: backups_found
         table: true
+      run_once: true
+
+    - name: Read the spans of time of each machine's logs and backups
+      eventstore.cluster.es_cut:
+        step: find_spans
+        cluster: "{{ preflight_plan.cluster_name }}"
+        path: "{{ eventstore_backup_dir | default(omit) }}"
+        data: "{{ preflight_plan.hosts[inventory_hostname].nodes | map(attribute='options.Db') }}"
+      register: backups_spans
+
+    - name: Show the spans of time that can be restored
+      eventstore.cluster.es_cut:
+        step: show_spans
+        cluster: "{{ preflight_plan.cluster_name }}"
+        fetch: "{{ eventstore_backup_fetch | default('backups') }}"
+        registered: backups_spans
       run_once: true

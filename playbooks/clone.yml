@@ -6,7 +6,8 @@
 #   eventstore_admin_password        the password of eventstore_admin_user here
 #   eventstore_users                 the other users who can log in here; all users without a password in it are disabled
 #   clone_password                   the password of eventstore_admin_user in the backup; keep it in a vault: -e @FILE
-#   -e backup_name=<name>            the backup; without it, the error lists those that exist
+#   -e backup_name=<name>            the backup, or latest; without it, the error lists those that exist
+#   -e restore_until=<point>         keeps what was written before this time, with its zone, or position
 #   -e stop_cluster=<cluster name>   required, the name of this cluster
 #   -e restore_again=<cluster name>  required to clone the same backup once more after its clone has finished
 # The backup comes from the machines, from eventstore_backup_fetch or through eventstore_backup_receive, as in playbook restore.
@@ -22,10 +23,11 @@
   any_errors_fatal: true
   vars_files: [vars/find_backup.yml]
   vars:
-    restore_backup: "{{ backup_name | default('') }}"
+    restore_wanted: "{{ cut_backup | default(backup_name) | default('') }}"
     restore_cluster: "{{ eventstore_clone_of }}"
     clone_host: "{{ restore_having | first | default(ansible_play_hosts_all | first) }}"
     services_hold: clone
+    preflight_playbook: clone
     new_cluster: "{{ preflight_plan.cluster_name }}" # all nodes get another database
   tasks:
     - name: Check that the inventory lets the cluster be replaced by a copy
@@ -36,13 +38,10 @@
       when: eventstore_clone_of | default('', true) in ['', preflight_plan.cluster_name]
       run_once: true
 
-    - name: Require the name of the cluster, and all its machines
+    - name: Require all machines
       ansible.builtin.fail:
-        msg: >-
-          Nothing was cloned. This replaces all data of {{ preflight_plan.cluster_name }} with those of {{ eventstore_clone_of }}. If you want that, run it
-          without --limit and type the name of the cluster that loses its data: -e stop_cluster={{ preflight_plan.cluster_name }}
-      when: preflight_plan.hosts | difference(ansible_play_hosts_all) | length > 0 or
-        (stop_cluster | default('') != preflight_plan.cluster_name and not ansible_check_mode)
+        msg: Nothing was cloned. All machines of {{ preflight_plan.cluster_name }} must get the same data. Run it without --limit.
+      when: restore_others | length > 0
       run_once: true
 
     - name: Check that a start does not change the version of a node
@@ -59,11 +58,35 @@
         clone_problems: "{{ preflight_look.problems | selectattr('code', 'in', ['data-left-behind', 'index-left-behind']) }}"
       when: clone_problems | length > 0
 
+    - name: Find the backup
+      ansible.builtin.import_tasks: tasks/find_backup.yml
+
     - name: Find out how far this clone has come
       ansible.builtin.import_tasks: tasks/restore_step.yml
 
-    - name: Find the backup
-      ansible.builtin.import_tasks: tasks/find_backup.yml
+    - name: Get the backup, unless an interrupted run has replaced the data on all machines
+      ansible.builtin.import_tasks: tasks/get_backup.yml
+      when: not restore_step.is_put
+
+    - name: Find out what this clone does
+      ansible.builtin.include_tasks: tasks/preview.yml
+      when: not restore_step.is_put and not (ansible_check_mode and restore_found.is_away)
+
+    - name: Require the name of the cluster
+      ansible.builtin.fail:
+        msg: "{{ ([clone_refusal] + restore_preview.lines | default([]) + [clone_word]) | join('\n') }}"
+      vars:
+        clone_refusal: Nothing was cloned. This replaces all data of {{ preflight_plan.cluster_name }} with those of {{ eventstore_clone_of }}.
+        clone_word: "If you want that, type the name of the cluster that loses its data: -e stop_cluster={{ preflight_plan.cluster_name }}"
+      when: stop_cluster | default('') != preflight_plan.cluster_name and not ansible_check_mode
+      run_once: true
+
+    - name: Derive a backup that ends at restore_until, and find that one
+      ansible.builtin.include_tasks: "tasks/{{ restore_file }}"
+      loop: [cut.yml, find_backup.yml]
+      loop_control:
+        loop_var: restore_file
+      when: restore_until is defined and not restore_step.is_put and not ansible_check_mode
 
     - name: Replace the passwords in a copy of the backup
       eventstore.cluster.es_clone:
@@ -75,6 +98,7 @@
         executable: "{{ clone_software.home }}/{{ clone_software.executable }}"
         version: "{{ preflight_plan.version }}"
         options: "{{ clone_node.options }}"
+        environment: "{{ clone_node.environment }}"
         user: "{{ eventstore_admin_user | default(omit) }}"
         password: "{{ eventstore_admin_password | default(omit) }}"
         backup_password: "{{ clone_password | default(omit) }}"
@@ -86,7 +110,7 @@
         clone_software: "{{ preflight_plan.hosts[inventory_hostname].software }}"
       when: # --check gets nothing from where the backup was taken
         - inventory_hostname == clone_host and not restore_step.is_put
-        - not ansible_check_mode or restore_having | length > 0 or not restore_receives
+        - not (ansible_check_mode and (restore_found.is_away or restore_until is defined))
       register: clone_made
 
     - name: Write the configuration, with connectors and scheduled scavenges off
@@ -96,7 +120,7 @@
 
     - name: Restore that copy
       ansible.builtin.set_fact:
-        clone_backup: "{{ hostvars[clone_host].clone_made.backup | default(backup_name) }}"
+        clone_backup: "{{ hostvars[clone_host].clone_made.backup | default(restore_source) }}"
       when: not ansible_check_mode
 
 - name: Restore the copy on all machines

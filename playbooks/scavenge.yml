@@ -4,10 +4,50 @@
 # --limit.
 #   eventstore_admin_password    password of eventstore_admin_user
 #   -e scavenge_stop=true        stops a running scavenge, from version 22.10 on
+#   -e scavenge_backup=false     makes no backup first, although backups are scheduled
 #   -e break_lease=<owner>       releases the lease of a killed run; the error message shows the owner
 #   -e scavenge_every=<hours>    skips nodes whose last scavenge ended less than that many hours ago, so that you can continue after an interruption
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
+
+- name: Prepare the scavenge
+  hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
+  strategy: ansible.builtin.linear
+  gather_facts: false
+  vars:
+    preflight_playbook: scavenge
+  tasks:
+    - name: Read what is deployed
+      ansible.builtin.import_role:
+        name: eventstore.cluster.preflight
+        tasks_from: look
+
+    - name: Use the directories of the nodes, also before or during a move
+      ansible.builtin.import_role:
+        name: eventstore.cluster.preflight
+        tasks_from: follow
+
+- name: Make a backup first, where backups are scheduled
+  hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
+  strategy: ansible.builtin.linear
+  gather_facts: false
+  any_errors_fatal: true # without the backup, no machine is scavenged
+  vars:
+    scavenge_scheduled: "{{ preflight_plan.hosts | zip(preflight_plan.hosts | map('extract', hostvars)
+      | map(attribute='eventstore_backup_schedule', default='')) | selectattr(1) | map('first') | list }}"
+    backup_hosts: "{{ scavenge_scheduled | intersect(ansible_play_hosts) }}"
+  tasks:
+    - name: Keep the events that the scavenge removes
+      when: scavenge_scheduled | length > 0 and scavenge_backup | default(true) | bool and not scavenge_stop | default(false) | bool
+      block:
+        - name: Make the backup
+          ansible.builtin.include_tasks: tasks/back_up.yml
+      rescue:
+        - name: Say how to scavenge without a backup
+          ansible.builtin.fail:
+            msg: >-
+              Nothing was scavenged, because the backup before it has failed: {{ ansible_failed_result.msg | default('see above') }} To go on without one, as
+              after an interrupted scavenge, add -e scavenge_backup=false
 
 - name: Scavenge all nodes except the leader
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"

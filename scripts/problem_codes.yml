@@ -130,6 +130,19 @@ codes:
       Make a new backup with playbook `backup`, and verify it with playbook `backup_verify`, both with `--limit <host>`.
       A successful verification clears the problem.
 
+  backup-key:
+    severity: [refusal]
+    meaning: >-
+      The backup is encrypted, and the node has encryption off, lacks one of its master keys, or has another key under
+      that number.
+    remedy: >-
+      Put the keys on all machines, set EncryptionAtRest and Licensing, and run playbook site first.
+  backup-missing:
+    severity: [refusal]
+    meaning: >-
+      No backup was named, or neither a machine, the controller nor the other storage has it.
+    remedy: >-
+      Playbook backups lists the names. Set backup_name to one of them, or to latest.
   backup-not-mounted:
     severity: [refusal]
     meaning: >-
@@ -139,6 +152,13 @@ codes:
       Mount the disk. If it is gone permanently, remove what the message names: the entry in `/etc/fstab`, the mount unit,
       or the file in which the mount point was recorded.
 
+  backup-unknown:
+    severity: [refusal]
+    meaning: >-
+      It cannot be known whether the backup exists, or which one is the latest: a machine does not answer, or other
+      storage cannot be listed.
+    remedy: >-
+      Name the backup, or set eventstore_backup_list.
   behind:
     severity: [stop]
     meaning: >-
@@ -1601,6 +1621,14 @@ codes:
     remedy: >-
       If it persists, read the replica's log, and check its network connection to the leader.
 
+  restore-archive:
+    severity: [refusal]
+    meaning: >-
+      A node has the section Archive turned on, in its file, its environment or a JSON file, or one of these cannot be
+      read. It would take from the archive what the backup does not have.
+    remedy: >-
+      Restore a single node with --limit. To take the cluster back, turn the archive off on all machines first, and
+      later use a new bucket.
   restore-running:
     severity: [refusal]
     meaning: >-

@@ -1,12 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # For playbook restore: copies the backup to each machine, stops the services, and puts it in the place of the data.
-- name: Find the backup
-  ansible.builtin.import_tasks: find_backup.yml
-  vars:
-    restore_cluster: "{{ preflight_plan.cluster_name }}"
-
-- name: Fetch the backup from a machine that has it
+- name: Stream the backup from a machine that has it
   eventstore.cluster.es_restore:
     <<: &restore
       name: "{{ inventory_hostname }}/{{ item }}"
@@ -15,17 +10,32 @@
       data: "{{ restore_node.options.Db }}"
       index: "{{ restore_node.options.Index | default(omit) }}"
       config: "{{ restore_node.config }}"
+      environment: "{{ restore_node.environment }}"
+      home: "{{ preflight_plan.hosts[inventory_hostname].software.home }}"
       history: "{{ restore_step.history if restore_others | length == 0 else omit }}"
       version: "{{ preflight_plan.version }}"
       cluster: "{{ preflight_plan.cluster }}"
+    path: "{{ eventstore_backup_dir | default(omit) }}"
+    origin:
+      host: "{{ restore_from }}"
+      path: "{{ hostvars[restore_from].eventstore_backup_dir | default(omit) }}"
+    state: received
+  loop: &nodes "{{ preflight_plan.hosts[inventory_hostname].nodes | map(attribute='name') }}"
+  when: restore_having | length > 0 and inventory_hostname not in restore_having
+  register: restore_streamed
+
+- name: Fetch the backup for the machines that have got no stream
+  eventstore.cluster.es_restore:
+    <<: *restore
     path: "{{ hostvars[restore_from].eventstore_backup_dir | default(omit) }}"
     state: fetched
-  loop: &nodes "{{ preflight_plan.hosts[inventory_hostname].nodes | map(attribute='name') }}"
+  loop: *nodes
   delegate_to: "{{ inventory_hostname if restore_from in ansible_play_hosts else restore_from }}"
   when:
     - restore_having | length > 0
     - inventory_hostname == (restore_from if restore_from in ansible_play_hosts else ansible_play_hosts | first)
-    - ansible_play_hosts | difference(restore_having) | length > 0
+    - ansible_play_hosts | map('extract', hostvars, ['restore_streamed', 'results']) | flatten | selectattr('received', 'defined') |
+      rejectattr('received') | length > 0
 
 - name: Copy the backup next to the data
   eventstore.cluster.es_restore:
@@ -34,7 +44,8 @@
     state: copied
   loop: *nodes
   when: &there # --check copies nothing
-    - not ansible_check_mode or (restore_having | length == 0 and not restore_receives) or inventory_hostname in restore_having
+    - not ansible_check_mode or restore_until is not defined
+    - not ansible_check_mode or (restore_having | length == 0 and not restore_found.is_away) or inventory_hostname in restore_having
 
 # All machines stop at the same time, so one that refuses would leave the others down.
 - name: Check that the services could start again

@@ -7,12 +7,13 @@ import functools
 import os
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import mounts
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.modules.es_backup import ARGUMENTS
+from ansible_collections.eventstore.cluster.plugins.plugin_utils import transfer
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import Result, TaskFailure
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.fetching import Fetcher, suppress_logging
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.stop_lock import ExclusiveAction
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.turns import ExclusiveAction
 
 if t.TYPE_CHECKING:
     from pathlib import Path
@@ -26,7 +27,8 @@ class ActionModule(ExclusiveAction):
     work = "backup"
 
     def run_on_posix(self) -> Result:
-        return self._fetch(super().run_on_posix(), Fetcher(self._run_command).fetch)
+        fetch = functools.partial(transfer.fetch, transfer.Machine(self), subject=self.subject)
+        return self._fetch(super().run_on_posix(), fetch)
 
     def run_on_windows(self) -> Result:
         from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import backups, host
@@ -52,11 +54,8 @@ class ActionModule(ExclusiveAction):
                 ) from None
             show(f"{self._task.args.get('name')}: copied to {made} on the controller")
             result["fetched"] = str(made)
+            result["warnings"] = [*result.get("warnings", ()), *mounts.warn_of_modes(made)]
         return result
-
-    def _run_command(self, command: str) -> str:
-        with suppress_logging(self._play_context, self._connection._play_context):
-            return str(self._low_level_execute_command(command)["stdout"])
 
     def describe(self, result: Result) -> t.Iterator[str]:
         if "copied" in result:

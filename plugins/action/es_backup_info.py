@@ -22,6 +22,9 @@ class ActionModule(HostAction):
         from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import backups
 
         params = self.read_arguments(ARGUMENTS)
+        if params["command"]:
+            hint = "Nothing was changed. Remove it from the inventory"
+            raise HostError("eventstore_backup_list does not run on Windows", where=host.name, hint=hint)
         if params["backup"] is not None:
             exists = backups.has_backup(host, params["path"], params["cluster"], params["backup"])
             return {"changed": False, "backups": [], "last": {}, "jobs": {}, "exists": exists}

@@ -7,12 +7,17 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.action import es_restore
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.passwords import require_typed_passwords
 
 
 class ActionModule(es_restore.ActionModule):
     """Runs the module es_clone on a POSIX host."""
 
     on_windows = HostAction.on_windows  # which refuses
+
+    def run_on_posix(self) -> Result:
+        require_typed_passwords(self._task.args, self.variables, self._templar)
+        return super().run_on_posix()
 
     @property
     def source(self) -> tuple[str, str]:

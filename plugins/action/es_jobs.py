@@ -19,7 +19,11 @@ TIMEOUT_S = 2.0
 class ActionModule(ControllerAction):
     """Takes the results of es_backup_info, and reads the metrics of the machines that have none."""
 
-    spec: t.ClassVar = {"registered": {"type": "str"}, "table": {"type": "bool", "default": False}}
+    spec: t.ClassVar = {
+        "registered": {"type": "str"},
+        "away": {"type": "list", "elements": "str"},
+        "table": {"type": "bool", "default": False},
+    }
 
     def work(self, params: Result) -> Result:
         hosts = self.plan["hosts"]
@@ -35,7 +39,7 @@ class ActionModule(ControllerAction):
         summary = backups.summarize(infos, unread, is_scheduled=is_scheduled)
         facts = [problem.facts() for problem in problems]
         if params["table"]:
-            for line in (*backups.tabulate(infos), *format_problem_lines(facts)):
+            for line in (*backups.tabulate(infos, params["away"]), *format_problem_lines(facts)):
                 show(line)
         return {"changed": False, "problems": facts, "backups": [fact._asdict() for fact in summary]}
 

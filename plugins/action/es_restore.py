@@ -5,16 +5,15 @@ from __future__ import annotations
 
 import functools
 import os
-import shlex
 import sys
 import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import store
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.modules.es_restore import ARGUMENTS, RULES
+from ansible_collections.eventstore.cluster.plugins.plugin_utils import runs, transfer
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result, TaskFailure
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.fetching import Fetcher, Sender, suppress_logging
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
 
 if t.TYPE_CHECKING:
@@ -40,30 +39,53 @@ class ActionModule(HostAction):
         """The cluster of the backup, and the data whose owner its files get."""
         return self._task.args["cluster"]["name"], str(self._task.args["data"])
 
+    def act(self) -> Result:
+        if self._task.args.get("state", "restored") == "restored" and self._task.args.get("config"):
+            self._task.args["hold_owner"] = runs.find_hold_owner(self.host)
+        return super().act()
+
     def run_on_posix(self) -> Result:
         """Transfer the backup if necessary, then run the module."""
         self._inline_authorities()
         cluster, data = self.source
         there = f"{self._task.args.get('path', store.DIRECTORY)}/{cluster}"
+        machine = transfer.Machine(self)
 
-        def has(name: str) -> bool:
-            return (
-                self._run_command(f"test -e {shlex.quote(f'{there}/{name}')} || echo missing").strip()[-7:] != "missing"
-            )
+        def receive(source: transfer.Source, directory: str | Path) -> None:
+            machine.receive(source, str(directory), there, data, self._task.args.get("index"))
 
-        def send(here: Path) -> None:
-            shell = self._connection._shell
-            scratch = shell.join_path(shell.tmpdir or self._make_tmp_path(), "part")
-            Sender(self._run_command, self._transfer_file).send(here, there, scratch, data, self.host)
-
-        found = self._transfer(Route(there, has, Fetcher(self._run_command).fetch, send))
+        route = Route(
+            there,
+            lambda name: machine.has(f"{there}/{name}"),
+            functools.partial(transfer.fetch, machine, subject=self.host),
+            functools.partial(receive, transfer.Controller()),
+        )
+        if self._task.args.get("state") == "received":
+            return self._receive(route, receive)
+        found = self._transfer(route)
         return super().run_on_posix() if found is None else found
+
+    def _receive(self, route: Route, receive: t.Callable[[transfer.Source, str], None]) -> Result:
+        """Get the backup from the machine ``origin``, if there is a stream from it. The controller stores nothing."""
+        params = self.read_arguments(ARGUMENTS, **RULES)
+        if route.has(params["backup"]):
+            return {"changed": False, "received": True}
+        source = None if self._task.check_mode else transfer.reach(self, params["origin"]["host"])
+        if source is None:
+            return {"changed": False, "received": False}
+        try:
+            receive(source, f"{params['origin']['path']}/{self.source[0]}/{params['backup']}")
+        except EventStoreError as error:
+            raise TaskFailure(f"Nothing was restored. The backup was not copied: {error}") from None
+        return {"changed": True, "received": True}
 
     def on_windows(self, host: Host) -> Result:
         from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import backups, restore
 
         self._inline_authorities()
         params = self.read_arguments(ARGUMENTS, **RULES)
+        if params["state"] == "received":
+            return {"changed": False, "received": False}
         path, cluster = backups.locate_backups(params["path"]), params["cluster"]["name"]
         route = Route(
             f"{path}\\{cluster}",
@@ -105,10 +127,3 @@ class ActionModule(HostAction):
         route.send(here)
         show(f"{self._task.args.get('name')}: got backup {name} from {here} of the controller")
         return None
-
-    def _run_command(self, command: str) -> str:
-        with suppress_logging(self._play_context, self._connection._play_context):
-            done = self._low_level_execute_command(command)
-        if done["rc"]:
-            raise ServiceError(done["stderr"].strip() or f"a command exited with {done['rc']}", where=command[:100])
-        return str(done["stdout"])

@@ -3,10 +3,15 @@
 
 from __future__ import annotations
 
+import hashlib
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import commands
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import settings, units
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import join
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.vaulted import decrypt
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.zipapp import manager
 
 
 class ActionModule(HostAction):
@@ -21,18 +26,33 @@ class ActionModule(HostAction):
             self.plan["hosts"][self.host],
             self._task.args.get("schedules", settings.read_schedules(variables)),
         )
-        return self.run_module(
-            {
-                "name": settings.build_unit_prefix(machine),
-                "schedules": wanted,
-                "program": settings.locate_program(machine),
-                "config": join(machine["config_dir"], "jobs.json"),
-                "settings": settings.build_settings(self.plan, self.host, variables, self._find_peers())
-                if wanted
-                else {},
-                **self._task.args,
-            }
-        )
+        arguments = {
+            "name": settings.build_unit_prefix(machine),
+            "schedules": wanted,
+            "program": settings.locate_program(machine),
+            "config": join(machine["config_dir"], "jobs.json"),
+            "settings": settings.build_settings(self.plan, self.host, variables, self._find_peers()) if wanted else {},
+            **self._task.args,
+        }
+        if wanted and "program" not in self._task.args:
+            arguments["checksum"] = hashlib.sha256(Path(manager()).read_bytes()).hexdigest()
+        result = self.run_module(arguments)
+        if result.get("needs_program"):
+            program = {"src": manager(), "dest": arguments["program"], "mode": "0755"}
+            copied = self.run_step("ansible.builtin.copy", program)
+            result = copied if copied.get("failed") else {**self.run_module(arguments), "changed": True}
+        if result.pop("was_lenient", False) and (warnings := self._warn_of_steps()):
+            result["warnings"] = [*result.get("warnings", ()), *warnings]
+        return result
+
+    def _warn_of_steps(self) -> list[str]:
+        """Name the commands that could work with release 2.0, whose shell went on after a failure, and fail now."""
+        warnings = []
+        for name in ("eventstore_backup_send", "eventstore_backup_receive"):
+            command = decrypt(self._templar.template(self.variables.get(name) or ""))
+            if commands.has_several_steps(str(command)):
+                warnings.append(f"{name} now ends at the first step that fails. {commands.STEPS}")
+        return warnings
 
     def _find_peers(self) -> list[str] | None:
         """Return the machines whose backup timer runs together with this one; None if the inventory does not say."""

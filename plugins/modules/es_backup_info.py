@@ -37,6 +37,11 @@ options:
     description: The name of a backup. The task then only says whether the machine has it, in RV(exists).
     type: str
     version_added: 2.2.0
+  command:
+    description: A shell command that prints the names of the backups in other storage, in any text. The task then only
+      returns these, in RV(away). It runs in check mode too, and not on Windows.
+    type: str
+    version_added: 2.3.0
 """
 
 EXAMPLES = r"""
@@ -62,6 +67,16 @@ backups:
     failed: {description: When it failed a check., type: float}
     sent: {description: When it was sent., type: float}
     due: {description: Whether it waits to be sent., type: bool}
+    may_be_sent: {description: "Whether release 2.0, which noted only its last copy, may have sent it.", type: bool}
+    history: {description: "The restore that its data come from, or V(original). Empty if unknown.", type: str}
+    cut_of: {description: The backup of which it is the beginning. Empty for the copy of a node., type: str}
+    is_empty: {description: Whether no client had written an event yet., type: bool}
+away:
+  description: The names of the backups in other storage.
+  returned: with O(command)
+  type: list
+  elements: str
+  version_added: 2.3.0
 exists:
   description: Whether the machine has the backup of this name.
   returned: with O(backup)
@@ -95,6 +110,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "data": {"type": "path"},
     "brief": {"type": "bool", "default": False},
     "backup": {"type": "str"},
+    "command": {"type": "str", "no_log": True},
 }
 
 
@@ -102,6 +118,8 @@ def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     """Return the result of the module."""
     data = params["data"] or ""
     found: dict[str, t.Any] = {"changed": False, "backups": [], "last": {}, "jobs": {}}
+    if params.get("command"):
+        return {**found, "away": listing.list_away(params["command"])}
     if params["backup"] is not None:
         return {**found, "exists": Path(params["path"], params["cluster"], params["backup"], store.MANIFEST).exists()}
     if data:

@@ -37,6 +37,11 @@ options:
     type: dict
     default: {}
     version_added: 2.1.0
+  environment:
+    description: The environment of a node of the cluster. The module uses the variables for licence and encryption.
+    type: dict
+    default: {}
+    version_added: 2.3.0
 """
 
 EXAMPLES = r"""
@@ -97,9 +102,9 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     if check:
         return found
     began = time.monotonic()
-    software = verify.Software(params["executable"], params["version"], params["options"])
+    software = verify.Software(params["executable"], params["version"], params["options"], params["environment"])
     db = params["options"].get("Db")
-    has_data = bool(db) and os.path.isdir(db)
+    has_data = bool(db) and os.path.isdir(db) and results.is_of_database(backup.database, db)
     try:
         unread = verify.verify_backup(backup, software, params["timeout"])
     except ServiceError:

@@ -38,6 +38,11 @@ options:
   fetch:
     description: A directory on the controller with backups, for a backup that O(path) does not have.
     type: str
+  environment:
+    description: The environment of a node of the cluster. The module uses the variables for licence and encryption.
+    type: dict
+    default: {}
+    version_added: 2.3.0
   options:
     description: The options of the node O(name). The module uses its certificates, its licence and the owner of its
       C(Db).
@@ -122,9 +127,10 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     backups = store.Store(params["path"], params["source"])
     backup = choice.require_backup(backups, params["backup"])
     require_readable(backup, params["version"])
+    software = verify.Software(params["executable"], params["version"], params["options"], params["environment"])
+    warnings = clone.require_keys(backup, software)
     if check:
-        return {"changed": True}
-    software = verify.Software(params["executable"], params["version"], params["options"])
+        return {"changed": True, **({"warnings": warnings} if warnings else {})}
     target = store.Store(params["path"], params["cluster"]["name"])
     made, changes = clone.make(backup, target, software, access, params["timeout"])
     return {"changed": True, "backup": made.name, "changes": changes}

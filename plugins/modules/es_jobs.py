@@ -23,6 +23,11 @@ options:
     description: The name of the variable in which the machines have registered M(eventstore.cluster.es_backup_info).
       Machines that have it are not asked over HTTP.
     type: str
+  away:
+    description: The names of the backups in other storage, for O(table).
+    type: list
+    elements: str
+    version_added: 2.3.0
   table:
     description: Shows the backups in O(registered) as a table, and the problems.
     type: bool
@@ -38,8 +43,8 @@ EXAMPLES = r"""
 
 RETURN = r"""
 backups:
-  description: How long ago the last backup, copy and verification were, by the results in O(registered). Empty if the
-    cluster has neither backups nor a schedule for them.
+  description: How long ago the last backup, copy and verification were, by the results in O(registered). One entry says
+    so if the cluster has neither backups nor a schedule for them.
   returned: success
   type: list
   elements: dict

@@ -13,6 +13,8 @@ description:
     directory C(before-restore-TIME), below O(data) and O(index).
   - The playbook C(eventstore.cluster.restore) does this on all machines, and stops and starts the nodes.
   - Fails if a running server would start the node meanwhile, or would replace the log of the backup with its own.
+  - Fails if the node would delete the log at its start, lacks a master key of the backup, or with O(history) has an
+    archive, which would undo the restore.
   - After an interruption, the next run finishes the work.
 extends_documentation_fragment:
   - eventstore.cluster.attributes
@@ -31,9 +33,12 @@ options:
       - V(restored) replaces the data of the node with the backup.
       - V(copied) copies the backup next to the data, so that V(restored) then takes only a moment. The node can run.
       - V(fetched) copies the backup from this machine to the directory O(fetch) on the controller.
+      - V(received) copies the backup from the machine O(origin) to O(path), through the controller's memory. It does
+        nothing unless Ansible reaches that machine with OpenSSH; see RV(received).
+      - V(checked) fails if the node would not keep what is restored, as beside an archive. It reads no backup.
       - V(finished) records that the restore O(history) has finished. It changes no data.
     type: str
-    choices: [fetched, copied, restored, finished]
+    choices: [checked, fetched, received, copied, restored, finished]
     default: restored
   backup:
     description: The name of the backup.
@@ -47,6 +52,19 @@ options:
     description: A directory on the controller with backups, for a machine that does not have the backup in O(path).
     type: str
     version_added: 2.1.0
+  origin:
+    description: The machine that has the backup, for O(state=received).
+    type: dict
+    version_added: 2.3.0
+    suboptions:
+      host:
+        description: Its name in the inventory.
+        type: str
+        required: true
+      path:
+        description: Its directory for backups.
+        type: str
+        default: /var/backups/eventstore
   data:
     description: The directory of the node's database, C(Db).
     type: path
@@ -66,6 +84,25 @@ options:
         restored again, whatever it has written since.
     type: str
     version_added: 2.1.0
+  options:
+    description: The options that are planned for the node. Like those in O(config), they must have no archive.
+    type: dict
+    default: {}
+    version_added: 2.3.0
+  environment:
+    description: The environment of the node, which can turn on an archive, or name the master keys.
+    type: dict
+    default: {}
+    version_added: 2.3.0
+  home:
+    description: The directory of the node's program, where it reads JSON files too.
+    type: path
+    version_added: 2.3.0
+  hold_owner:
+    description: Set by the action plugin if this run has stopped the node. The task fails if the hold is gone.
+    type: str
+    default: ""
+    version_added: 2.3.0
   version:
     description: The version that will start with the data.
     type: str
@@ -88,12 +125,17 @@ EXAMPLES = r"""
 RETURN = r"""
 position:
   description: The log position up to which the backup has all events.
-  returned: unless O(state=finished)
+  returned: unless O(state=finished) or O(state=checked)
   type: int
 size:
   description: The size of the backup in bytes.
-  returned: unless O(state=finished)
+  returned: unless O(state=finished) or O(state=checked)
   type: int
+received:
+  description: Whether the machine has the backup now.
+  returned: if O(state=received)
+  type: bool
+  version_added: 2.3.0
 previous:
   description: The directory of the old data, empty if they were those of the backup.
   returned: if O(state=restored), except in check mode
@@ -110,18 +152,30 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.operations impo
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "name": {"type": "str", "required": True},
-    "state": {"type": "str", "choices": ["fetched", "copied", "restored", "finished"], "default": "restored"},
+    "state": {
+        "type": "str",
+        "choices": ["checked", "fetched", "received", "copied", "restored", "finished"],
+        "default": "restored",
+    },
     "backup": {"type": "str", "required": True},
     "path": {"type": "path", "default": store.DIRECTORY},
     "fetch": {"type": "str"},  # read by the action plugin
+    "origin": {  # read by the action plugin
+        "type": "dict",
+        "options": {"host": {"type": "str", "required": True}, "path": {"type": "str", "default": store.DIRECTORY}},
+    },
     "data": {"type": "path", "required": True},
     "index": {"type": "path"},
     "config": {"type": "path"},
     "history": {"type": "str"},
+    "options": {"type": "dict", "default": {}},
+    "environment": {"type": "dict", "default": {}},
+    "home": {"type": "path"},
+    "hold_owner": {"type": "str", "default": ""},
     "version": {"type": "str", "required": True},
     "cluster": query.CLUSTER,
 }
-RULES: dict[str, t.Any] = {"required_if": [("state", "finished", ["config"])]}
+RULES: dict[str, t.Any] = {"required_if": [("state", "finished", ["config"]), ("state", "received", ["origin"])]}
 
 
 def main() -> None:

@@ -40,6 +40,10 @@ options:
     description: The built-in manager.
     type: path
     required: true
+  checksum:
+    description: The SHA-256 of this release's program, set by the action plugin, which replaces another one first.
+    type: str
+    version_added: 2.3.0
   config:
     description: The file for O(settings), which only root can read.
     type: path
@@ -89,6 +93,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "name": {"type": "str", "required": True},
     "schedules": {"type": "dict", "default": {}},
     "program": {"type": "path", "required": True},
+    "checksum": {"type": "str"},
     "config": {"type": "path", "required": True},
     "settings": {"type": "dict", "default": {}},
 }
@@ -102,17 +107,17 @@ class Change(t.NamedTuple):
 
 
 class TimersModule(DiscreetModule):
-    """A module that shows neither the password nor the send command. ``settings`` has them, ``params`` does not."""
+    """A module that shows neither the password nor the commands. ``settings`` has them, ``params`` does not."""
 
     settings: dict[str, t.Any]
 
     def secrets(self) -> set[str]:
-        found = commands.find_secrets(str(self.settings.get("send") or ""))
+        found = commands.find_secrets("\n".join(str(self.settings.get(name) or "") for name in ("send", "list")))
         return {*found, str(self.settings.get("password") or "")} - {""}
 
     def _log_invocation(self) -> None:
         self.settings = self.params["settings"] or {}
-        masked = {name: MASK for name in ("send", "password") if self.settings.get(name)}
+        masked = {name: MASK for name in ("send", "list", "password") if self.settings.get(name)}
         self.params["settings"] = {**self.settings, **masked}
         super()._log_invocation()
 
@@ -122,6 +127,10 @@ def run(module: TimersModule) -> dict[str, t.Any]:
     params = module.params
     schedules = {job: str(when or "") for job, when in params["schedules"].items()}
     _require_valid(schedules, module)
+    is_outdated = bool(params["checksum"]) and module.sha256(params["program"]) != params["checksum"]
+    if is_outdated and not module.check_mode:  # the program of an earlier release does not know all jobs
+        return {"changed": False, "needs_program": True}
+    was_lenient = _is_of_release_2_0(atomic.read_text(params["config"]))
     command = [find_python(), params["program"], "job", "--config", params["config"]]
     texts = units.render_units(params["name"], command, schedules)
     wanted = {str(UNITS / name): texts.get(name) for name in units.list_unit_files(params["name"])}
@@ -143,7 +152,13 @@ def run(module: TimersModule) -> dict[str, t.Any]:
         }
         for path, (before, after) in changes.items()
     ]
-    return {"changed": bool(changes or idle), "timers": timers, "diff": diff}
+    changed = bool(changes or idle or is_outdated)
+    return {"changed": changed, "timers": timers, "diff": diff, **({"was_lenient": True} if was_lenient else {})}
+
+
+def _is_of_release_2_0(settings: str | None) -> bool:
+    """Tell whether these settings are of a release in which only the last step of a command had to succeed."""
+    return settings is not None and '"send"' in settings and '"peers"' not in settings
 
 
 def _find_changes(wanted: t.Mapping[str, str | None]) -> dict[str, Change]:

@@ -4,6 +4,8 @@
 
 from __future__ import annotations
 
+import calendar
+import contextlib
 import time
 import typing as t
 
@@ -42,9 +44,10 @@ def format_age(seconds: float) -> str:
 
 
 def summarize(found: Found, unread: t.Sequence[str], *, is_scheduled: bool) -> list[Fact]:
-    """Return the age of the last backup, copy and verification; nothing for a cluster that is not backed up."""
+    """Return the age of the last backup, copy and verification; one fact for a cluster that is not backed up."""
     if not is_scheduled and not any(machine["last"] for machine in found.values()):
-        return []
+        never = Fact("Last backup", "never. Set eventstore_backup_schedule, or run playbook backup", overview.DOUBTFUL)
+        return [] if unread else [never]
     facts = []
     for kind, (title, old_s) in _KINDS.items():
         ages = {host: machine["last"][kind]["age"] for host, machine in found.items() if kind in machine["last"]}
@@ -70,31 +73,51 @@ def find_problems(found: Found) -> t.Iterator[Problem]:
             )
 
 
-def tabulate(found: Found) -> list[str]:
-    """Return the table of all backups: machine by machine, the oldest first."""
+def tabulate(found: Found, away: t.Sequence[str] | None = None) -> list[str]:
+    """Return the table of all backups: machine by machine, the oldest first. ``away``: the names in other storage."""
     rows = []
     for host, machine in found.items():
         for backup in machine["backups"]:
             verified = "FAILED" if backup["failed"] else _format_time(backup["verified"])
-            sent = "waits" if backup["due"] and not backup["sent"] else _format_time(backup["sent"])
-            database = backup["database"][:8] or "unknown"
-            rows.append(
-                (
-                    backup["name"],
-                    host,
-                    database,
-                    str(backup["position"]),
-                    format_byte_size(backup["size"]),
-                    verified,
-                    sent,
-                )
-            )
-    head = ("name", "machine", "database", "position", "size", "verified (UTC)", "sent (UTC)")
-    return align_columns([head, *rows]) if rows else [f"No backups on {', '.join(found) or 'these machines'}"]
+            database = "empty" if backup.get("is_empty") else backup["database"][:8] or "unknown"
+            size, sent = format_byte_size(backup["size"]), _format_sent(backup, away)
+            rows.append((backup["name"], host, database, str(backup["position"]), size, verified, sent))
+    here = {row[0] for row in rows}
+    rows += [(name, "other storage", "", "", "", "", "yes") for name in away or () if name not in here]
+    if rows:
+        return align_columns(
+            [("name", "machine", "database", "position", "size", "verified (UTC)", "sent (UTC)"), *rows]
+        )
+    elsewhere = (
+        ". Set eventstore_backup_list to list those in other storage" if away is None else ", nor in other storage"
+    )
+    return [f"No backups on {', '.join(found) or 'these machines'}{elsewhere}"]
+
+
+def _format_sent(backup: t.Mapping[str, t.Any], away: t.Sequence[str] | None) -> str:
+    if backup["sent"]:
+        return _format_time(backup["sent"]) if away is None or backup["name"] in away else "NOT THERE"
+    if backup["name"] in (away or ()):
+        return "yes"
+    if backup["due"]:
+        return "waits"
+    return "unknown" if backup.get("may_be_sent") and away is None else "no"
+
+
+def describe_choice(name: str, backup: t.Mapping[str, t.Any] | None, machines: t.Sequence[str]) -> str:
+    """Say how old the backup of a restore is, and where. ``backup``: None if it is only in other storage."""
+    facts = []
+    with contextlib.suppress(ValueError):  # an operator's own program can give other names
+        made = calendar.timegm(time.strptime(name.partition("-")[0], "%Y%m%dT%H%M%SZ"))
+        facts.append(f"made {format_age(time.time() - made)}")
+    if backup:
+        facts += [f"up to position {backup['position']}", format_byte_size(backup["size"])]
+    place = f"on {', '.join(machines) or 'the controller'}" if backup else "to be received from other storage"
+    return f"Backup {name}: {', '.join([*facts, place])}"
 
 
 def _format_time(moment: float | None) -> str:
     return "no" if moment is None else time.strftime("%Y-%m-%d %H:%M", time.gmtime(moment))
 
 
-__all__ = ["Fact", "find_problems", "format_age", "summarize", "tabulate"]
+__all__ = ["Fact", "describe_choice", "find_problems", "format_age", "summarize", "tabulate"]

@@ -6,6 +6,7 @@ from __future__ import annotations
 import json
 import re
 import shutil
+import sys
 import uuid
 
 import psutil
@@ -39,12 +40,14 @@ def test_a_cluster_goes_back_to_a_backup_also_after_a_kill(cluster: Site) -> Non
     old = added(cluster)
     backup = back_up(cluster)
     new = added(cluster)
-    assert "This replaces all data of cluster1" in cluster.refused(RESTORE, *backup)
+    said = cluster.refused(RESTORE, *backup, "-e", "backup_name=latest")
+    assert f"Backup {backup[3].partition('=')[2]}: made " in said
+    assert "This replaces all data of cluster1" in said
     assert "could replace the backup" in cluster.refused(RESTORE, *backup, "--limit", "node1,node2")
     named = (*backup, "-e", "stop_cluster=cluster1")
     lost = cluster.folder / "lost.yml"
     lost.write_text('{"all": {"hosts": {"node3": {"ansible_connection": "ssh", "ansible_port": 1}}}}')
-    assert "UNREACHABLE" in cluster.refused(RESTORE, *named, "-i", str(lost))  # it could start with older data
+    assert "-e lost=node3" in cluster.refused(RESTORE, *named, "-i", str(lost))  # it could start with older data
     before = cluster.state()
     cluster.done(RESTORE, *backup, "--check")
     assert cluster.state() == before
@@ -81,7 +84,7 @@ def test_a_cluster_with_an_archive_is_not_restored(tmp_path) -> None:
     site = Site(tmp_path, "127.0.131", eventstore_version="25.1.4", eventstore_tls="insecure", **unset)
     given = json.dumps({"eventstore_discovery": "seeds", "eventstore_database_options": options})
     said = site.refused(RESTORE, "-e", given, "-e", "backup_name=any", "-e", "stop_cluster=cluster1")
-    assert "cluster1 has an archive (section Archive)" in said
+    assert "[restore-archive]" in said
 
 
 @pytest.mark.slow  # the rule: unit/module_utils/backup/test_choice.py
@@ -93,3 +96,28 @@ def test_one_node_gets_a_backup_of_another_and_the_rest_from_the_master(cluster:
     assert f"{host}/database: restored up to position" in said
     wait_for(lambda: has_full_cluster(cluster.net))
     assert new in stored(cluster.nodes[HOSTS.index(host)])
+
+
+@pytest.mark.slow  # the rule: unit/module_utils/backup/test_finding.py
+def test_a_backup_outside_of_the_limit_is_found_with_a_login_of_its_own(cluster: Site) -> None:
+    """The interpreter stands for a login that is made of inventory_hostname: each notes that it was used."""
+    backup = back_up(cluster)
+    for host in HOSTS:
+        python = cluster.folder / f"python-of-{host}"
+        python.write_text(f'#!/bin/sh\ntouch "$0.used"\nexec {sys.executable} "$@"\n')
+        python.chmod(0o755)
+    logins = cluster.folder / "logins.yml"
+    interpreter = {"ansible_python_interpreter": f"{cluster.folder}/python-of-{{{{ inventory_hostname }}}}"}
+    logins.write_text(json.dumps({"all": {"hosts": dict.fromkeys(HOSTS, interpreter)}}))
+    cluster.done(RESTORE, *backup, "-i", str(logins), "--limit", "node3", "--check")
+    assert len(list(cluster.folder.glob("python-of-*.used"))) == len(HOSTS)
+
+
+@pytest.mark.slow  # the timer: unit/es_manager/test_jobs.py
+def test_a_scavenge_makes_a_backup_first_and_does_not_begin_without_it(cluster: Site) -> None:
+    scheduled = ("playbooks/scavenge.yml", "-e", "eventstore_backup_schedule=daily", "-e")
+    said = cluster.refused(*scheduled, f"eventstore_backup_dir={cluster.lab}/{{{{inventory_hostname}}}}/data")
+    assert "-e scavenge_backup=false" in said
+    assert "Scavenge the nodes of this machine" not in said
+    cluster.done(*scheduled, f"eventstore_backup_dir={cluster.folder}/first")
+    assert len(list((cluster.folder / "first").glob("cluster1/*/backup.json"))) == 1

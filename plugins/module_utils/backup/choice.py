@@ -7,11 +7,15 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, Problem, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.rules_quorum import QUORUM_UNKNOWN
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.backup.store import Backup, Store
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import Settings
     from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts, MemberFacts
     from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ClusterView
+
+ARCHIVE_SWITCH = "Archive.Enabled"
 
 
 def rank(gossip: ClusterFacts, hosts: t.Collection[str]) -> list[MemberFacts]:
@@ -25,10 +29,13 @@ def rank(gossip: ClusterFacts, hosts: t.Collection[str]) -> list[MemberFacts]:
     if not there or not gossip["has_quorum"]:
         states = ", ".join(f"{member['name']} {member['state'] or 'silent'}" for member in gossip["members"])
         reason = f"no node of the machines {', '.join(hosts)} is in sync" if gossip["has_quorum"] else "no quorum"
+        codes = [] if gossip["has_quorum"] else ["no-quorum"]
+        if any(problem["code"] == QUORUM_UNKNOWN for problem in gossip.get("problems", ())):
+            reason, codes = "it is not known whether the cluster has quorum", [QUORUM_UNKNOWN]
         raise GossipError(
             f"no backup was made: {reason} ({states or 'no node answers'})",
             hint="Run playbook eventstore.cluster.status, and fix the problems that it shows",
-            codes=[] if gossip["has_quorum"] else ["no-quorum"],
+            codes=codes,
         )
     return sorted(there, key=lambda member: (member["name"] == master, member["name"]))
 
@@ -50,6 +57,22 @@ def require_backup(backups: Store, name: str) -> Backup:
             hint=f"Nothing was changed. {copy if name else 'Name one that every machine has: -e backup_name=NAME'}",
         )
     return backup
+
+
+def require_no_archive(settings: Settings, node: str) -> None:
+    """Raise ServiceError unless a node is known to have no archive, which would undo the restore of its cluster."""
+    is_on, where = settings.is_on(ARCHIVE_SWITCH), settings.locate(ARCHIVE_SWITCH)
+    if is_on is False:
+        return
+    finding = f"has an archive (section Archive, in {where})"
+    hint = "To restore one node, add --limit. To go back, turn the archive off on all machines; later use a new bucket"
+    if is_on is None:
+        finding, hint = (
+            f"may have an archive, because of {where}",
+            f"Correct that, so that {ARCHIVE_SWITCH} can be read",
+        )
+    text = "At its start it takes from the archive what the backup lacks, so deleted events would be deleted again"
+    raise ServiceError.of(Problem("restore-archive", f"nothing was restored: the node {finding}. {text}", hint, node))
 
 
 def require_restorable(cluster: ClusterView, host: str, position: int) -> None:
@@ -85,4 +108,4 @@ def require_restorable(cluster: ClusterView, host: str, position: int) -> None:
         )
 
 
-__all__ = ["choose", "rank", "require_backup", "require_restorable"]
+__all__ = ["choose", "rank", "require_backup", "require_no_archive", "require_restorable"]

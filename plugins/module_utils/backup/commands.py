@@ -16,6 +16,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host import pro
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable
 
 LINE_BYTES = 65536
+_PROGRAMS = ("/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin", "/snap/bin")
+STEPS = "Each step of the command must succeed; write '|| true' after one that may fail, such as mkdir or restic init"
 SHORTEST_SECRET = 4  # a shorter one is in every text
 _WORD = r"""(?:'[^']*'|"(?:[^"\\]|\\.)*"|[^\s'";|&,)])+"""
 # NAME=VALUE, --option=VALUE and --option VALUE, also inside of quotes; a header, and the password of curl's --user.
@@ -46,6 +48,17 @@ def find_secrets(command: str) -> set[str]:
     return {value for value in found if len(value) >= SHORTEST_SECRET}
 
 
+def has_several_steps(command: str) -> bool:
+    """Tell whether a command could go on after a failure in a plain shell, as it did up to release 2.0."""
+    unquoted = re.sub(r"""'[^']*'|"(?:[^"\\]|\\.)*"|\\.""", "", command.strip(), flags=re.DOTALL)
+    return bool(re.search(r"[;\n]|(?<!\|)\|(?!\|)", unquoted))
+
+
+def _extend_path() -> str:
+    """Return PATH with the directories that a timer and a login have, and that sudo drops on some systems."""
+    return os.pathsep.join(dict.fromkeys([*os.environ.get("PATH", os.defpath).split(os.pathsep), *_PROGRAMS]))
+
+
 def run(command: str, variables: t.Mapping[str, str], show: t.Callable[[str], object] = len) -> Outcome:
     """Run a command with more variables in its environment, and give each line of its output to ``show``."""
     bash = shutil.which("bash")  # the sh of Debian 12 has no pipefail
@@ -59,7 +72,7 @@ def run(command: str, variables: t.Mapping[str, str], show: t.Callable[[str], ob
         script.flush()
         with programs.Program(
             [*shell, f"/proc/self/fd/{script.fileno()}"],
-            env={**os.environ, **variables},
+            env={**os.environ, "PATH": _extend_path(), **variables},
             pass_fds=[script.fileno()],
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
@@ -73,4 +86,4 @@ def run(command: str, variables: t.Mapping[str, str], show: t.Callable[[str], ob
     return Outcome(program.returncode, last_line)
 
 
-__all__ = ["Outcome", "find_secrets", "run"]
+__all__ = ["STEPS", "Outcome", "find_secrets", "has_several_steps", "run"]

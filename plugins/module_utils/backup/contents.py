@@ -99,12 +99,12 @@ def read_index_tables(index: Path) -> list[str]:
     return find_table_names(index_map.read_text("utf-8", "replace")) if index_map.exists() else []
 
 
-def log(db: Path, writer: int) -> list[Chunk]:
-    """The files of the log up to ``writer``, without old versions and later chunks. FormatError if one is missing."""
+def log(db: Path, writer: int, first: int = 0) -> list[Chunk]:
+    """The files of the log from chunk ``first`` to ``writer``, without old versions; FormatError for a gap."""
     newest = {int(name[6:12]): name for name in sorted(filter(database.CHUNK.fullmatch, os.listdir(db)))}
     chunks: list[Chunk] = []
     while not chunks or (chunks[-1].last + 1) * chunks[-1].size < writer:
-        number = chunks[-1].last + 1 if chunks else 0
+        number = chunks[-1].last + 1 if chunks else first
         if number not in newest:
             raise FormatError(f"chunk {number} is missing")
         chunks.append(_read_chunk(db / newest[number], writer))

@@ -10,7 +10,7 @@ import stat
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import contents, move_aside
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import contents, emptiness, move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.disk import (
     LOCAL,
     MIB,
@@ -74,6 +74,7 @@ class Copier:
         with self._backups.begun(self._new):
             self._run()
             require_whole(self._new)
+            self._new.is_empty = emptiness.is_empty(self._new.path / DB)
             self._backups.finish(self._new)
         return Copied(self._copied_bytes, self._unlinked_bytes)
 

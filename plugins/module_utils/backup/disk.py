@@ -68,8 +68,11 @@ class Disk(t.Protocol):
 
     has_holes: bool
 
-    def look(self, directory: Path, *whole: str) -> None:
-        """Look at the names and sizes in a directory, and at the content of the files ``whole``."""
+    def look(self, directory: Path) -> None:
+        """Look at the names and sizes in a directory."""
+
+    def look_at_file(self, path: Path) -> None:
+        """Look at the whole content of a small file."""
 
     def look_at_log(self, db: Path) -> None:
         """Look at the names, and at both ends of the files of a log and of the notes beside them."""
@@ -136,7 +139,10 @@ class LocalDisk:
 
     has_holes = True
 
-    def look(self, directory: Path, *whole: str) -> None:
+    def look(self, directory: Path) -> None:
+        """Do nothing: all files can be read."""
+
+    def look_at_file(self, path: Path) -> None:
         """Do nothing: all files can be read."""
 
     def look_at_log(self, db: Path) -> None:

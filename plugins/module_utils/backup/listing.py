@@ -9,7 +9,8 @@ import os
 import time
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import store
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import commands, finding, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 
 
 def describe(backups: store.Store, last_sent: t.Mapping[str, t.Any] | None = None) -> list[dict[str, t.Any]]:
@@ -30,10 +31,27 @@ def describe(backups: store.Store, last_sent: t.Mapping[str, t.Any] | None = Non
                 "verified": backups.noted(entry.name, store.VERIFIED),
                 "failed": backups.noted(entry.name, store.FAILED),
                 "sent": sent,
+                "may_be_sent": not entry.sequence and entry.name < (last_sent["name"] if last_sent else ""),
                 "due": backups.noted(entry.name, store.DUE) is not None,
+                "history": entry.history,
+                "cut_of": entry.cut_of,
+                "is_empty": entry.is_empty,
             }
         )
     return described
+
+
+def list_away(command: str) -> list[str]:
+    """Run the operator's command, and return the names of the backups that it prints."""
+    names: set[str] = set()
+    outcome = commands.run(command, {}, lambda line: names.update(finding.read_names(line)))
+    if outcome.code:
+        raise ServiceError(
+            f"exited with {outcome.code}: {outcome.last_line}",
+            where="eventstore_backup_list",
+            hint="Nothing was changed. Correct the command, or go on without it: add -e eventstore_backup_list=",
+        )
+    return sorted(names)
 
 
 def _add_sizes(entry: store.Entry) -> int:
@@ -45,4 +63,4 @@ def _add_sizes(entry: store.Entry) -> int:
         return 0
 
 
-__all__ = ["describe"]
+__all__ = ["describe", "list_away"]

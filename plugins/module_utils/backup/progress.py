@@ -13,6 +13,8 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
 
+_NO_BACKUP = "log"  # in the name of a restore to a point in the logs of the nodes
+
 
 class Step(t.TypedDict):
     """The restore to begin or to continue. ``history``: its name. ``is_put``: all nodes have its backup already."""
@@ -23,12 +25,22 @@ class Step(t.TypedDict):
 
 def name_point(backup: str, until: str) -> str:
     """Name what the operator has asked for, so that two points of one backup are two restores."""
-    return f"{backup or 'log'}~{until}" if until else backup
+    return f"{backup or _NO_BACKUP}~{until}" if until else backup
 
 
 def name_restore(backup: str, time: str) -> str:
     """Name a restore of this backup that begins at this time."""
     return re.sub(r"[\s/]", "_", f"{backup}@{time}")
+
+
+def find_unfinished_backup(nodes: t.Mapping[str, t.Mapping[str, t.Any]], until: str) -> str:
+    """Return the backup of the unfinished restore that ends at this point; empty if there is none."""
+    for node in nodes.values():
+        point = str(node.get("restore", "")).rpartition("@")[0]
+        backup = point.partition("~")[0]
+        if point and backup != _NO_BACKUP and name_restore(name_point(backup, until), "") == f"{point}@":
+            return backup
+    return ""
 
 
 def decide(
@@ -58,4 +70,4 @@ def decide(
     return Step(history=name_restore(backup, time), is_put=False)
 
 
-__all__ = ["Step", "decide", "name_point", "name_restore"]
+__all__ = ["Step", "decide", "find_unfinished_backup", "name_point", "name_restore"]

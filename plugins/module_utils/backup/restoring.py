@@ -37,8 +37,9 @@ class Restorer:
         move_aside.look(self._data_dirs, self._disk)
         for tag in self._list_tags():
             copies = self._locate(COPY, tag)
-            self._disk.look(copies[DB], store.MANIFEST)
-            self._disk.look(copies[INDEX])
+            for copy in copies.values():
+                self._disk.look(copy)
+            self._disk.look_at_file(copies[DB] / store.MANIFEST)
 
     @property
     def is_done(self) -> bool:

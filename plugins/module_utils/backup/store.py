@@ -53,6 +53,7 @@ class Backup:
     where it is now, which it does not say itself. ``database``: its id, empty if the log is encrypted. ``sequence``:
     its place in the order of its store, 0 for a backup of release 2.0. ``history``: that of the node's data, empty if
     it is not known. ``cut_of``: the backup of which this one is the beginning, empty for the copy of a node.
+    ``is_empty``: no client has written to its log. ``keys``: the master keys of an encrypted log (``keys.py``).
     """
 
     cluster: str
@@ -69,6 +70,8 @@ class Backup:
     sequence: int = 0
     history: str = ""
     cut_of: str = ""
+    is_empty: bool = False
+    keys: dict[str, str] = field(default_factory=dict)
 
     @property
     def name(self) -> str:
@@ -95,6 +98,7 @@ class Entry(t.NamedTuple):
     size: int | None
     history: str = ""
     cut_of: str = ""
+    is_empty: bool = False
 
     @property
     def name(self) -> str:
@@ -127,6 +131,8 @@ def read(text: str | bytes) -> Backup:
             sequence=int(content.get("sequence", 0)),
             history=str(content.get("history", "")),
             cut_of=str(content.get("cut_of", "")),
+            is_empty=content.get("is_empty") is True,
+            keys={str(number): str(fingerprint) for number, fingerprint in content.get("keys", {}).items()},
         )
     except (KeyError, TypeError, ValueError, AttributeError) as error:
         raise FormatError(f"{MANIFEST} is incomplete: {error!r}") from None
@@ -155,7 +161,7 @@ def read_entry(directory: Path) -> Entry:
         size = backup.size
     database = backup.database or identify(directory, backup.position)
     place = (backup.sequence, backup.position, size)
-    return Entry(directory, backup.node, backup.time, database, *place, backup.history, backup.cut_of)
+    return Entry(directory, backup.node, backup.time, database, *place, backup.history, backup.cut_of, backup.is_empty)
 
 
 def sort_entries(entries: t.Collection[Entry]) -> list[Entry]:

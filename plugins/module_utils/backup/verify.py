@@ -62,15 +62,17 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "executable": {"type": "path", "required": True},
     "version": {"type": "str", "required": True},
     "timeout": {"type": "int", "default": 900},
+    "environment": {"type": "dict", "default": {}},
 }
 
 
 class Software(t.NamedTuple):
-    """The installed node, and the options with which it runs in the cluster."""
+    """The installed node, and the options and the environment with which it runs in the cluster."""
 
     executable: str
     version: str
     options: t.Mapping[str, t.Any] = {}
+    environment: t.Mapping[str, t.Any] = {}
 
 
 class Faulty(ServiceError):
@@ -161,6 +163,7 @@ def fill(scratch: Path, backup: Backup, owner: tuple[int, int]) -> None:
             if is_read and name != written and source.stat().st_uid == owner[0]:
                 os.link(source, scratch / name)
                 continue
+        copying.require_space(scratch, file.used)
         copying.copy_file(source, scratch / name, file.used)
         with contextlib.suppress(PermissionError):
             os.chown(scratch / name, *owner)
@@ -217,7 +220,7 @@ def run_as_leader(
                 "PATH": os.environ.get("PATH", os.defpath),
                 "HOME": str(scratch),
                 "LANG": "C.UTF-8",
-                **(_OPEN if server_traits.traits(software.version).managers else {}),
+                **_build_environment(software),
             },
             stdin=subprocess.DEVNULL,
             stdout=output,
@@ -237,19 +240,36 @@ def run_as_leader(
             if process.poll() is not None or not waited.ok:
                 output.seek(-min(OUTPUT_BYTES, output.seek(0, os.SEEK_END)), os.SEEK_END)
                 said = make_printable(output.read().decode("utf-8", "replace"), OUTPUT_BYTES)
-                ended = (
-                    "it did not become leader"
-                    if process.returncode is None
-                    else f"it exited with code {process.returncode}"
-                )
+                if process.returncode is None:
+                    raise ServiceError(
+                        f"a node of {software.version} has not become leader with the backup in {timeout_s:g} s, and "
+                        f"may still be opening it. Its output: {said}",
+                        where=backup.name,
+                        hint=f"That is no fault of the backup. Add -e backup_timeout={4 * timeout_s:g}",
+                    )
                 raise Failed(
-                    f"a node of {software.version} does not start with the backup: {ended}. Its output: {said}",
+                    f"a node of {software.version} does not start with the backup: it exited with code "
+                    f"{process.returncode}. Its output: {said}",
                     where=backup.name,
-                    hint="Make and verify a new one. An encrypted log needs its options, a slow start a longer timeout",
+                    hint="Make and verify a new one. An encrypted log needs its options and its master keys",
                 )
             yield node
         finally:
             _stop(process)
+
+
+def _build_environment(software: Software) -> dict[str, str]:
+    """Return the variables that open an encrypted log, and that turn off what the machine's JSON files turn on."""
+    traits = server_traits.traits(software.version)
+    if traits.managers:
+        return _OPEN
+    found = {}
+    for name, value in software.environment.items():
+        prefix, _underscore, rest = name.partition("_")
+        if f"{prefix.upper()}_" in traits.prefixes and rest.replace("_", "").lower().startswith(_READS_WITH):
+            found[name] = str(value)
+    quiet = isolated.build_quiet_options(software.version)
+    return {**found, **{f"{traits.prefixes[0]}{section.upper()}__ENABLED": "false" for section in quiet}}
 
 
 def _ask(request: Request, tls: ssl.SSLContext | None = None) -> Result:

@@ -4,23 +4,29 @@
 
 from __future__ import annotations
 
+import contextlib
+import itertools
 import os
 import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import identity
+from ansible_collections.eventstore.cluster.plugins.module_utils import identity, server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import (
     contents,
     copying,
+    keys,
     mounts,
     move_aside,
     retention,
     store,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB, INDEX
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import keyed
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import read_settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import LAST_BACKUP
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import locations
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data
@@ -45,6 +51,9 @@ class Machine(t.Protocol):
     def require_mounted(self, backups: Path, db: Path) -> None:
         """Raise ServiceError if the disk of the store is away."""
 
+    def read_keys(self, db: Path, version: str) -> keys.Keys:
+        """Read the master keys of the node that runs with these data, as far as they can be read."""
+
     def note(self, backup: store.Backup, db: Path, began: float) -> list[str]:
         """Note a finished backup next to the data, and return warnings about its place."""
 
@@ -62,6 +71,17 @@ class LocalMachine:
 
     def require_mounted(self, backups: Path, db: Path) -> None:
         mounts.require_mounted(str(backups), str(db))
+
+    def read_keys(self, db: Path, version: str) -> keys.Keys:
+        for pid in procfs.find_writers(str(db), procfs.all_pids()):
+            arguments = list(itertools.dropwhile(lambda word: not word.startswith("-"), procfs.command_line(pid)))
+            environment, home = procfs.environment(pid), procfs.directory(pid)
+            with contextlib.suppress(ConfigError):  # the backup then notes only the numbers of its keys
+                config = keyed.find_config_file(option_set("database", version), arguments, environment)
+                path = os.path.join(home, config or server_traits.traits(version).config)
+                settings = read_settings(version, path, environment, home=home, arguments=arguments)
+                return keys.read_fingerprints(settings, home) or {}
+        return {}
 
     def note(self, backup: store.Backup, db: Path, began: float) -> list[str]:
         store.note(str(db), LAST_BACKUP, f"{backup.name}\n", began)
@@ -131,6 +151,7 @@ def run(
         backups.create()
         backups.clear()  # what a killed run has left takes space
         copying.require_space(backups.path, needed, disk)
+        new.keys = _find_keys(source, version)
         copied = make(source, new, last, keep)
         warnings = machine.note(new, db, began)
         outcome = retention.apply(backups, params["keep"], new.name)
@@ -153,6 +174,16 @@ def read_history(db: str) -> str:
     if mark is None:
         return identity.ORIGINAL
     return "" if mark.history == identity.ANY_HISTORY else mark.history
+
+
+def _find_keys(source: Source, version: str) -> dict[str, str]:
+    """Return the master keys with which the log of the node is encrypted."""
+    db = source.data_dirs[DB]
+    with contextlib.suppress(FileNotFoundError):  # a scavenge has begun, which the copy refuses
+        needed = keys.list_needed(db)
+        known = source.machine.read_keys(db, version) if needed else {}
+        return {number: known.get(number, "") for number in needed}
+    return {}
 
 
 def explain_overlap(path: str) -> ServiceError:

@@ -8,6 +8,7 @@ is a backup of the other cluster, whose nodes never have the former passwords.
 
 from __future__ import annotations
 
+import os
 import time
 import typing as t
 from pathlib import Path
@@ -15,7 +16,8 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin import canary
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.users import DISABLED, PRESENT, Users, Wanted
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, store, verify
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, keys, store, verify
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import read_settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, GossipError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
@@ -44,6 +46,7 @@ def make(
     """Return the new backup in ``backups``, and the changes of its users. ``access``: None if nodes have no users."""
     began = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
     new = store.Backup(cluster=backups.path.name, node=NODE, version=software.version, time=began)
+    new.keys = source.keys
     db = Path(software.options["Db"])
     if not db.is_dir():
         raise ServiceError(
@@ -66,6 +69,13 @@ def make(
             changes = replace_users(node, access) if access else []
         copying.fill(backups, new, str(scratch / copying.DB), str(scratch / copying.INDEX), source, lambda: None)
     return new, changes
+
+
+def require_keys(source: store.Backup, software: verify.Software) -> list[str]:
+    """Raise ServiceError if the node lacks a master key of the backup; return warnings about what is not known."""
+    home = os.path.dirname(software.executable)
+    settings = read_settings(software.version, software.options, software.environment, home=home)
+    return keys.require_keys(source, settings, lambda: keys.read_fingerprints(settings, home))
 
 
 def replace_users(node: Target, access: Access) -> list[str]:
@@ -103,4 +113,4 @@ def _list_logins(admin: Admin, node: Target) -> list[str]:
         raise GossipError(f"GET /users/: {answer.text or 'it lists no users'}", where=node.label) from None
 
 
-__all__ = ["Access", "make", "replace_users"]
+__all__ = ["Access", "make", "replace_users", "require_keys"]

@@ -12,82 +12,147 @@ from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import (
     choice,
     copying,
+    keys,
     move_aside,
     restoring,
     store,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.disk import Disk
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import Settings, read_settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import index_directory
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election, query, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations.backup import require_readable
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data, unfinished
-from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.policy import SWEEP_TIMEOUT_S
+from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.peers import SWEEP_TIMEOUT_S
 
 REFUSED = "Nothing was restored"
+ARCHIVE = "Archive"
+
+
+class Node(t.Protocol):
+    """What a restore has to know of a node, besides its files."""
+
+    def require_safe_index(self) -> None:
+        """Raise ServiceError if the node would delete the restored log, or other files, at its start."""
+
+    def require_own(self) -> None:
+        """Raise ServiceError unless the directories are those of the node."""
+
+    def read_settings(self, options: t.Mapping[str, t.Any] | None = None) -> Settings:
+        """Read the settings of the node's next start; with ``options`` in place of its file."""
+
+    def read_keys(self, settings: Settings) -> keys.Keys | None:
+        """Read the master keys that the node would load; None if they cannot be read."""
+
+
+class LocalNode:
+    """A ``Node`` of the machine that runs this code. ``params``: the arguments of es_restore."""
+
+    def __init__(self, params: t.Mapping[str, t.Any]) -> None:
+        self._params = params
+
+    def require_safe_index(self) -> None:
+        index_directory.require_safe_index(self._params["data"], self._params["index"])
+
+    def require_own(self) -> None:
+        data.require_own(self._params["config"], self._params["data"], self._params["index"], refused=REFUSED)
+
+    def read_settings(self, options: t.Mapping[str, t.Any] | None = None) -> Settings:
+        params = self._params
+        file = params["config"] if os.path.lexists(params["config"] or "") else ""
+        return read_settings(params["version"], options or file, params["environment"], home=params["home"] or "")
+
+    def read_keys(self, settings: Settings) -> keys.Keys | None:
+        return keys.read_fingerprints(settings, self._params["home"] or "")
 
 
 class Target(t.NamedTuple):
-    """The node to restore. ``params``: the arguments of es_restore, with the paths of ``backups.disk``.
-
-    ``require_fit`` raises an error unless the directories are those of the node, and a restore would last in them.
-    """
+    """The node to restore. ``params``: the arguments of es_restore, with the paths of ``backups.disk``."""
 
     params: t.Mapping[str, t.Any]
     backups: store.Store
-    require_fit: t.Callable[[], None]
+    node: Node
 
 
 def open_target(given: t.Mapping[str, t.Any]) -> Target:
     """Return the node of this machine that the arguments of es_restore name."""
     params = {**given, "index": given["index"] or os.path.join(given["data"], copying.INDEX)}
-
-    def require_fit() -> None:
-        if params["config"]:
-            data.require_own(params["config"], params["data"], params["index"], refused=REFUSED)
-
-    return Target(params, store.Store(params["path"], params["cluster"]["name"]), require_fit)
+    return Target(params, store.Store(params["path"], params["cluster"]["name"]), LocalNode(params))
 
 
 def run(target: Target, *, check: bool) -> dict[str, t.Any]:
     """Bring the data of the node to ``state``, and return the result of the module."""
-    params, db, disk = target.params, target.params["data"], target.backups.disk
-    config, name = params["config"], params["history"]
+    params, disk = target.params, target.backups.disk
     if params["state"] == "finished":
-        has_begun = bool(unfinished.read_restore(config))
+        has_begun = bool(unfinished.read_restore(params["config"]))
         if not check:
-            unfinished.note_restore(config, "")
+            unfinished.note_restore(params["config"], "")
             disk.flush()
         return {"changed": has_begun}
-    if name and name.split() != [name]:
-        raise ServiceError(f"expected a name without spaces, found {name!r}", where="history")
-    target.require_fit()
+    require_lasting(target)
+    if params["state"] == "checked":
+        return {"changed": False}
     backup = choice.require_backup(target.backups, params["backup"])
     require_readable(backup, params["version"])
-    restorer = restoring.Restorer(db, params["index"], backup, disk)
-    result: dict[str, t.Any] = {"position": backup.position, "size": backup.size}
-    if backup.cluster != params["cluster"]["name"]:
-        result["warnings"] = [
+    restorer = restoring.Restorer(params["data"], params["index"], backup, disk)
+    warnings = _check_backup(target, backup)
+    result = {"position": backup.position, "size": backup.size, **({"warnings": warnings} if warnings else {})}
+    return {**result, **_restore(target, backup, restorer, check=check)}
+
+
+def require_lasting(target: Target) -> None:
+    """Raise ServiceError if the node would not keep restored data, or if they would replace those of another."""
+    params, node = target.params, target.node
+    name = params["history"]
+    if name and name.split() != [name]:
+        raise ServiceError(f"expected a name without spaces, found {name!r}", where="history")
+    if params["config"] and params["state"] != "checked":
+        node.require_own()
+    node.require_safe_index()
+    # A single node is to get all later events anyway.
+    if (name or params["state"] == "checked") and ARCHIVE in option_set("database", params["version"]).sections:
+        choice.require_no_archive(node.read_settings(), params["name"])
+        if params["options"]:
+            choice.require_no_archive(node.read_settings(params["options"]), params["name"])
+
+
+def _check_backup(target: Target, backup: store.Backup) -> list[str]:
+    """Raise ServiceError if the node could not open the backup; return warnings about it."""
+    warnings = []
+    if target.params["config"] and (backup.path / copying.DB).is_dir():
+        settings = target.node.read_settings()
+        warnings += keys.require_keys(backup, settings, lambda: target.node.read_keys(settings))
+    if backup.cluster != target.params["cluster"]["name"]:
+        warnings.append(
             f"{backup.name} is a backup of {backup.cluster}, whose passwords work in it, and whose connectors write to "
             "their targets. Playbook eventstore.cluster.clone restores it without them"
-        ]
+        )
+    return warnings
+
+
+def _restore(target: Target, backup: store.Backup, restorer: restoring.Restorer, *, check: bool) -> dict[str, t.Any]:
+    """Copy the backup, and for the state restored put it in the place of the data."""
+    params, disk = target.params, target.backups.disk
     is_copied = params["state"] == "copied"
-    mark = last_data.read_mark(db)
-    is_done = bool(mark and mark.history == name) if name else restorer.is_done
+    mark = last_data.read_mark(params["data"])
+    is_done = bool(mark and mark.history == params["history"]) if params["history"] else restorer.is_done
     if is_done or (is_copied and restorer.is_copied):
-        return {**result, "changed": False, **({} if is_copied or check else {"previous": ""})}
+        return {"changed": False, **({} if is_copied or check else {"previous": ""})}
     if check:
         copying.require_whole(backup)
-        return {**result, "changed": True}
-    with disk.lock(Path(db), move_aside.BUSY):
+        return {"changed": True}
+    with disk.lock(Path(params["data"]), move_aside.BUSY):
         restorer.look()  # another run may have ended just now
         if is_copied:
             restorer.copy()
-            return {**result, "changed": True}
+            return {"changed": True}
         require_stopped(target, backup)
         restorer.copy()
         require_stopped(target, backup)
-        return {**result, "changed": True, "previous": put(restorer, params, disk)}
+        return {"changed": True, "previous": put(restorer, params, disk)}
 
 
 def put(restorer: restoring.Restorer, params: t.Mapping[str, t.Any], disk: Disk) -> str:
@@ -114,7 +179,10 @@ def put(restorer: restoring.Restorer, params: t.Mapping[str, t.Any], disk: Disk)
 
 
 def require_stopped(node: Target, backup: store.Backup) -> None:
-    """Raise ServiceError if a running server would use or replace the data."""
+    """Raise ServiceError if a running server would use or replace the data, or may have written since the stop."""
+    if node.params["hold_owner"] and node.params["config"]:
+        node.backups.disk.look_at_file(unfinished.locate_hold(node.params["config"]))
+        unfinished.require_own(node.params["config"], node.params["hold_owner"])
     params, writers = node.params, node.backups.disk.name_writers(Path(node.params["data"]))
     if writers:
         raise ServiceError(
@@ -130,4 +198,4 @@ def require_stopped(node: Target, backup: store.Backup) -> None:
     choice.require_restorable(cluster, host, backup.position)
 
 
-__all__ = ["REFUSED", "Target", "open_target", "run"]
+__all__ = ["REFUSED", "Node", "Target", "open_target", "run"]

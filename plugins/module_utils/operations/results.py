@@ -12,6 +12,7 @@ import time
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils import database
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import contents, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import (
     FAILED_PROOF,
@@ -74,6 +75,12 @@ def read_last(data: str) -> dict[str, dict[str, t.Any]]:
     return found
 
 
+def is_of_database(database_id: str, data: str) -> bool:
+    """Tell whether a backup with this id counts for the node in ``data``. An encrypted log does not show its id."""
+    found = database.find(data)
+    return not database_id or not found or found.identity in ("", database_id)
+
+
 def report_failed_job(job: str, reason: str, host: str, prefix: str) -> Problem:
     """Return the problem of a job whose last run has failed."""
     return Problem(
@@ -95,6 +102,7 @@ __all__ = [
     "LAST_PROOF",
     "LAST_SENT",
     "find_failed_jobs",
+    "is_of_database",
     "is_of_earlier_boot",
     "note",
     "note_start",

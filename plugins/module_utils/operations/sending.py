@@ -17,7 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup import (
     store,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.operations.results import LAST_SENT
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations.results import LAST_SENT, is_of_database
 
 _NAME_BYTES = 256
 
@@ -68,14 +68,16 @@ class Outbox:
             variables = {"BACKUP": str(entry.path), "NAME": entry.name, "LAST": self._read_last_sent()}
             outcome = commands.run(self._settings["send"], variables, show)
             if outcome.code:
+                steps = f". {commands.STEPS}" if commands.has_several_steps(self._settings["send"]) else ""
                 raise ServiceError(
                     f"eventstore_backup_send exited with {outcome.code}: {outcome.last_line}",
                     where=entry.name,
-                    hint="The backup is still on this machine, and the command will be run again",
+                    hint=f"The backup is still on this machine, and the command will be run again{steps}",
                 )
             self._backups.note(entry.name, store.SENT)
             self._backups.forget(entry.name, store.DUE)
-        store.note(self._data, LAST_SENT, f"{entry.name}\n", time.time())
+        if is_of_database(entry.database, self._data):
+            store.note(self._data, LAST_SENT, f"{entry.name}\n", time.time())
 
 
 __all__ = ["Outbox"]

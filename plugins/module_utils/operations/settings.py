@@ -23,7 +23,7 @@ SCHEDULES = {
     units.SCAVENGE: "eventstore_scavenge_schedule",
     units.CERTIFICATES: "eventstore_certificates_schedule",
 }
-_OTHERS = ("backup_dir", "backup_keep", "backup_send", "admin_user", "admin_password")
+_OTHERS = ("backup_dir", "backup_keep", "backup_send", "backup_list", "admin_user", "admin_password")
 # The variables that are read here.
 VARIABLES = (*SCHEDULES.values(), *(f"eventstore_{name}" for name in _OTHERS))
 
@@ -78,6 +78,7 @@ def build_settings(
         "path": variables.get("eventstore_backup_dir") or DIRECTORY,
         "keep": int(variables.get("eventstore_backup_keep") or KEEP),
         "send": variables.get("eventstore_backup_send"),
+        "list": variables.get("eventstore_backup_list"),
         "user": variables.get("eventstore_admin_user") or "admin",
         "password": variables.get("eventstore_admin_password"),
     }

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Builds the parts of scripts that read, copy, move and remove the files of a database, and parses their answers.
+"""Calls the functions of ``data_script.ps1``, which work with the files of a database, and parses their answers.
 
 A part takes the names of many files in one directory, joined with ``|``, which no name contains. It handles them in
 their order, and ends at the first error. No part removes a directory that is not empty.
@@ -70,9 +70,7 @@ class Copy(t.NamedTuple):
 
 def list_entries(directory: str) -> str:
     """List the ``ENTRIES`` of a directory; the answer is an error if it does not exist."""
-    row = "'' + $_.Attributes.value__ + ':' + $_.LastWriteTimeUtc.Ticks + ':' + $_.Length + ':' + $_.Name"
-    rows = f"[IO.DirectoryInfo]::new({_quote(directory)}).GetFileSystemInfos() | ForEach-Object {{ {row} }}"
-    return f"'ES1:ENTRIES:' + [Convert]::ToBase64String([Text.Encoding]::UTF8.GetBytes((({rows}) -join '|')))"
+    return f"EsEntries {_quote(directory)}"
 
 
 def parse_entries(value: str) -> list[Entry]:
@@ -90,21 +88,12 @@ def parse_entries(value: str) -> list[Entry]:
 
 def query_link(path: str) -> str:
     """Ask whether a directory is a junction or a link. The answer is ``LINK``, ``DIRECTORY``, or an error."""
-    is_link = f"[IO.File]::GetAttributes({_quote(path)}) -match 'Reparse'"
-    return f"if ({is_link}) {{ 'ES1:LINK' }} else {{ 'ES1:DIRECTORY' }}"
+    return f"EsLinkKind {_quote(path)}"
 
 
-def read_ends(directory: str, patterns: t.Sequence[str], head_bytes: int = HEAD_BYTES) -> str:
+def read_ends(directory: str, patterns: t.Sequence[str]) -> str:
     """Read the ``ENDS`` of the files that match these wildcards. Their node can write and delete them meanwhile."""
-    read = "[Convert]::ToBase64String((New-Object IO.BinaryReader($file)).ReadBytes({}))".format
-    body = (
-        "$file = [IO.FileStream]::new($_.FullName, 'Open', 'Read', 'ReadWrite, Delete'); "
-        f"try {{ $head = {read(head_bytes)}; "
-        f"if ($file.Length -gt {head_bytes}) {{ $null = $file.Seek('-{TAIL_BYTES}', 'End') }}; "
-        f"'' + $file.Length + ':' + $head + ':' + {read(TAIL_BYTES)} + ':' + $_.Name }} finally {{ $file.Close() }}"
-    )
-    files = f"[IO.DirectoryInfo]::new({_quote(directory)}).GetFiles($_.Value) | ForEach-Object {{ {body} }}"
-    return f"'ES1:ENDS:' + (({_loop(patterns, files)}) -join '|')"
+    return f"EsEnds {_quote(directory)} {_join(patterns)} {HEAD_BYTES} {TAIL_BYTES} '-{TAIL_BYTES}'"
 
 
 def parse_ends(value: str) -> dict[str, Ends]:
@@ -116,25 +105,18 @@ def parse_ends(value: str) -> dict[str, Ends]:
 
 def probe_writers(path: str) -> str:
     """Open a file in a way that fails with a sharing violation if a process has it open for writing."""
-    return f"[IO.FileStream]::new({_quote(path)}, 'Open', 'Read', 'Read').Close(); 'ES1:OK'"
+    return f"EsDenyWriters {_quote(path)}"
 
 
 def write_through(path: str, content: bytes) -> str:
     """Write a small file past the cache. Its content must be no secret, for the text of a script is logged."""
-    given = f"[Convert]::FromBase64String('{base64.b64encode(content).decode()}')"
-    return (
-        f"$file = [IO.File]::Create({_quote(path)}, 4096, 'WriteThrough'); "
-        f"try {{ $file.Write({given}, 0, {len(content)}) }} finally {{ $file.Close() }}; 'ES1:OK'"
-    )
+    return f"EsWriteThrough {_quote(path)} '{base64.b64encode(content).decode()}' {len(content)}"
 
 
 def copy_files(source: str, target: str, copies: t.Sequence[Copy]) -> str:
     """Copy files to another directory, past the cache. ``COPIED`` has size, used bytes and CRC-32 of each."""
     jobs = "|".join(f"{_check_name(copy.name)}:{copy.used}:{copy.size}" for copy in copies)
-    return (
-        f"Add-Type -TypeDefinition {script.literal(COPIER)} -ErrorAction Stop; "
-        f"'ES1:COPIED:' + [EsCopy]::Run({_quote(source)}, {_quote(target)}, {script.literal(jobs)})"
-    )
+    return f"EsCopyAll {script.literal(COPIER)} {_quote(source)} {_quote(target)} {script.literal(jobs)}"
 
 
 def parse_copied(value: str) -> list[list[int]]:
@@ -144,43 +126,32 @@ def parse_copied(value: str) -> list[list[int]]:
 
 def link_files(source: str, target: str, names: t.Sequence[str]) -> str:
     """Make hard links. New-Item of 5.1 takes its value for a wildcard, so ``source`` must have no brackets."""
-    link = f"-ItemType 'HardLink' -Path ({_combine(target)}) -Value ({_combine(source)})"
-    return f"{_loop(names, f'$null = New-Item {link} -ErrorAction Stop')}; 'ES1:OK'"
+    return f"EsLinkAll {_quote(source)} {_quote(target)} {_join(names)}"
 
 
 def move_entries(source: str, target: str, names: t.Sequence[str]) -> str:
     """Move files and directories, and replace nothing. Skips those that are gone, so that it may be sent again."""
-    body = (
-        f"$old = {_combine(source)}; $new = {_combine(target)}; "
-        "if ([IO.File]::Exists($old)) { [IO.File]::Move($old, $new) } "
-        "elseif ([IO.Directory]::Exists($old)) { [IO.Directory]::Move($old, $new) }"
-    )
-    return f"{_loop(names, body)}; 'ES1:OK'"
+    return f"EsMoveAll {_quote(source)} {_quote(target)} {_join(names)}"
 
 
 def remove_files(directory: str, names: t.Sequence[str]) -> str:
     """Remove files, also those that a node has made read-only. Skips those that are gone."""
-    remove = "Remove-Item -LiteralPath $old -Force -ErrorAction Stop"
-    return f"{_loop(names, f'$old = {_combine(directory)}; if ([IO.File]::Exists($old)) {{ {remove} }}')}; 'ES1:OK'"
+    return f"EsRemoveAll {_quote(directory)} {_join(names)}"
 
 
 def remove_empty_directory(directory: str) -> str:
     """Remove a directory; the answer is an error if it is not empty."""
-    return f"[IO.Directory]::Delete({_quote(directory)}); 'ES1:OK'"
+    return f"EsRemoveEmpty {_quote(directory)}"
 
 
 def list_connections() -> str:
     """List the TCP ``CONNECTIONS`` of the host, each as its state, its local and its remote address."""
-    table = "[Net.NetworkInformation.IPGlobalProperties]::GetIPGlobalProperties().GetActiveTcpConnections()"
-    row = "'' + $_.State + ' ' + $_.LocalEndPoint + ' ' + $_.RemoteEndPoint"
-    return f"'ES1:CONNECTIONS:' + (({table} | ForEach-Object {{ {row} }}) -join '|')"
+    return "EsConnections"
 
 
 def query_key(key: str) -> str:
     """Ask whether the registry has a key. The answer is ``KEY`` or ``ABSENT``."""
-    return (
-        f"if (Test-Path -LiteralPath {script.literal(key)} -ErrorAction Stop) {{ 'ES1:KEY' }} else {{ 'ES1:ABSENT' }}"
-    )
+    return f"EsKey {script.literal(key)}"
 
 
 def split_names(names: t.Iterable[str]) -> t.Iterator[list[str]]:
@@ -195,14 +166,8 @@ def split_names(names: t.Iterable[str]) -> t.Iterator[list[str]]:
         yield batch
 
 
-def _loop(names: t.Sequence[str], body: str) -> str:
-    """Run ``body`` for each name, which is ``$_.Value`` there."""
-    joined = script.literal("|".join(map(_check_name, names)))
-    return f"[regex]::Matches({joined}, '[^|]+') | ForEach-Object {{ {body} }}"
-
-
-def _combine(directory: str) -> str:
-    return f"[IO.Path]::Combine({_quote(directory)}, $_.Value)"
+def _join(names: t.Sequence[str]) -> str:
+    return script.literal("|".join(map(_check_name, names)))
 
 
 def _quote(path: str) -> str:

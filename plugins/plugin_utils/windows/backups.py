@@ -9,7 +9,7 @@ import ntpath
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, listing, move_aside, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, keys, listing, move_aside, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.copying import DB, INDEX
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import LAST_BACKUP, WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, ServiceError
@@ -18,7 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.operations impo
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import is_within, normalize_path
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import acl, answers, script
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows.data_script import Copy
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.fetching import Fetcher
+from ansible_collections.eventstore.cluster.plugins.plugin_utils import transfer
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.disk import WindowsDisk
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import FILE, Host
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.logs import PART_BYTES
@@ -185,38 +185,54 @@ class WindowsMachine:
     def require_mounted(self, backups: Path, db: Path) -> None:
         """Do nothing: the path of a drive that is away leads nowhere."""
 
+    def read_keys(self, db: Path, version: str) -> keys.Keys:  # noqa: ARG002 -- as in Machine
+        """Read none: the keys would have to come to the controller."""
+        return {}
+
     def note(self, backup: store.Backup, db: Path, began: float) -> list[str]:  # noqa: ARG002 -- as in Machine
         self._mirror.write(db / LAST_BACKUP, f"{backup.name}\n".encode())
         return []
 
 
-class WindowsFetcher(Fetcher):
-    """Copies a backup of a Windows host to the controller."""
+class WindowsSource:
+    """The backups of a Windows host, as a ``transfer.Source``."""
 
     def __init__(self, mirror: Mirror) -> None:
-        super().__init__(str)  # it runs no shell
         self._mirror = mirror
 
-    def _read_pieces(self, path: str) -> t.Iterator[bytes]:
-        path, start = ntpath.normpath(path), 0
-        while not start % PART_BYTES:
-            said = self._mirror.host.ask(script.read_part(path, start, PART_BYTES), expected="PART", where=path)
-            if not said:
-                return
-            piece = answers.decode_content(said)
-            start += len(piece)
-            yield piece
+    def read_manifest(self, directory: str) -> bytes:
+        content = b""
+        while not len(content) % PART_BYTES:
+            piece = self._read_piece(f"{directory}/{store.MANIFEST}", len(content), PART_BYTES)
+            if not piece:
+                break
+            content += piece
+        return content
 
-    def _note_damage(self, directory: str, name: str) -> None:
+    def read(self, parts: t.Sequence[transfer.Part]) -> t.Iterator[bytes]:
+        for path, first, length in parts:
+            for start in range(first, first + length, PART_BYTES):
+                wanted = min(PART_BYTES, first + length - start)
+                piece = self._read_piece(path, start, wanted)
+                if len(piece) < wanted:
+                    raise transfer.Damaged(path)
+                yield piece
+
+    def _read_piece(self, path: str, start: int, length: int) -> bytes:
+        path = ntpath.normpath(path)
+        said = self._mirror.host.ask(script.read_part(path, start, length), expected="PART", where=path)
+        return answers.decode_content(said) if said else b""
+
+    def note_damage(self, directory: str, name: str) -> None:
         parent, backup_name = ntpath.split(ntpath.normpath(directory))
         with contextlib.suppress(EventStoreError):
             WindowsStore.open(self._mirror, *ntpath.split(parent)).note_failure(backup_name, [name])
 
 
 def fetch_backup(host: Host, directory: str, path: str, keep: int) -> Path:
-    """Do as ``Fetcher.fetch``."""
+    """Do as ``transfer.fetch``."""
     with open_mirror(host) as mirror:
-        return WindowsFetcher(mirror).fetch(directory, path, keep)
+        return transfer.fetch(WindowsSource(mirror), directory, path, keep, host.name)
 
 
 def send_backup(host: Host, source: Path, path: str, cluster: str, data: t.Iterable[str | None] = ()) -> None:

@@ -26,9 +26,11 @@ class WindowsDisk:
     def __init__(self, mirror: Mirror) -> None:
         self.mirror = mirror
 
-    def look(self, directory: Path, *whole: str) -> None:
+    def look(self, directory: Path) -> None:
         self.mirror.look(directory)
-        self.mirror.pull(*(directory / name for name in whole))
+
+    def look_at_file(self, path: Path) -> None:
+        self.mirror.pull(path)
 
     def look_at_log(self, db: Path) -> None:
         self.mirror.look(db, LOG)

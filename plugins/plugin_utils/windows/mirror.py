@@ -23,15 +23,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils import database
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import contents, copying, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, HostError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate
-from ansible_collections.eventstore.cluster.plugins.module_utils.identity import HEAD_BYTES
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import answers, data_script, script
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows.data_script import Copy, Entry
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.fetching import suppress_logging
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import FILE, Host
 
 # The files of a node's log whose ends are read.
 LOG = ("chunk-??????.??????", "*.chk", database.MARK, f"{database.NOTES}*")
-_MAP_BYTES = copying.MIB  # the map of an index has 45 bytes for each table
 # winerror.h: the file, or the directory, was not found; a sharing or lock violation.
 _MISSING, _OPEN = (2, 3), (32, 33)
 # One script copies about so much, so that locks and claims are renewed in between.
@@ -42,9 +39,8 @@ _LONGEST_NAME_BYTES = 255  # on the controller
 
 @contextlib.contextmanager
 def open_mirror(host: Host, *, parent: str | None = None) -> t.Iterator[Mirror]:
-    """Yield an empty mirror in a temporary directory. Errors name the paths of the host; -vvv shows no content."""
-    contexts = (host.action._play_context, host.action._connection._play_context)
-    with tempfile.TemporaryDirectory(prefix="es-mirror-", dir=parent) as root, suppress_logging(*contexts):
+    """Yield an empty mirror in a temporary directory. Errors name the paths of the host."""
+    with tempfile.TemporaryDirectory(prefix="es-mirror-", dir=parent) as root:
         mirror = Mirror(host, Path(root).resolve())
         try:
             with mirror.held:
@@ -156,18 +152,18 @@ class Mirror:
 
         A node locks a table while it writes it (PTableConstruction.cs), and names it in the map afterwards.
         """
-        sizes = {entry.name: entry.size for entry in self.look(index) if not entry.is_directory}
-        if database.INDEX_MAP in sizes:
-            self._read_ends(index, [database.INDEX_MAP], _MAP_BYTES)
+        names = [entry.name for entry in self.look(index) if not entry.is_directory]
+        if database.INDEX_MAP in names:
+            self.pull(index / database.INDEX_MAP)
             tables = contents.read_index_tables(index)
-            named = [name for name in sizes if name.removesuffix(".bloomfilter") in tables]
+            named = [name for name in names if name.removesuffix(".bloomfilter") in tables]
             for batch in data_script.split_names(named):
-                self._read_ends(index, batch, HEAD_BYTES)
+                self._read_ends(index, batch)
 
-    def _read_ends(self, directory: Path, names: t.Sequence[str], head_bytes: int) -> None:
+    def _read_ends(self, directory: Path, names: t.Sequence[str]) -> None:
         """Mirror the ends of files, which their node can delete meanwhile; none is mirrored then."""
         remote = self.locate(directory)
-        said = self.host.say(data_script.read_ends(remote, names, head_bytes), where=remote)
+        said = self.host.say(data_script.read_ends(remote, names), where=remote)
         found = {} if said.number in _MISSING else data_script.parse_ends(self._require(said, "ENDS", remote))
         for name in names:
             if name in found:

@@ -9,9 +9,17 @@ import ntpath
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import move_aside, ownership
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import move_aside
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import document
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import (
+    Settings,
+    Unknown,
+    build_settings,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import MARK, is_known_file
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import index_directory, ownership
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import restore
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import normalize_path
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data
@@ -24,8 +32,9 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror 
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.servers import parse_options
 
 
-def restore_node(host: Host, given: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
+def restore_node(host: Host, params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     """Do the work of es_restore."""
+    given = {"options": {}, "environment": {}, "hold_owner": "", **params}
     with open_mirror(host) as mirror:
         db, index = mount_data(mirror, given)
         config = str(mirror.mount_file(given["config"], where="config")) if given["config"] else None
@@ -36,20 +45,45 @@ def restore_node(host: Host, given: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
         target = restore.Target(
             {**given, "data": str(db), "index": str(index), "config": config},
             WindowsStore.open(mirror, given["path"], given["cluster"]["name"]),
-            functools.partial(_require_own, mirror, given["config"], db, index),
+            WindowsNode(mirror, given, db, index),
         )
         result = restore.run(target, check=host.check_mode)
         return {**result, "previous": mirror.translate(result["previous"])} if "previous" in result else result
 
 
-def _require_own(mirror: Mirror, config: str | None, db: Path, index: Path) -> None:
-    """Compare the directories with those in the node's file."""
-    if config:
-        text = read_file_text(mirror.host, config)
+class WindowsNode:
+    """A ``Node`` of a Windows host. Its JSON files and its master keys are not read."""
+
+    def __init__(self, mirror: Mirror, given: t.Mapping[str, t.Any], db: Path, index: Path) -> None:
+        self._mirror, self._given, self._db, self._index = mirror, given, db, index
+
+    @functools.cached_property
+    def _text(self) -> str:
+        """The content of the node's file; empty if it has none."""
+        return (read_file_text(self._mirror.host, self._given["config"]) or "") if self._given["config"] else ""
+
+    def require_safe_index(self) -> None:
+        names = [entry.name for entry in self._mirror.look(self._index) if not entry.is_directory]
+        for problem in index_directory.check_file_names(self._mirror.spell(self._index), names):
+            raise ServiceError.of(problem)
+
+    def require_own(self) -> None:
+        mirror, config, text = self._mirror, self._given["config"], self._text
         place = data.make_place(parse_options("database", VERSIONS[-1], text, config), config) if text else None
         in_use = ownership.Directories(place.db, place.index) if place else None
-        planned = ownership.Directories(mirror.locate(db), mirror.locate(index))
+        planned = ownership.Directories(mirror.locate(self._db), mirror.locate(self._index))
         ownership.require_own(planned, in_use, None, WindowsPaths(mirror), restore.REFUSED)
+
+    def read_settings(self, options: t.Mapping[str, t.Any] | None = None) -> Settings:
+        given = self._given
+        if options:
+            return build_settings(given["version"], options, given["environment"])
+        found = {} if document.is_blank(self._text) else document.load_first_mapping(self._text)
+        file = Unknown(f"{given['config']}, which is not a YAML mapping") if found is None else found
+        return build_settings(given["version"], file, given["environment"], where=str(given["config"]))
+
+    def read_keys(self, settings: Settings) -> None:  # noqa: ARG002 -- as in Node
+        return None
 
 
 class WindowsPaths:

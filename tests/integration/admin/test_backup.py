@@ -88,7 +88,9 @@ def test_a_node_starts_with_a_backup_that_was_made_while_chunks_rolled_over(
         # A run that was killed has filled the disk.
         left, require = Path(made["directory"]).with_name(f"{store.UNFINISHED}killed"), copying.require_space
         left.mkdir()
-        monkeypatch.setattr(copying, "require_space", lambda path, size: require(path, size + left.exists() * 2**60))
+        monkeypatch.setattr(
+            copying, "require_space", lambda path, size, _disk: require(path, size + left.exists() * 2**60)
+        )
         again = run_module("es_backup", task)
         assert again.get("changed"), again
         assert again["copied"] < again["size"] - CHUNK_BYTES

@@ -27,8 +27,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup import m
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import backup as operation
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import states
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import Occasion
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import exclusive
-from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.policy import StopPolicy
+from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.peers import Peers
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import data_script, script
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import (
     admission,
@@ -143,11 +144,16 @@ def admit(windows: Direct, cluster: dict[str, t.Any], others: str, state: str = 
     files = servers.Files(effective, {}, {CONFIG: servers.Node(frozenset(), frozenset(), 3, effective)})
     endpoints = [{"name": f"es{number}/database", "address": f"127.0.0.1:{number}"} for number in (1, 3)]
     seen = {endpoint["name"]: f"/{others}" for endpoint in endpoints}
-    policy = StopPolicy({**cluster, "endpoints": endpoints, "data": seen, "owner": "me", **given})
-    params = {"name": "es", "state": state, "version": VERSION, "start_empty": False}
-    nodes = admission.HostAdmission(windows.host(), params, policy)
-    nodes.admit(files, states.choose_steps(state, is_up=False, runs=False), states.Outcome())
-    nodes.hold(files)
+    policy = Peers({**cluster, "endpoints": endpoints, "data": seen, "owner": "me", **given})
+    params = {"name": "es", "kind": "database", "version": VERSION, "start_empty": False}
+    with contextlib.ExitStack() as opened:
+        host = windows.host()
+        nodes = admission.make_admission(host, params, policy, admission.WindowsNodeFiles(host, files, policy, opened))
+        nodes.decide(Occasion.START if state == "started" else Occasion.HOLD)
+        if state == "started":
+            opened.enter_context(nodes.let_in(states.Outcome()))
+        else:
+            nodes.hold()
 
 
 def test_a_backup_of_windows_restores_on_linux(windows: Direct, node: Database, cluster, tmp_path: Path) -> None:
@@ -223,6 +229,28 @@ def test_a_damaged_backup_replaces_nothing_and_is_not_linked_again(windows: Dire
     assert (second.parent / f".notes/{second.name}.failed").read_text() == "db/chunk-000001.000000\n"
     with running(node):
         assert of_backup(windows.machine.path(make(windows, cluster)["directory"])) == before
+
+
+def test_a_table_that_the_node_still_writes_is_not_opened(stand_in: Direct, node: Database, cluster) -> None:
+    (node.path / "index" / TABLE).write_bytes(bytes(4096))  # which the map does not name, so that the host locks it
+    with running(node):
+        made = stand_in.machine.path(make(stand_in, cluster)["directory"])
+        node.write(10)
+        assert put(stand_in, cluster, made.name, state="copied")["changed"]
+    assert not (made / "index" / TABLE).exists()
+
+
+def test_no_cluster_is_restored_beside_an_archive(stand_in: Direct, cluster, of_linux) -> None:
+    with pytest.raises(EventStoreError, match="restore-archive"):
+        put(stand_in, cluster, of_linux.name, environment={"KURRENTDB_ARCHIVE__ENABLED": "true"})
+
+
+def test_data_are_not_replaced_once_the_hold_is_gone(stand_in: Direct, cluster, of_linux) -> None:
+    backups.send_backup(stand_in.host(), of_linux.path, BACKUPS, "orders")
+    with pytest.raises(EventStoreError, match="hold-lost"):
+        put(stand_in, cluster, of_linux.name, hold_owner="me")
+    stand_in.machine.put(f"{CONFIG}.hold", b'{"operation": "restore", "owner": "me", "since": "now"}')
+    assert put(stand_in, cluster, of_linux.name, hold_owner="me")["changed"]
 
 
 def test_data_that_a_node_has_open_are_not_replaced(windows: Direct, node: Database, cluster, of_linux) -> None:
@@ -336,7 +364,7 @@ def test_a_restore_that_is_killed_before_any_change_continues(stand_in, node, cl
 def test_data_from_before_a_restore_are_not_started(stand_in: Direct, node: Database, cluster, of_linux) -> None:
     restored = f"{of_linux.name}@now"
     admit(stand_in, cluster, "original")
-    assert os.listdir(stand_in.machine.path("c:\\config")) == ["database.yaml"]
+    assert sorted(os.listdir(stand_in.machine.path("c:\\config"))) == ["database.yaml", "database.yaml.data"]
     with pytest.raises(EventStoreError, match="one from before a restore"):
         admit(stand_in, cluster, restored)
     backups.send_backup(stand_in.host(), of_linux.path, BACKUPS, "orders")

@@ -14,7 +14,7 @@ SCHEDULE = {"eventstore_backup_schedule": "02:30", "eventstore_backup_send": "tr
 def run(hostvars: dict[str, t.Any]) -> dict[str, t.Any]:
     task = MagicMock(args={"registered": "found"}, async_val=0, check_mode=False, diff=False, delegate_to=None)
     action = es_jobs.ActionModule(task, MagicMock(), MagicMock(), MagicMock(), MagicMock(), MagicMock())
-    machine = {"manager": {"service": "es-orders"}, "exporter": None}
+    machine = {"nodes": [], "manager": {"service": "es-orders"}, "exporter": None}
     plan = {"hosts": dict.fromkeys(hostvars, machine), "endpoints": []}
     return action.run(task_vars={"preflight_plan": plan, "hostvars": hostvars})
 
@@ -33,6 +33,7 @@ def test_ages_and_failures_are_shown_without_a_manager_or_an_exporter() -> None:
     assert "access denied" in result["problems"][1]["text"]
 
 
-def test_a_machine_that_was_not_read_is_named_and_a_cluster_without_backups_has_no_lines() -> None:
+def test_a_machine_that_was_not_read_is_named_and_a_cluster_without_backups_has_one_line() -> None:
     assert list_facts(run({"es1": SCHEDULE}))[::3] == ["Last backup: unknown", "Not read: es1"]
-    assert run({"es1": {"found": {"last": {}, "jobs": {}}}})["backups"] == []
+    (line,) = list_facts(run({"es1": {"found": {"last": {}, "jobs": {}}}}))
+    assert line.startswith("Last backup: never")

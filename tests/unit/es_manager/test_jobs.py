@@ -4,12 +4,15 @@
 from __future__ import annotations
 
 import typing as t
+from pathlib import Path
 
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.lease import LeaseHeld
 from es_manager import jobs
+from tests.doubles.database import back_up
+from tests.doubles.logs import Writer
 
 
 def test_a_scavenge_waits_for_other_work_and_not_for_managers_that_are_silent(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -27,3 +30,76 @@ def test_a_scavenge_waits_for_other_work_and_not_for_managers_that_are_silent(mo
     with pytest.raises(LeaseHeld) as refused:
         jobs.scavenge_nodes(settings)
     assert (refused.value.codes, pauses) == (("no-lease",), [jobs.PAUSE_S] * 2)
+
+
+def make_log(directory: Path, *streams: bytes) -> Path:
+    writer = Writer(directory)
+    writer.elect()
+    for stream in (b"$user-admin", b"eventstore.cluster-canary", b"$$eventstore.cluster-canary", *streams):
+        writer.write(stream)
+    return writer.close()
+
+
+@pytest.fixture
+def settings(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, t.Any]:
+    """Those of a cluster of one node in sync, whose backups and scavenges are only noted in the key ``done``."""
+    done: list[str] = []
+    member = {"name": "es1/database", "host": "es1", "in_sync": True}
+
+    def note_backup(_task: t.Any, **_how: t.Any) -> dict[str, t.Any]:
+        done.append("backup")
+        return {"directory": "made", "position": 1, "seconds": 1}
+
+    monkeypatch.setattr(jobs, "_look", lambda _settings: {"master": member, "members": [member], "has_quorum": True})
+    monkeypatch.setattr(jobs, "_write_event", lambda _settings: "")
+    monkeypatch.setattr(jobs.backup, "run", note_backup)
+    monkeypatch.setattr(jobs, "_scavenge", lambda _settings, _node: done.append("scavenge"))
+    return {
+        "cluster": {"name": "orders", "tls": None, "endpoints": []},
+        "nodes": [{"name": "es1/database", "data": str(tmp_path / "data")}],
+        "path": str(tmp_path / "backups"),
+        "schedules": {"backup": "02:30", "scavenge": "04:00"},
+        "send": None,
+        "done": done,
+    }
+
+
+@pytest.mark.parametrize(
+    ("streams", "former", "listed", "is_made"),
+    [
+        ((), None, None, True),
+        ((), (), None, True),
+        ((), None, "true", True),
+        ((), (b"order-1",), None, False),
+        ((), None, "echo 20261218T201501Z-es2-database/", False),
+        ((b"order-2",), (b"order-1",), "echo 20261218T201501Z-es2-database/", True),
+        ((b"$$order-2",), (b"order-1",), None, True),
+    ],
+)
+def test_an_empty_cluster_that_waits_for_its_restore_makes_no_backup(
+    tmp_path: Path, settings, streams, former, listed: str | None, is_made: bool
+) -> None:
+    make_log(tmp_path / "data", *streams)
+    if former is not None:
+        back_up(make_log(tmp_path / "former", *former), tmp_path / "backups", "1")
+    jobs.back_up({**settings, "list": listed})
+    assert settings["done"] == ["backup"] * is_made
+
+
+def test_one_backup_comes_before_all_attempts_at_a_scavenge(tmp_path: Path, settings) -> None:
+    make_log(tmp_path / "data", b"order-1")
+    jobs.scavenge_nodes({**settings, "schedules": {"scavenge": "04:00"}})
+    for _attempt in range(2):
+        jobs.scavenge_nodes(settings)
+    assert settings["done"] == ["scavenge", "backup", "scavenge", "scavenge"]
+
+
+def test_nothing_is_scavenged_if_the_backup_fails(tmp_path: Path, settings, monkeypatch: pytest.MonkeyPatch) -> None:
+    def refuse(_task: t.Any, **_how: t.Any) -> t.NoReturn:
+        raise LeaseHeld.of(Problem("lease-held", "no backup was made", ""))
+
+    make_log(tmp_path / "data", b"order-1")
+    monkeypatch.setattr(jobs.backup, "run", refuse)
+    with pytest.raises(LeaseHeld):
+        jobs.scavenge_nodes(settings)
+    assert settings["done"] == []

@@ -3,10 +3,17 @@
 
 from __future__ import annotations
 
+import os
+import subprocess
+import sys
+import typing as t
 from pathlib import Path
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import store
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations import backup as operation
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import unfinished
 from tests.doubles.database import Database, back_up
 
 
@@ -59,3 +66,113 @@ def test_a_backup_of_another_cluster_is_told(tmp_path: Path, run_module) -> None
     }
     (warning,) = run_module("es_restore", task, check=True)["warnings"]
     assert "is a backup of orders" in warning
+
+
+@pytest.fixture
+def task(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, t.Any]:
+    """The restore of a whole cluster of 26.1, of which no server answers."""
+    monkeypatch.setattr(os, "fsync", lambda _descriptor: None)
+    for name in ("source", "data"):
+        Database(tmp_path / name).write(1500)
+    (tmp_path / "node.yaml").write_text(f"Db: {tmp_path}/data\nInsecure: true\n")
+    (tmp_path / "home/config").mkdir(parents=True)
+    return {
+        "name": "es1/database",
+        "backup": back_up(tmp_path / "source", tmp_path / "backups", "1", "26.1.0").name,
+        "path": str(tmp_path / "backups"),
+        "data": str(tmp_path / "data"),
+        "config": str(tmp_path / "node.yaml"),
+        "home": str(tmp_path / "home"),
+        "history": "1@now",
+        "version": "26.1.0",
+        "cluster": {"name": "orders", "endpoints": ["127.0.0.1:1"]},
+    }
+
+
+def append(path: Path, text: str) -> None:
+    with path.open("a") as stream:
+        stream.write(text)
+
+
+@pytest.mark.parametrize("state", ["checked", "copied", "restored"])
+@pytest.mark.parametrize(
+    ("file", "text", "given"),
+    [
+        ("node.yaml", "archive:\n  enabled: TRUE\n", {}),
+        ("home/config/a.json", '{"KurrentDB": {"Archive": {"Enabled": true}}}', {}),
+        ("home/config/a.json", "{unreadable", {}),
+        ("node.yaml", "", {"environment": {"KURRENTDB_ARCHIVE__ENABLED": "true"}}),
+        ("node.yaml", "", {"options": {"Archive": {"enabled": True}}}),
+    ],
+)
+def test_no_cluster_is_restored_beside_an_archive(tmp_path: Path, run_module, task, state, file, text, given) -> None:
+    append(tmp_path / file, text)
+    before = sorted(tmp_path.rglob("*"))
+    assert run_module("es_restore", {**task, **given, "state": state})["codes"] == ["restore-archive"]
+    assert sorted(tmp_path.rglob("*")) == before
+
+
+def test_one_node_is_restored_beside_an_archive(tmp_path: Path, run_module, task) -> None:
+    append(tmp_path / "node.yaml", "Archive: {Enabled: true}\n")
+    assert run_module("es_restore", {**task, "history": None, "state": "copied"})["changed"]
+
+
+@pytest.mark.parametrize("state", ["checked", "copied"])
+def test_an_index_that_is_a_link_to_the_data_is_refused_before_the_stop(
+    tmp_path: Path, run_module, task, state
+) -> None:
+    (tmp_path / "link").symlink_to("data")
+    append(tmp_path / "node.yaml", f"Index: {tmp_path}/link\n")
+    assert run_module("es_restore", {**task, "index": str(tmp_path / "link"), "state": state})["codes"] == [
+        "unsafe-index"
+    ]
+
+
+@pytest.mark.parametrize(("holder", "codes"), [(None, ["hold-lost"]), ("colleague", ["hold-lost"]), ("me", None)])
+def test_data_are_replaced_only_while_the_hold_is_the_runs_own(tmp_path: Path, run_module, task, holder, codes) -> None:
+    if holder:
+        unfinished.acquire(task["config"], "restore", holder)
+    assert run_module("es_restore", {**task, "hold_owner": "me"}).get("codes") == codes
+    assert any((tmp_path / "data").glob("before-restore-*")) == (codes is None)
+
+
+@pytest.mark.parametrize(
+    ("is_on", "file", "content", "finding"),
+    [
+        (True, "7.esdb.master.key", "the key\r\n", ""),
+        (True, "7.esdb.master.key", "another", "has another key under the number 7"),
+        (True, "8.esdb.master.key", "the key", "has no key 7"),
+        (False, "7.esdb.master.key", "the key", "is not true"),
+    ],
+)
+def test_an_encrypted_backup_notes_its_key_and_is_copied_only_to_a_node_that_has_it(
+    tmp_path: Path, run_module, task, monkeypatch, is_on: bool, file: str, content: str, finding: str
+) -> None:
+    for chunk in (tmp_path / "source").glob("chunk-*"):
+        raw = bytearray(chunk.read_bytes())
+        raw[35], raw[128:131] = 1, b"\x01\x07\x00"
+        chunk.chmod(0o600)
+        chunk.write_bytes(raw)
+    key = tmp_path / "keys/7.esdb.master.key"
+    key.parent.mkdir()
+    key.write_text("the key\n")
+    append(
+        tmp_path / "node.yaml",
+        f"EncryptionAtRest:\n  Enabled: {is_on}\n  MasterKey:\n    File:\n      KeyPath: {key.parent}\n",
+    )
+    monkeypatch.setattr(operation.exclusive.Exclusive, "version", lambda _self, _target: "26.1.0")
+    endpoints = [{"name": "es1/database", "host": "es1", "kind": "database", "address": "127.0.0.1:1"}]
+    given = {"name": "es1/database", "data": str(tmp_path / "source"), "path": task["path"]}
+    program = "import sys; held = open(sys.argv[1], 'r+b'); print(flush=True); sys.stdin.read()"
+    (tmp_path / "node.py").write_text(program)
+    command = [sys.executable, tmp_path / "node.py", tmp_path / "source/writer.chk", "--config", task["config"]]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as node:
+        assert node.stdout
+        node.stdout.readline()
+        made = run_module("es_backup", {**given, "cluster": {"name": "orders", "endpoints": endpoints}})
+    backup = store.load(Path(made["directory"]))
+    assert "the key" not in (backup.path / store.MANIFEST).read_text()
+    key.rename(key.with_name(file)).write_text(content)
+    result = run_module("es_restore", {**task, "backup": backup.name, "state": "copied"})
+    assert (result.get("codes"), result.get("warnings")) == (["backup-key"] if finding else None, None)
+    assert finding in result.get("msg", "")

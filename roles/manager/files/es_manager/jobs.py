@@ -21,7 +21,8 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin import canary, nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import choice, mounts, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import choice, emptiness, listing, mounts, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import LAST_SCAVENGE
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import facts
@@ -53,6 +54,7 @@ PAUSE_S, PAUSE_OF_MASTER_S = 60.0, 600.0
 HEAD_START_S = 180.0
 # So long does a machine wait for a signal, for each machine that is before it in the order of backups.
 TURN_S = 60.0
+BEFORE_SCAVENGE = "before the scavenge: "
 
 
 def main(arguments: t.Sequence[str]) -> int:
@@ -125,6 +127,8 @@ def back_up(settings: Settings) -> str:
     peers = settings.get("peers") or sorted({member["host"] for member in gossip["members"]})
     order = [member["name"] for member in choice.rank(gossip, peers)]
     place = next((number for number, name in enumerate(order) if name in nodes_here), len(order))
+    if place < len(order) and _awaits_restore(settings, nodes_here[order[place]]["data"]):
+        return "no backup was made: no client has written to this database yet, and it would hide the older backups"
     here, others = _split_addresses(settings, peers)
     if place:
         print(f"waiting for the backup of {order[0]}", flush=True)
@@ -157,6 +161,15 @@ def back_up(settings: Settings) -> str:
     return f"{made['directory']}, up to position {made['position']}, in {made['seconds']:g} s"
 
 
+def _awaits_restore(settings: Settings, data: str) -> bool:
+    """Tell whether the database of a node in sync is new, and the cluster has backups of an earlier one."""
+    if not emptiness.is_empty(Path(data)):
+        return False
+    here = {entry.name: entry.is_empty for entry in _open_store(settings).all()}
+    away = listing.list_away(settings["list"]) if settings.get("list") else []
+    return not all(here.get(name) for name in (*here, *away))
+
+
 def _split_addresses(settings: Settings, peers: t.Container[str]) -> tuple[list[Endpoint], list[Endpoint]]:
     """Return the addresses of the nodes on this machine, and of those on the other machines with its backup timer."""
     names = {node["name"] for node in settings["nodes"]}
@@ -185,7 +198,21 @@ def send(settings: Settings) -> str:
 
 def scavenge_nodes(settings: Settings) -> str:
     """Scavenge the nodes of this machine, each when no other node of the cluster is scavenged."""
+    if units.BACKUP in settings.get("schedules", {}):
+        _back_up_first(settings)
     return "; ".join(f"{node['name']}: {_scavenge(settings, node)}" for node in settings["nodes"])
+
+
+def _back_up_first(settings: Settings) -> None:
+    """Keep the events that the scavenge removes, once for all its attempts: each backup displaces an older one."""
+    data = settings["nodes"][0]["data"]
+    last = results.read_results(data).get(units.BACKUP, {})
+    has_backup = str(last.get("text")).startswith(BEFORE_SCAVENGE) and time.time() - last["time"] < EVERY_H * 3600
+    is_due = any(scavenge.hours_since(Path(node["data"], LAST_SCAVENGE)) >= EVERY_H for node in settings["nodes"])
+    if is_due and not has_backup:
+        text = f"{BEFORE_SCAVENGE}{back_up(settings)}"
+        print(text, flush=True)
+        results.note(data, units.BACKUP, "", text)
 
 
 def _scavenge(settings: Settings, node: Settings) -> str:

@@ -29,6 +29,13 @@ def test_a_leader_that_was_just_cut_off_is_not_backed_up() -> None:
         choose(alone, HOSTS)
 
 
+def test_an_unknown_quorum_is_not_called_a_lost_one() -> None:
+    unreached = judge(*(node(number, REFUSED) for number in (1, 2, 3)))
+    unreached["problems"] = [{"code": "quorum-unknown", "text": "", "hint": "", "where": ""}]
+    with pytest.raises(GossipError, match=r"\[quorum-unknown\]"):
+        choose(unreached, HOSTS)
+
+
 def cluster(*views: object) -> ClusterView:
     return ClusterView(views, 3)
 

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import errno
 import os
 import random
 import shutil
@@ -14,8 +15,10 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, verify
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.disk import Space
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.store import Backup, Store, load
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations.backup import LocalMachine
 from tests.doubles.database import TABLE, Database, back_up
 from tests.kills import each_kill
 from tests.lab_site import ROOT
@@ -210,7 +213,6 @@ def test_only_finished_backups_are_listed_the_oldest_first(source: Database, sto
     assert sorted(path.name for path in store.path.iterdir()) == ["3-es2-database", "before the upgrade"]
 
 
-@pytest.mark.skipif(os.geteuid() != 0 or not shutil.which("setpriv"), reason="needs root and setpriv")
 def test_a_backup_can_be_proved_where_the_disk_has_no_links(source: Database, store: Store, monkeypatch) -> None:
     new, _copied = take(source, store, "1")
 
@@ -222,6 +224,44 @@ def test_a_backup_can_be_proved_where_the_disk_has_no_links(source: Database, st
     copying.require_sound(Backup(**{**vars(new), "path": store.path / ".proof"}))
 
 
+def test_without_links_the_space_of_a_full_copy_is_needed(source: Database, store: Store, monkeypatch) -> None:
+    def refuse(*_paths: Path) -> None:
+        raise OSError(errno.EOPNOTSUPP, "not supported")
+
+    last, _copied = take(source, store, "1")
+    monkeypatch.setattr(os, "link", refuse)
+    data_dirs = {"db": source.path, "index": source.path / "index"}
+    assert 0 < copying.Copier(store, backup("2"), data_dirs, last, int).fill().unlinked < last.size
+    monkeypatch.setattr(store.disk, "measure_space", lambda _directory: Space("", copying.RESERVE_BYTES))
+    with pytest.raises(ServiceError, match="makes no hard links"):
+        take(source, store, "3", last)
+
+
+@pytest.mark.parametrize(("mode", "count"), [(0o700, 0), (0o755, 1), (0o770, 1)])
+def test_a_backup_that_others_can_read_is_named(source: Database, store: Store, mode: int, count: int) -> None:
+    made, _copied = take(source, store, "1")
+    made.path.chmod(mode)
+    assert len(LocalMachine().note(made, source.path, 0)) == count
+
+
+def test_a_slow_start_is_no_fault_of_the_backup(source: Database, store: Store, tmp_path: Path) -> None:
+    """The node also gets the variables that open an encrypted log, and no others."""
+    made, _copied = take(source, store, "1")
+    node = tmp_path / "node"
+    node.write_text("#!/bin/sh\nenv | grep KURRENTDB_ | sort\nexec sleep 60\n")
+    node.chmod(0o755)
+    given = {
+        "KURRENTDB_LICENSING__LICENSE_KEY": "k",
+        "KURRENTDB_ENCRYPTION_AT_REST__ENABLED": True,
+        "KURRENTDB_DB": "/",
+    }
+    with pytest.raises(ServiceError, match="backup_timeout=") as slow:
+        verify.verify_backup(made, verify.Software(str(node), "26.1.0", {}, given), 1)
+    assert not copying.has_failed(made)
+    assert [name in slow.value.problem for name in (*given, "ARCHIVE__ENABLED=false")] == [True, True, False, True]
+
+
+@pytest.mark.skipif(os.geteuid() != 0 or not shutil.which("setpriv"), reason="needs root and setpriv")
 def test_a_backup_can_be_where_root_gives_no_file_away(tmp_path: Path) -> None:
     """As on a directory of another machine: NFS takes root for nobody."""
     database, data = Database(tmp_path / "data"), tmp_path / "data"

@@ -15,6 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup import c
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import put_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.store import Backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from tests.doubles.database import TABLE, Database, back_up
 from tests.kills import each_kill
 
@@ -25,6 +26,7 @@ Content = dict[str, bytes]
 def disk(monkeypatch) -> None:
     """A busy disk takes a second for each of thousands of files."""
     monkeypatch.setattr(os, "fsync", lambda _descriptor: None)
+    monkeypatch.setattr(procfs, "all_pids", lambda: iter(()))  # no process has these files, and a search takes long
 
 
 @pytest.fixture
@@ -122,6 +124,7 @@ def test_what_is_restored_is_not_restored_again_until_a_node_has_written(tmp_pat
     assert Path(first, "chunk-000004.000000").exists()
 
 
+@pytest.mark.slow  # the faster sibling: test_a_restore_that_was_killed_at_any_moment_is_finished_by_the_next_one
 def test_another_backup_after_a_killed_restore_leaves_the_old_data_together(tmp_path: Path, made: Backup) -> None:
     other = Database(tmp_path / "other")
     other.write(700)
@@ -173,6 +176,16 @@ def test_the_time_of_the_last_scavenge_goes_aside_with_the_data(tmp_path: Path, 
     assert "last-scavenge" in set(aside(tmp_path / "data")) - set(restored(tmp_path / "data"))
 
 
+def test_what_is_noted_of_the_backups_of_another_database_goes_aside(tmp_path: Path, made: Backup) -> None:
+    other = Database(tmp_path / "data")
+    other.write(900)
+    other.begin_epoch("empty cluster")
+    (other.path / "last-backup").touch()
+    restore(other.path, made)
+    assert restored(other.path) == expected(made.path)
+
+
+@pytest.mark.slow  # the faster sibling is above
 def test_what_is_noted_of_the_backups_of_another_database_goes_aside_at_any_kill(tmp_path: Path, made: Backup) -> None:
     template, data = tmp_path / "template", tmp_path / "data"
     other = Database(template)

@@ -231,3 +231,10 @@ def test_a_removal_that_has_failed_is_finished_without_foreign_files(tmp_path: P
     take(database, backups, "2")
     assert sorted(os.listdir(backups.path)) == ["1-n.other-files", "1-n.other-files~", "2-n"]
     assert os.listdir(backups.path / "1-n.other-files~") == ["notes.txt"]
+
+
+def test_a_backup_of_release_2_3_has_its_history_its_origin_and_its_keys() -> None:
+    stored = Path(__file__).parents[2] / "promises/stored/2.3.0/backup"
+    entry = store.read_entry(stored)
+    assert (entry.history[-17:], entry.cut_of[:16], entry.is_empty) == ("@20261225T080000Z", "20261226T062500Z", False)
+    assert store.load(stored).keys == {"1": "3f1c9a0b7d2e4c58"}

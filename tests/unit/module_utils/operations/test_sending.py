@@ -67,6 +67,29 @@ def test_a_failing_step_fails_the_copy(machine: Machine, command: str) -> None:
     assert not (machine.database.path / "last-sent").exists()
 
 
+@pytest.mark.parametrize(
+    ("command", "is_several"),
+    [("a; b", True), ("a\nb", True), ("a | b", True), ("a && b || c\n", False), ("a ';' \"|\" \\\n b", False)],
+)
+def test_a_command_of_several_steps_is_told(command: str, is_several: bool) -> None:
+    assert commands.has_several_steps(command) == is_several
+
+
+def test_a_command_finds_the_programs_that_sudo_drops_from_the_path(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("PATH", "/opt/own:/usr/bin:/bin")
+    path = commands.run('echo "$PATH"', {}).last_line.split(":")
+    assert (path[0], "/usr/local/bin" in path) == ("/opt/own", True)
+
+
+def test_the_copy_of_another_database_is_not_the_last_one(machine: Machine) -> None:
+    machine.database.chunk(0).chmod(0o600)
+    machine.database.begin_epoch("empty cluster")
+    machine.back_up("1")
+    machine.database.begin_epoch("restored one")
+    assert machine.run("send") == 0
+    assert "sent" not in results.read_last(str(machine.database.path))
+
+
 def test_each_backup_is_sent_once_in_its_order_also_after_a_failure(machine: Machine, tmp_path: Path) -> None:
     first = machine.back_up("2099")
     assert machine.run("send", "false") == 1

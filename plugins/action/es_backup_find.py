@@ -1,0 +1,71 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import annotations
+
+import os
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import identity
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import (
+    finding,
+    listing,
+    move_aside,
+    progress,
+    store,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import collect_preflight_results
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ServiceError
+from ansible_collections.eventstore.cluster.plugins.plugin_utils import backups
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import ControllerAction, Result
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
+
+
+class ActionModule(ControllerAction):
+    """Takes what es_backup_info has found, and reads the backups of the controller."""
+
+    spec: t.ClassVar = {
+        "source": {"type": "str", "required": True},
+        "backup": {"type": "str", "default": ""},
+        "until": {"type": "str", "default": ""},
+        "machines": {"type": "dict", "required": True},
+        "away": {"type": "dict", "default": {}},
+        "fetch": {"type": "str", "default": "backups"},
+        "can_receive": {"type": "bool", "default": False},
+    }
+
+    def work(self, params: Result) -> Result:
+        machines = params["machines"]
+        fetched = store.Store(os.path.abspath(os.path.expanduser(params["fetch"])), params["source"])
+        places = finding.Places(
+            machines={host: found["backups"] for host, found in machines.items() if "backups" in found},
+            controller=listing.describe(fetched),
+            away=params["away"].get("away"),
+            unread=[host for host, found in machines.items() if "backups" not in found],
+            can_receive=params["can_receive"],
+        )
+        name = self._resolve(params, places)
+        needs_none = not name and params["until"]  # the logs of the nodes serve
+        problem = None if needs_none else finding.check_exists(name, places, is_check=bool(self._task.check_mode))
+        backup, having = places.find(name), places.find_machines(name)
+        if name and not problem:
+            show(backups.describe_choice(name, backup, having))
+        return {
+            "changed": False,
+            "name": name,
+            "machines": having,
+            "is_away": bool(name) and backup is None,
+            "problems": [problem.facts()] if problem else [],
+        }
+
+    def _resolve(self, params: Result, places: finding.Places) -> str:
+        """Return the name of the backup; for ``latest``, that of an unfinished restore before any other."""
+        if params["backup"] != finding.LATEST:
+            return str(params["backup"])
+        nodes = identity.index_seen_nodes(collect_preflight_results(self.plan["hosts"], self.variables["hostvars"]))
+        if unfinished := progress.find_unfinished_backup(nodes, params["until"]):
+            return unfinished
+        name, unknown = finding.find_latest(places, move_aside.now()), finding.check_latest(places)
+        if unknown or not name:
+            text = f"there is no backup of {params['source']} that has events and has not failed a check"
+            raise ServiceError.of(unknown or Problem("backup-missing", text, "Nothing was changed"))
+        return name

@@ -1,0 +1,110 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Decides which backup an operator means, and where it is."""
+
+from __future__ import annotations
+
+import re
+import typing as t
+from dataclasses import dataclass, field
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy
+
+LATEST = "latest"
+SHOWN_NAMES = 5
+# The names of backups in any text, such as a listing with slashes after them, or with the extension of an archive.
+_NAME = re.compile(r"\d{8}T\d{6}Z-[\w.-]*?\w(?=\.(?:tar|tgz|zip)\b|[^\w.-]|$)")
+_DERIVED = re.compile(r"[^-]*-(?:clone|cut-\d+-[\w-]*)")
+
+# The backups of one store as es_backup_info lists them, the oldest first.
+Listed = t.Sequence[t.Mapping[str, t.Any]]
+
+
+@dataclass(frozen=True)
+class Places:
+    """Where the backups of a cluster are.
+
+    ``away``: the names that eventstore_backup_list prints; None if it was not run. ``unread``: the machines that did
+    not answer. ``can_receive``: eventstore_backup_receive is set.
+    """
+
+    machines: t.Mapping[str, Listed]
+    controller: Listed = ()
+    away: t.Sequence[str] | None = None
+    unread: t.Sequence[str] = field(default=())
+    can_receive: bool = False
+
+    @property
+    def stores(self) -> list[Listed]:
+        return [*self.machines.values(), self.controller]
+
+    def find_machines(self, name: str) -> list[str]:
+        """Return the machines that have a backup."""
+        return [host for host, listed in self.machines.items() if any(backup["name"] == name for backup in listed)]
+
+    def find(self, name: str) -> t.Mapping[str, t.Any] | None:
+        """Return a backup that a machine or the controller has."""
+        return next((backup for listed in self.stores for backup in listed if backup["name"] == name), None)
+
+
+def read_names(text: str) -> list[str]:
+    """Return the names of the backups in the output of a command, in the order of their dates."""
+    return sorted(set(_NAME.findall(text)))
+
+
+def find_latest(places: Places, now: str) -> str:
+    """Return the newest copy of a node that has events and has not failed a check; empty if there is none.
+
+    In one store the numbers say which is the newest. Between stores the dates do, unless they are in the future.
+    """
+    known = [backup for listed in places.stores for backup in listed]
+    names = {backup["name"] for backup in known}
+    unfit = {backup["name"] for backup in known if backup.get("cut_of") or backup.get("is_empty")}
+    candidates = [name for name in places.away or () if name not in names and not _DERIVED.fullmatch(name)]
+    for listed in places.stores:
+        fit = [backup["name"] for backup in listed if backup["name"] not in unfit and not backup["failed"]]
+        candidates += [name for name in fit if not _DERIVED.fullmatch(name)][-1:]
+    return max(candidates, key=lambda name: (name.partition("-")[0] <= now, name), default="")
+
+
+def check_latest(places: Places) -> Problem | None:
+    """Report why it cannot be known which backup is the newest one."""
+    if places.unread:
+        finding = f"{', '.join(places.unread)} did not answer, and may have a newer one"
+    elif places.can_receive and places.away is None and not any(places.stores):
+        finding = "no machine has one, and without eventstore_backup_list those in other storage are not known"
+    else:
+        return None
+    return Problem("backup-unknown", f"the latest backup is not known: {finding}", _offer_names(places))
+
+
+def check_exists(name: str, places: Places, *, is_check: bool) -> Problem | None:
+    """Report that a backup is nowhere, or that check mode cannot tell. A real run downloads one that may be away."""
+    if name and places.find(name):
+        return None
+    if name and places.can_receive and (name in places.away if places.away is not None else not is_check):
+        return None
+    if name and places.can_receive and places.away is None:
+        return Problem(
+            "backup-unknown",
+            f"no machine has backup {name}, and --check does not run eventstore_backup_receive",
+            "Set eventstore_backup_list. Or run the playbook without --check and without stop_cluster: it then gets "
+            "the backup, says what it would do, and stops nothing",
+        )
+    looked = [*places.machines, "the controller", *([] if places.away is None else ["eventstore_backup_list"])]
+    text = f"there is no backup {name}. Asked: {', '.join(looked)}" if name else "no backup was named"
+    if name in (places.away or ()):
+        text = f"backup {name} is only in other storage, and eventstore_backup_receive is not set"
+    elif name and places.unread:
+        text += f"; no answer from {', '.join(places.unread)}"
+    return Problem("backup-missing", text, _offer_names(places), remedies=[Remedy("To list all", Playbook("backups"))])
+
+
+def _offer_names(places: Places) -> str:
+    names = sorted({*(backup["name"] for listed in places.stores for backup in listed), *(places.away or ())})
+    if not names:
+        return "Nothing was changed. Set eventstore_backup_fetch or eventstore_backup_receive, and -e backup_name=NAME"
+    return f"Nothing was changed. Set -e backup_name=NAME; the last ones are {', '.join(names[-SHOWN_NAMES:])}"
+
+
+__all__ = ["LATEST", "Places", "check_exists", "check_latest", "find_latest", "read_names"]

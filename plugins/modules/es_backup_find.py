@@ -1,0 +1,79 @@
+#!/usr/bin/python
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Documentation of the action plugin es_backup_find, which does all of the work on the controller."""
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: es_backup_find
+short_description: Internal - Decide which backup is meant, and where it is
+version_added: 2.3.0
+description:
+  - Combines the backups of the machines, of the controller and of other storage. Changes nothing.
+  - Reads the plan from the variable C(preflight_plan), and unfinished restores from C(preflight_look).
+extends_documentation_fragment:
+  - eventstore.cluster.attributes
+attributes:
+  diff_mode: {support: none}
+  platform: {platforms: all}
+options:
+  source:
+    description: The name of the cluster of which the backup was made.
+    type: str
+    required: true
+  backup:
+    description: The name of the backup, or V(latest) for the newest one that has events and has not failed a check.
+    type: str
+    default: ""
+  until:
+    description: The point at which the restored log ends. With it, O(backup) can be empty.
+    type: str
+    default: ""
+  machines:
+    description: The result of M(eventstore.cluster.es_backup_info) for each machine.
+    type: dict
+    required: true
+  away:
+    description: The result of M(eventstore.cluster.es_backup_info) with the command that lists other storage.
+    type: dict
+    default: {}
+  fetch:
+    description: The directory for backups on the controller.
+    type: str
+    default: backups
+  can_receive:
+    description: Whether a command can get a backup from other storage.
+    type: bool
+    default: false
+"""
+
+EXAMPLES = r"""
+- name: Find the newest backup of this machine or the controller
+  eventstore.cluster.es_backup_find:
+    source: orders
+    backup: latest
+    machines: "{{ {inventory_hostname: found} }}"
+"""
+
+RETURN = r"""
+name:
+  description: The name of the backup.
+  returned: success
+  type: str
+  sample: 20261218T201501Z-node1-database
+machines:
+  description: The machines that have it.
+  returned: success
+  type: list
+  elements: str
+is_away:
+  description: Whether neither a machine nor the controller has it.
+  returned: success
+  type: bool
+problems:
+  description: Why it cannot be restored. A restore that has already replaced the data needs no backup to finish.
+  returned: success
+  type: list
+  elements: dict
+"""
