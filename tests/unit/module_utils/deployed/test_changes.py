@@ -4,7 +4,9 @@
 from __future__ import annotations
 
 import functools
+import re
 import typing as t
+from pathlib import Path
 
 import pytest
 
@@ -186,6 +188,13 @@ def test_each_playbook_with_each_pending_change(version, row):
 
 def test_the_table_has_each_playbook():
     assert sorted(HEAD) == sorted(changes.REFUSED)
+
+
+@pytest.mark.parametrize("playbook", sorted(set(changes.REFUSED) - {"scale"}))  # its filter es_steps has the name
+def test_each_playbook_of_the_table_tells_the_checks_its_name(playbook):
+    text = (Path(__file__).resolve().parents[4] / f"playbooks/{playbook}.yml").read_text("utf-8")
+    text = text.replace("{{ services_hold }}", "restore")  # or clone, which imports it
+    assert re.search(rf"(?m)^    preflight_playbook: .*\b{playbook}\b", text)
 
 
 @pytest.mark.parametrize("version", [OLD, MODERN])
