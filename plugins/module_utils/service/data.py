@@ -22,9 +22,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     Playbook,
     Problem,
     Remedy,
-    ServiceError,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate, locations
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import ownership
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import process_tree
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import EMPTY_HINT
@@ -138,24 +137,8 @@ def require_own(config: str, db: str, index: str, *, refused: str) -> None:
     ``refused``: what the hint begins with, such as "Nothing was removed".
     """
     in_use = read_place(["--config", config], {}) if os.path.exists(config) else None
-    was = noted(config) or (in_use.db if in_use else None)
-    if was is None:
-        problem = "has files of a database, and no node of this cluster is known to have used it"
-        problem = problem if gate.survey(db).known else ""
-    elif not locations.is_same(was, db):
-        problem = f"is planned as the directory of the data, but the node has them in {was}"
-        problem = problem if find(was) or gate.survey(db).known else ""
-    elif not locations.is_same(db, index) and find(index):
-        db, problem = index, "is planned as the directory of the index, but has another database"
-    elif not locations.is_same(db, around := os.path.dirname(os.path.realpath(index))) and find(around):
-        db, problem = index, f"is planned as the directory of the index, but lies in another database, {around}"
-    elif in_use and locations.is_same(in_use.db, db) and not locations.is_same(in_use.index, index):
-        db, problem = index, f"is planned as the directory of the index, but the node has it in {in_use.index}"
-    else:
-        problem = ""
-    if problem:
-        hint = f"{refused}. Correct eventstore_data_dir, data_dir in eventstore_nodes, or the option Index"
-        raise ServiceError.of(Problem("other-directory", problem, hint, db))
+    used = ownership.Directories(in_use.db, in_use.index) if in_use else None
+    ownership.require_own(ownership.Directories(db, index), used, noted(config), ownership.LocalPaths(), refused)
 
 
 def _is_kept(node: Place, here: Data | None, there: Data) -> bool:
