@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Replaces the data of all nodes with a backup: copies it, stops the servers, and starts them with it. The old data stay, in before-restore-TIME. Machines that
-# do not have the backup in eventstore_backup_dir get it from the controller, or through it from a machine that has it. After an interruption, run it again.
+# do not have the backup in eventstore_backup_dir get it from a machine that has it, or from the controller. After an interruption, run it again.
 #   eventstore_backup_receive        command that brings back a backup which no machine has any more
 #   eventstore_backup_list           command that prints the names of these backups
 #   eventstore_backup_fetch          directory on the controller with fetched backups (default: backups)
@@ -56,10 +56,9 @@
     - name: Check that the other nodes keep their quorum
       ansible.builtin.fail:
         msg: >-
-          Nothing was restored. Without these machines {{ preflight_plan.cluster_name }} is not known to have quorum, and
-          the nodes of {{ restore_others | join(', ') }} could
-          replace the backup with what they have. Restore all machines at once, without --limit. If these machines never return, add
-          -e lost={{ restore_others | join(',') }}
+          Nothing was restored. Without these machines {{ preflight_plan.cluster_name }} is not known to have quorum, and the nodes of
+          {{ restore_others | join(', ') }} could replace the backup with what they have. Restore all machines at once, without --limit. If these machines never
+          return, add -e lost={{ restore_others | join(',') }}
       vars:
         restore_in_sync: "{{ ansible_facts.es_gossip.members | selectattr('in_sync') | selectattr('host', 'in', ansible_play_hosts_all) }}"
       when:

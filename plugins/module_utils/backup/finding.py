@@ -79,10 +79,10 @@ def check_latest(places: Places) -> Problem | None:
 
 
 def check_exists(name: str, places: Places, *, is_check: bool) -> Problem | None:
-    """Report that a backup is nowhere, or that check mode cannot tell. A real run downloads one that may be away."""
+    """Report that a backup is nowhere, or that check mode cannot tell. A real run tries to receive it in any case."""
     if name and places.find(name):
         return None
-    if name and places.can_receive and (name in places.away if places.away is not None else not is_check):
+    if name and places.can_receive and (name in (places.away or ()) or not is_check):
         return None
     if name and places.can_receive and places.away is None:
         return Problem(

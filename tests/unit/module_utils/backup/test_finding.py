@@ -55,7 +55,7 @@ def test_the_latest_backup_is_not_guessed(places: Places) -> None:
         (NEW, {"controller": [listed(NEW)]}, None, None),
         (NEW, {"can_receive": True}, "backup-unknown", None),
         (NEW, {"can_receive": True, "away": [NEW]}, None, None),
-        (NEW, {"can_receive": True, "away": [OLD]}, "backup-missing", "backup-missing"),
+        (NEW, {"can_receive": True, "away": [OLD]}, "backup-missing", None),
         (NEW, {"away": [NEW]}, "backup-missing", "backup-missing"),
     ],
 )
