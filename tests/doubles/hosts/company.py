@@ -47,9 +47,9 @@ systemctl restart ssh
 """
 
 
-def in_a_box(*argv: str) -> int:
+def in_a_box(*argv: str, depends: str = DEPENDS) -> int:
     """Run a program of Python where a company can be made; 77 where that is not possible."""
-    environment = {**os.environ, "LAB_HOSTS_DEPENDS": DEPENDS, "PYTHONPATH": f"{ROOT}:{ROOT / 'collections'}"}
+    environment = {**os.environ, "LAB_HOSTS_DEPENDS": depends, "PYTHONPATH": f"{ROOT}:{ROOT / 'collections'}"}
     if os.geteuid() or not shutil.which("ssh"):
         print("no company here: it needs root, and the ssh of OpenSSH", file=sys.stderr)
         return 77
