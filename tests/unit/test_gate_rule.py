@@ -29,7 +29,6 @@ ALLOWED = {
     "plugins/modules/es_backup_proof.py": (1, "a note"),
     "plugins/modules/es_timers.py": (2, "units and their stamps"),
     "plugins/plugin_utils/certificate_folder.py": (1, "certificates on the controller"),
-    "plugins/plugin_utils/fetching.py": (2, "its own unfinished copy, by a shell on the machine"),
     "plugins/plugin_utils/remote/arrival.py": (10, "its own unfinished copy of a backup, and stale notes"),
     "plugins/plugin_utils/windows/disk.py": (1, "by the mirror, which replaces nothing"),
     "plugins/plugin_utils/windows/certificates.py": (2, "certificates"),
