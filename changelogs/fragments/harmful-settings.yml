@@ -20,6 +20,8 @@ bugfixes:
     needs no key for its plugins.
   - >-
     remove - also removes the temporary chunks, archive copies, sockets and directories that servers up to 26.2 leave among their data.
+  - move_data - copies full chunks while the node runs also if the first ones are in an archive only.
+  - move_data - fails if someone has started a node that it had stopped, and names no directory for removal in which a node runs.
 minor_changes:
   - >-
     The options of the Kontrol Plane of 26.2 and the section ``Kontext`` are known. ``IsKontrolPlaneNode`` and ``IsDataPlaneNode`` are refused

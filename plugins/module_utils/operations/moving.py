@@ -214,7 +214,8 @@ class Mover:
         db, names = Path(self._was.db), contents.read_index_tables(Path(self._was.index))
         self._final = {*names, *(f"{name}.bloomfilter" for name in names)}
         with contextlib.suppress(FormatError, FileNotFoundError, KeyError):  # a scavenge replaces them at this moment
-            log = contents.log(db, contents.read_positions(db)[WRITER])
+            first = contents.find_first_chunk(os.listdir(db))
+            log = contents.log(db, contents.read_positions(db)[WRITER], first)
             self._final |= {chunk.name for chunk in log if chunk.is_full}
             self._used = {chunk.name: chunk.used for chunk in log}
 

@@ -193,3 +193,12 @@ def test_a_node_that_runs_in_the_former_directory_has_not_moved(tmp_path: Path, 
             moving.plan_move(node, [node])
         process.communicate(b"\n")
     assert t.cast("moving.Mover", moving.plan_move(node, [node])).rooms == []
+
+
+def test_full_chunks_are_copied_while_the_node_runs_also_if_the_first_is_in_an_archive(
+    tmp_path: Path, old: Database
+) -> None:
+    old.chunk(0).unlink()
+    with running(old):
+        moving.Mover(place(old.path), place(tmp_path / "new")).copy()
+    assert set(files(tmp_path / "new")) == {"chunk-000001.000000", f"index/{TABLE}"}
