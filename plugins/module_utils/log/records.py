@@ -26,6 +26,7 @@ LONGEST_BYTES = 16 * 1024 * 1024 + FRAME_BYTES  # TFConsts.cs
 POSITION_AT = 6  # behind the length, the kind and the version
 
 _unpack_length = struct.Struct("<i").unpack_from
+_unpack_two_lengths = struct.Struct("<ii").unpack_from
 _new_tuple = tuple.__new__  # takes half the time of Record(...)
 _START = struct.Struct("<iBBq")
 # By version, up to the first byte of the stream's name: flags, transaction, offset in it, expected version.
@@ -114,9 +115,10 @@ def parse_record(block: bytes, at: int, length: int) -> Record:
         data_at = place + size + 4
         name = block[place : data_at - 4]
         (size,) = _unpack_length(block, data_at - 4)
-        (more,) = _unpack_length(block, data_at + size)
-        last = data_at + size + more + 4
-        if size < 0 or more < 0 or last != at + length - 4 or _unpack_length(block, last)[0] != stated:
+        metadata_size, closing = _unpack_two_lengths(block, data_at + size)
+        if metadata_size:
+            (closing,) = _unpack_length(block, at + length - 4)
+        if size < 0 or metadata_size < 0 or data_at + size + metadata_size + 8 != at + length or closing != stated:
             raise FormatError("the lengths in a record do not agree")
     except (struct.error, IndexError):
         raise _explain(block, at) from None
