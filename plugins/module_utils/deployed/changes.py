@@ -182,7 +182,7 @@ def check_pending_changes(playbook: str, plan: Plan, looks: Looks) -> t.Iterator
         if change.kind == UNKNOWN:
             yield Problem(UNKNOWN_OPTIONS, text, "Nothing was changed", change.host, [_rewrite_file(change.host, plan)])
             continue
-        hint, remedies = _advise(change, playbook, plan)
+        hint, remedies = _advise(change, playbook, plan, looks[change.host])
         if are_several:  # the playbook for this change would refuse the other one
             hint, remedies = f"The inventory has several changes: make one at a time. {hint}", []
         text = f"{text}. Playbook {playbook} does not make this change"
@@ -219,7 +219,13 @@ def _rewrite_file(host: str, plan: Plan) -> Remedy:
     return Remedy("To write its file anew", stop, Playbook("site"))
 
 
-def _advise(change: Change, playbook: str, plan: Plan) -> tuple[str, list[Remedy]]:
+def _has_planned_data(look: t.Mapping[str, t.Any], name: str) -> bool:
+    """Tell whether all data of a node are in the planned directories, so that only its file has to change."""
+    is_behind = any(problem["code"].endswith("-left-behind") for problem in look.get("problems", ()))
+    return not is_behind and any(node["name"] == name and node.get("has_data") for node in look.get("nodes", ()))
+
+
+def _advise(change: Change, playbook: str, plan: Plan, look: t.Mapping[str, t.Any]) -> tuple[str, list[Remedy]]:
     """Return the hint and the remedies for a change that ``playbook`` refuses."""
     finish, site = "To finish the change", Playbook("site")
     back = f"To run {playbook} first, take the change out of the inventory until then"
@@ -236,7 +242,7 @@ def _advise(change: Change, playbook: str, plan: Plan) -> tuple[str, list[Remedy
             "Set eventstore_role back. Let the machine leave with this playbook, and add it again in its new role",
             [],
         )
-    if change.kind == DIRECTORY:
+    if change.kind == DIRECTORY and not _has_planned_data(look, change.server):
         return back, [Remedy(finish, Playbook("move_data"))]
     if change.kind == NEW:
         return back, [Remedy("To add a machine to the cluster", Playbook("scale")), Remedy("To deploy it", site)]

@@ -318,6 +318,15 @@ def test_two_changes_at_once_get_no_advice_in_a_circle(playbook, given):
     assert not any("ansible-playbook" in problem["hint"] for problem in problems)
 
 
+@pytest.mark.parametrize(("problems", "finisher"), [([], "site"), ([{"code": "data-left-behind"}], "move_data")])
+def test_data_that_are_in_the_planned_directory_need_no_move(problems, finisher):
+    plan = change("directory", MODERN)
+    look = look_at(change("nothing", MODERN), plan)["es1"]["preflight_look"]
+    look |= {"problems": problems, "nodes": [{"name": "database", "has_data": True}]}
+    (problem,) = changes.check_pending_changes("restore", plan, {"es1": look})
+    assert problem.remedies[0].commands[0].name == finisher
+
+
 def check_roles(*, stopped=("es1", "es4"), leaders=("es2",), without="", plan=None) -> str:
     deployed, plan = change("nothing", MODERN), plan or change("role", MODERN)
     hostvars = look_at(deployed, plan, stopped=stopped)
