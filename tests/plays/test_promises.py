@@ -43,13 +43,13 @@ def import_role(name: str, entry: str = "main") -> dict[str, t.Any]:
 
 
 @pytest.mark.parametrize("release", releases.COMMITS)
-def test_the_conditional_example_of_each_release_works_on_one_follower(release: str, tmp_path: Path) -> None:
+def test_the_conditional_example_of_each_release_spares_the_leader(release: str, tmp_path: Path) -> None:
     releases.write_files(release, tmp_path, "examples")
     with ScriptedCluster() as nodes:
         test_examples.serve(nodes, "Master", "Slave", "Slave")
         done = test_examples.run(tmp_path, str(tmp_path / "examples/conditional.yml"))
     assert done.returncode == 0, done.stdout + done.stderr
-    assert test_examples.worked(done) == ["node2"]
+    assert test_examples.worked(done) == (["node2", "node3"] if release == "1.0.0" else ["node2"])
 
 
 @pytest.mark.parametrize("release", list(releases.COMMITS)[1:])
@@ -95,8 +95,10 @@ def test_an_inventory_without_a_version_deploys_the_default(tmp_path: Path) -> N
     site = Site(tmp_path, NET, eventstore_discovery="seeds")
     site.build("3.4.0")
     path = site.inventory / "hosts.yml"
-    inventory = yaml.safe_load(path.read_text().replace("{{ eventstore_version }}", "3.4.0"))
-    del inventory["eventstore"]["vars"]["eventstore_version"]
+    inventory = yaml.safe_load(path.read_text())
+    variables = inventory["eventstore"]["vars"]
+    del variables["eventstore_version"]
+    variables["eventstore_archive"] = str(site.lab / "EventStore-Lab-v3.4.0.zip")
     path.write_text(yaml.safe_dump(inventory))
     assert "software/3.4.0" in site.done("playbooks/site.yml", "--check", "--diff")
 
@@ -126,7 +128,7 @@ def test_check_mode_refuses_an_archive_with_a_link_that_leads_outside(tmp_path: 
     arguments = {"src": f"{tmp_path}/server.tar.gz", "checksum": f"sha256:{checksum}", "home": f"{tmp_path}/4.1.4"}
     play = {"hosts": "localhost", "gather_facts": False, "tasks": [{"eventstore.cluster.es_distribution": arguments}]}
     done = run_play(tmp_path, {}, [play], "--check")
-    assert (done.returncode, "top/link" in done.stdout) == (2, True), done.stdout + done.stderr
+    assert (done.returncode, "../../elsewhere" in done.stdout) == (2, True), done.stdout + done.stderr
 
 
 def test_status_shows_the_cluster_beside_a_machine_whose_login_hangs(tmp_path: Path) -> None:

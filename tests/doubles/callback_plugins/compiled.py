@@ -32,7 +32,7 @@ def parse_imports(name: str, source: str | bytes) -> ast.Module:
         tree = ast.parse(source)
         tree.body = [statement for statement in tree.body if has_import(statement)]
         CACHE.mkdir(exist_ok=True)
-        unfinished = kept.with_suffix(f".{os.getpid()}")
+        unfinished = kept.with_suffix(f".{os.urandom(8).hex()}")
         unfinished.write_text(ast.unparse(tree), "utf-8")
         unfinished.replace(kept)
     return ast.parse(kept.read_bytes())
