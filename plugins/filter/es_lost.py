@@ -63,7 +63,7 @@ def _read_probes(plan: Plan, hostvars: HostVars) -> lost.Probes:
         probe = hostvars[host].get("check_windows_probe" if on_windows else "check_probe") or {"skipped": True}
         is_bare = not (probe.get("changed") or probe.get("failed")) if on_windows else probe.get("rc") == 1
         if probe.get("unreachable"):
-            silent[host] = " ".join(str(probe.get("msg", "")).split())
+            silent[host] = " ".join(str(probe.get("msg", "")).removeprefix("Task failed: ").split())
         elif not probe.get("skipped") and not is_bare:
             deployed.append(host)
     return lost.Probes(silent, deployed)

@@ -11,7 +11,6 @@ from tests.lab_site import HOSTS, Site, append, lose_power, stored, wait_for
 
 
 @pytest.mark.slow  # tests/unit/module_utils/plan/test_lost.py has the decisions
-@pytest.mark.parametrize("cluster", ["modern"], indirect=True)
 def test_recover_starts_the_others_once_the_lost_node_cannot_start(cluster: Site) -> None:
     event = str(uuid.uuid4())
     assert append(cluster.master(), event) == 201

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import shutil
+import time
 
 from tests.soak import invariants
 from tests.soak.checks import check_bystanders, settle
@@ -12,12 +13,15 @@ from tests.soak.hosts import BACKUP_DISK, STORE, Host
 from tests.soak.invariants import Backup, Broken, Finding
 from tests.soak.nights import back_up
 from tests.soak.operating import Work, carry_out
-from tests.soak.runs import watch
+from tests.soak.runs import wait, watch
 from tests.soak.services import allow_outage, more_machines
 from tests.soak.steps import Step
 
 
 def restore(cluster: Cluster, step: Step) -> None:
+    if step.how == "until":
+        _go_back(cluster, step)
+        return
     if step.how == "one":
         backup, host = back_up(cluster), cluster.find_host(step.on)
         carry_out(cluster, Work("restore", ("-e", f"backup_name={backup.name}", "--limit", host.name)), step)
@@ -29,6 +33,23 @@ def restore(cluster: Cluster, step: Step) -> None:
     if step.how == "twice":  # from the history of the shell: whatever it answers, the new events must stay
         allow_outage(cluster)
         cluster.play(work.playbook, *work.arguments)
+
+
+def _go_back(cluster: Cluster, step: Step) -> None:
+    """Go back to a second in which no one wrote: all events before it stay, and those after it go."""
+    with cluster.clients.writing:
+        kept, first_dropped = cluster.list_expected_events(), len(cluster.clients.acks)
+        second = int(time.time()) + 1
+        wait("that second is over", lambda: time.time() > second + 1)
+    until = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(second))
+    cluster.await_events(5)
+    since = len(cluster.clients.acks)
+    # The first one may have been written before, and acknowledged when it was sent again.
+    dropped = {ack.event for ack in cluster.clients.acks[first_dropped + 1 : since]}
+    carry_out(cluster, Work("restore", ("-e", f"restore_until={until}", *allow_outage(cluster))), step)
+    accept_restore(cluster, Backup("", until, events=kept), since)
+    if any(dropped & cluster.clients.read(machine) for machine in cluster.hosts):
+        raise Broken("events", f"events from after {until} are there after the restore to that time")
 
 
 def choose_backup(cluster: Cluster) -> Backup:

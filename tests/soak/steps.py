@@ -43,7 +43,7 @@ KINDS = {
     "patch": Kind(5, 30),
     "move_data": Kind(8, 30, ("", "other-disk"), ("alias", "link", "nested", "foreign", "cluttered", "back")),
     "backup": Kind(2, 3),
-    "restore": Kind(6, 20, ("", "twice", "one", "from-store")),
+    "restore": Kind(6, 20, ("", "twice", "one", "from-store", "until")),
     "clone": Kind(1, 10),
     "remove": Kind(2, 10, ("",), ("elsewhere",)),
     "replace": Kind(1, 12),
