@@ -62,16 +62,16 @@ _FAILURES = {
 
 
 class ConditionNotMet(GossipError):
-    """The condition of ``until`` was not met in time; ``facts`` are those of the last sweep."""
+    """The condition of ``until`` was not met in time; ``last`` has the facts of the last sweep."""
 
     def __init__(self, problem: str, facts: GossipFacts) -> None:
         super().__init__(problem)
-        self.facts = facts
+        self.last = facts
 
 
 def build_not_met_result(error: ConditionNotMet, fail: bool) -> dict[str, t.Any]:
     """Build the task's result for a condition that was not met. A failed task has the facts too, to show plays why."""
-    facts = {"ansible_facts": {"es_gossip": error.facts}}
+    facts = {"ansible_facts": {"es_gossip": error.last}}
     if not fail:
         return {"changed": False, "not_met": str(error), **facts}
     return {"failed": True, "msg": str(error), **facts}

@@ -126,7 +126,7 @@ def test_until_fails_with_the_problems_and_the_last_facts(sweeps, until, views, 
         facts.gather(params(until=until, wait_timeout=0.05))
     lines = str(caught.value).splitlines()
     assert lines[0].startswith(expected)
-    found = caught.value.facts["problems"]
+    found = caught.value.last["problems"]
     assert lines[1:] == [f"- {each['code']}: {each['text']}. {each['hint']}." for each in found]
     assert "n3 on host3 (10.0.0.3:2113) does not answer: connection refused" in str(caught.value)
 
@@ -143,7 +143,7 @@ def test_what_holds_but_did_not_settle_is_not_called_no_quorum(sweeps):
     sweeps(ONE, ONE, ONE, GOOD)
     with pytest.raises(ConditionNotMet) as caught:
         facts.gather(params(until="quorum", settle=0.2, wait_timeout=0.2))
-    assert caught.value.facts["has_quorum"]
+    assert caught.value.last["has_quorum"]
     assert "the condition was not true for 0.2 s without interruption, " in str(caught.value)
 
 
