@@ -16,7 +16,7 @@ class Directories(t.NamedTuple):
     """The directories of a node, as its machine spells them."""
 
     db: str
-    index: str
+    index_directory: str
 
 
 class Paths(t.Protocol):
@@ -77,8 +77,8 @@ def _fault_index(planned: Directories, in_use: Directories | None, paths: Paths)
     around = paths.find_parent(index)
     if not paths.is_same(db, around) and paths.has_database(around):
         return f"lies in another database, {around}"
-    if in_use and paths.is_same(in_use.db, db) and not paths.is_same(in_use.index, index):
-        return f"the node has it in {in_use.index}"
+    if in_use and paths.is_same(in_use.db, db) and not paths.is_same(in_use.index_directory, index):
+        return f"the node has it in {in_use.index_directory}"
     return ""
 
 
