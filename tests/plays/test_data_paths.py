@@ -97,7 +97,7 @@ def test_a_file_that_something_else_has_changed_is_refused_at_the_restart_and_at
         f"Db is {cluster.lab}/node3/new now, which has no database",
     )
     roll = ("playbooks/rolling_restart.yml", "--limit", "node3", "-e", "rolling_all=cluster1")
-    check_refused(cluster, *roll, words=("es-cluster1", "cannot be started", *left_behind))
+    check_refused(cluster, *roll, words=("pending-change", f"has Db {cluster.lab}/node3/new"))
     cluster.done(*STOP, "--limit", "node3")
     check_refused(cluster, "playbooks/start.yml", words=left_behind)
     path.write_text(kept)

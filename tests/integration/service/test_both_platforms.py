@@ -200,9 +200,15 @@ def test_a_running_node_is_held_only_with_its_stop(machine: Machine, monkeypatch
         raise ServiceError.of(Problem("claim-blocked", "not stopped", ""))
 
     config = str(machine.config)
-    machine.fill() if isinstance(machine, Linux) else None  # the stand-in of Linux makes no database
+    if isinstance(machine, Linux):  # its stand-in makes no database
+        machine.fill()
     assert machine.bring("started") == ()
     running = machine.list_processes()
+
+    before = machine.config.read_text()
+    change_db(machine)
+    assert machine.bring("restarted", override="c") == ("data-left-behind",)
+    machine.config.write_text(before)
 
     aside = machine.program.rename(machine.program.with_name("aside"))
     assert machine.bring("stopped", hold="patch", override="c") == ("cannot-start",)
