@@ -11,4 +11,4 @@ bugfixes:
   - es_service - on Windows, a refused stop no longer leaves the running node held, and a node whose data are gone is not started.
   - es_service - on Windows, a node that exits to truncate its log before ``net start`` returns is started again.
   - start - ``start_empty`` waits for the nodes that the same run starts, and an emptied ``CONFIG.data`` is written again.
-  - status - a damaged or missing ``log-history`` no longer makes equal logs count as two databases.
+  - status - nodes that follow one leader no longer count as two databases if the ``log-history`` of one is missing or damaged.

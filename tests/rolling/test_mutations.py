@@ -135,7 +135,7 @@ MUTATIONS = [
     # A test removes each condition of a start by itself; these are their parts that decide.
     (START, " and not node.last.is_vouched_for", ""),
     (START, " and node.hold.operation != case.operation", ""),
-    (START, " or case.size_before not in (0, size)", ""),
+    (START, " or is_changed", ""),
     (START, "not is_refill or any(member.is_starting for member in full)", "True"),
     (START, "return not node.runs or case.start_empty", "return True"),
     # No node is started without the data that it had.

@@ -88,6 +88,11 @@ class Admission:
         """True if the task belongs to a playbook that holds the nodes which it stops."""
         return bool(self._case.operation)
 
+    @property
+    def may_discard(self) -> bool:
+        """True with start_empty, which can stop a running service."""
+        return self._case.start_empty
+
     def advise(self, problem: Problem) -> Problem:
         """Name this machine in the advice to start empty."""
         return conditions.advise_to_empty(problem, self._case.machine)

@@ -84,7 +84,7 @@ def _build_save_command(lost: LostLog, target: str) -> str:
     line = f"to={shlex.quote(target)}; {_SAVE.format(pid=lost.pid)}"
     note = last_data.locate_marks_note(process_tree.find_config_file(lost.pid) or "/")
     # The mark went with the log, and without it the data would count as from before any restore.
-    return f'{line}; cp {shlex.quote(str(note))} "$to/{MARK}"' if os.path.exists(note) else line
+    return f'{line}; tail -n 1 {shlex.quote(str(note))} >"$to/{MARK}"' if os.path.exists(note) else line
 
 
 def _is_needed(path: str) -> bool:

@@ -63,7 +63,8 @@ def bring_to(service: Service, state: str, result: Outcome) -> None:
     occasion = _choose_occasion(state, steps, has_operation=admission.has_operation)
     if occasion:
         obstacles = service.find_obstacles(occasion) if steps.starts or steps.stops else []
-        result.warnings += admission.decide(occasion, obstacles, (stop.cluster_size or 0) if stop else 0)
+        running = service.find_running_nodes() if occasion is Occasion.RUNNING and admission.may_discard else stop
+        result.warnings += admission.decide(occasion, obstacles, (running.cluster_size or 0) if running else 0)
     if not steps.ends:
         service.prepare(result, present=None if state == "reloaded" else True)
     with service.permit(result, stop) if stop else contextlib.nullcontext(Permission()) as permitted:

@@ -332,7 +332,8 @@ def _find_new_size(case: Case) -> int:
     if "ReadOnlyReplica" in effective and effective.value("ReadOnlyReplica"):
         return 0
     size = int(effective.value("ClusterSize"))
-    return size if case.occasion is Occasion.START or case.size_before not in (0, size) else 0
+    is_changed = case.occasion is not Occasion.RUNNING and case.size_before not in (0, size)
+    return size if case.occasion is Occasion.START or is_changed else 0
 
 
 def _has_a_place(case: Case, sweep: Sweep) -> Problems:
@@ -378,6 +379,8 @@ def check_refill(case: Case, view: ClusterView) -> Problem | None:
     if not case.cluster:
         text = "start_empty is set and cluster is not, so the quorum of the other nodes cannot be checked"
         return Problem(EMPTY, text, "Set cluster with name, endpoints and cluster_size")
+    sizes = (place.effective.value("ClusterSize") for place in case.places if place.effective)
+    view = ClusterView(view.views, max(view.cluster_size, case.size_before, *sizes))
     gone = {node.key for node in stopping.find_stopped_nodes(view, _name_stop(case, case.nodes))}
     left = [node for node in view.in_sync if node.key not in gone]
     if view.master and len(left) >= view.quorum_size:

@@ -48,13 +48,12 @@ class LastData(t.NamedTuple):
     """What is recorded of a node's data, beside the mark of the data that it would start with.
 
     ``directory``: where it had a database; empty if it never had one. ``noted``: the marks with which it may start, two
-    while one replaces the other. ``mark``: None if the data have none, or if it ``is_damaged``.
+    while one replaces the other. ``mark``: None if the data have none, or a damaged one.
     """
 
     directory: str = ""
     noted: tuple[Mark, ...] = ()
     mark: Mark | None = None
-    is_damaged: bool = False
 
     @property
     def is_vouched_for(self) -> bool:
@@ -68,9 +67,7 @@ class LastData(t.NamedTuple):
 
     @property
     def history(self) -> str:
-        """The history of the data. Those without a mark are from before any restore that writes one."""
-        if self.is_damaged:  # exchanged data bring a whole mark, or none
-            return self.noted[-1].history if self.noted else identity.ANY_HISTORY
+        """The history of the data. Those without a whole mark may be from before any restore, and count so."""
         if self.mark is None or (self.mark.history == identity.ANY_HISTORY and self.is_exchanged):
             return identity.ORIGINAL
         return self.mark.history
@@ -78,9 +75,7 @@ class LastData(t.NamedTuple):
 
 def read(config: str, directory: str) -> LastData:
     """Read the record of a node that would start with the data in this directory."""
-    mark = read_mark(directory)
-    is_damaged = mark is None and os.path.lexists(os.path.join(directory, MARK))
-    return LastData(read_directory(config) or "", tuple(read_noted(config)), mark, is_damaged)
+    return LastData(read_directory(config) or "", tuple(read_noted(config)), read_mark(directory))
 
 
 # -- where the data are ------------------------------------------------------------------------------------------------

@@ -18,7 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils import database
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import explain_bad_path
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import admission, data
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data, unfinished
-from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import Node, Occasion
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import Member, Node, Occasion
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.place import Place, make_place
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import answers, script
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import FILE, Host
@@ -27,6 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror 
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.restore import put_aside
 
 if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
     from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
     from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import InspectedMachine, NodePlan
     from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.peers import Peers
@@ -49,6 +50,7 @@ class WindowsNodeFiles:
         self._planned = [make_place(node.effective, config) for config, node in files.nodes.items()]
         self._places: list[Place] | None = None  # with the paths of the mirror
         self._index_faults: dict[str, list[Problem]] = {}
+        self.in_use: frozenset[Endpoint] = frozenset()  # the addresses of the nodes that run before a restart
         self._unmarked: list[Place] = []
 
     @functools.cached_property
@@ -61,27 +63,35 @@ class WindowsNodeFiles:
         return self._places is not None
 
     def look(self, occasion: Occasion) -> list[Node]:
-        if self._places is None:
-            if not self._planned or self._was_just_seen(occasion):
-                return []
+        if self._places is None and not self._was_just_seen(occasion) and self._planned:
             self._places = self._fetch(with_data=occasion in (Occasion.START, Occasion.RESTART))
-        return [self._describe(place, runs=occasion is not Occasion.START) for place in self._places]
+        if self._places is not None:
+            places = self._places
+        else:  # the conditions on the cluster need the options of a new node, and none of its files
+            places = [self._mount(planned) for planned in self._planned if occasion is Occasion.START]
+        return [self._describe(place, planned, occasion) for place, planned in zip(places, self._planned)]
 
     def _was_just_seen(self, occasion: Occasion) -> bool:
-        """Tell whether the files can add nothing: the service runs, or preflight has found a new cluster."""
+        """Tell whether the files can add nothing: the service runs, or preflight has checked them for a new cluster."""
         peers = self._peers
         if peers and (peers.hold or peers.release_hold):
             return False
-        members = admission.describe_cluster(peers).members if peers else ()
-        is_new = {member.data.has_data for member in members} == {False}
+        is_new = {member.data.has_data for member in self._list_members()} == {False}
         return occasion is Occasion.RUNNING or (occasion is Occasion.START and is_new)
 
+    def _list_members(self) -> t.Sequence[Member]:
+        return admission.describe_cluster(self._peers).members if self._peers else ()
+
+    def _mount(self, planned: Place) -> Place:
+        """Return the place of a node whose data are not looked at; they count as in memory."""
+        return dataclasses.replace(planned, config=str(self._mirror.mount_file(planned.config)), in_memory=True)
+
     def _fetch(self, *, with_data: bool) -> list[Place]:
-        """Mirror the records of each node. Data that are not looked at count as in memory."""
+        """Mirror the records of each node, and perhaps its data."""
         mirror, places, notes = self._mirror, [], []
         for planned in self._planned:
-            config = str(mirror.mount_file(planned.config))
-            place = dataclasses.replace(planned, config=config, in_memory=True)
+            place = self._mount(planned)
+            config = place.config
             if with_data and _has_directories(planned):
                 db, index = mirror.mount(planned.db), mirror.mount(ntpath.normpath(planned.index))
                 mirror.look(db, _IDENTITY)
@@ -95,7 +105,11 @@ class WindowsNodeFiles:
         self._unmarked = [place for place in on_disk if not any(path.exists() for path in _locate_marks(place))]
         return places
 
-    def _describe(self, place: Place, *, runs: bool) -> Node:
+    def _describe(self, place: Place, planned: Place, occasion: Occasion) -> Node:
+        runs = bool(place.addresses & self.in_use) if occasion is Occasion.RESTART else occasion is not Occasion.START
+        if place.in_memory:
+            seen = [member.data.has_data for member in self._list_members() if member.addresses & place.addresses]
+            return admission.read_node(place, runs=runs, is_new=False in seen and not planned.in_memory)
         was = data.recall_directory(place)
         if was and was != place.db:  # a path of the host
             mounted = self._mirror.mount(was)

@@ -152,6 +152,7 @@ class WindowsService:
 
     def find_running_nodes(self) -> Stop:
         self._running = self._server.running(self._files.in_use)
+        self._node_files.in_use = frozenset().union(*self._running.addresses.values())
         return Stop(self._name, tuple(self._running.addresses.values()), self._running.cluster_size)
 
     def find_obstacles(self, occasion: Occasion) -> list[str]:

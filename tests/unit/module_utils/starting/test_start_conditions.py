@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import typing as t
 from dataclasses import replace
+from pathlib import Path
 
 import pytest
 
@@ -14,7 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election, query
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.admission import Admission
-from ansible_collections.eventstore.cluster.plugins.module_utils.starting import conditions
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import conditions, last_data
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import Node, Occasion
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.last_data import LastData, Mark
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.place import Place, make_place
@@ -112,6 +113,14 @@ REFUSED_STARTS = {
     "new, in check mode": ("start-empty", Start(NEW, {"data": {"n1": True}}, [ALL_DOWN], is_check=True)),
     "no one to copy from": ("start-empty", Start(LOST, sweeps=[ALL_DOWN], start_empty=True)),
     "an election without an end": ("start-empty", Start(OTHER, sweeps=[LEADERLESS], start_empty=True)),
+    "too few for the size with which it runs": (
+        "start-empty",
+        Start(replace(OTHER, runs=True), occasion=Occasion.RUNNING, start_empty=True, size_before=5),
+    ),
+    "too few for the size of its file": (
+        "start-empty",
+        Start(replace(LOST, place=place(size=5)), {"override": "c"}, start_empty=True),
+    ),
     "no one starts the others": ("start-empty", Start(OTHER, sweeps=COMING, start_empty=True)),
 }
 ALLOWED_STARTS = {
@@ -126,10 +135,6 @@ ALLOWED_STARTS = {
     "all get a new database": Start(OTHER, {"new": "c"}),
     "it has joined already": Start(replace(OTHER, runs=True), occasion=Occasion.RESTART),
     "exchanged, and compared": Start(EXCHANGED),
-    "a damaged mark": Start(
-        replace(SOUND, last=LastData("/db", (MARK._replace(history="b@1"),), is_damaged=True)),
-        {"data": {"n1": "one/b@1"}},
-    ),
     "new, beside a quorum": Start(NEW),
     "a new cluster": Start(NEW, {"data": {"n1": False, "n2": False}}, [ALL_DOWN]),
     "a new cluster by name": Start(NEW, {"new": "c"}, [ALL_DOWN]),
@@ -182,3 +187,21 @@ def test_a_new_node_is_told_whose_data_it_would_outvote() -> None:
     refusal = str(decide(Start(NEW, {"data": {"n1": True}}, [ALL_DOWN])))
     for part in ("n3 would start without data", "n1 has data", "whether n2 has data is not known", "-e new_cluster=c"):
         assert part in refusal
+
+
+def test_a_manager_starts_beside_a_node_without_its_data_and_keeps_that_down() -> None:
+    """Also after a crash that its other node has outlived: the lease needs the managers."""
+    case = conditions.Case("es", "4.1.4", Occasion.START, [replace(SOUND, runs=True), LOST], keeps_down=True)
+    assert (conditions.find_refusals(case), conditions.list_kept_down(case)) == ([], [LOST])
+    assert conditions.find_refusals(replace(case, nodes=[LOST]))
+    assert conditions.find_refusals(replace(case, keeps_down=False))
+
+
+@pytest.mark.parametrize("text", ["", MARK.line[:20], MARK.line.replace("\n", "\r\n")])
+def test_data_with_a_damaged_mark_may_be_from_before_the_restore(tmp_path: Path, text: str) -> None:
+    config = str(tmp_path / "database.yaml")
+    last_data.record(config, str(tmp_path), MARK._replace(history="b@1"))
+    (tmp_path / "log-history").write_bytes(text.encode())
+    refusal = decide(Start(replace(SOUND, last=last_data.read(config, str(tmp_path))), {"data": {"n1": "one/b@1"}}))
+    assert refusal
+    assert refusal.codes == ("two-databases",)
