@@ -26,7 +26,8 @@
 
     - name: Go on if the plan has no problem
       ansible.builtin.meta: end_play
-      when: not (check_plan or check_problems | length > 0) or (preflight_plan.problems | length == 0 and check_lost | length == 0 and not check_needs_all | bool)
+      when: not (check_plan or check_problems | length > 0)
+        or (preflight_plan.problems | length == 0 and check_lost | length == 0 and not check_needs_all | bool)
       tags: always
 
     - name: Find out which machines are lost

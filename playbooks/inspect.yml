@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Shows what the log holds: what was written by stream and type, which streams were deleted, and what fills the disk. Reads the files of the node with the newest
+# Shows what was written by stream and type, which streams were deleted, and what fills the disk. Reads the files of the node with the newest
 # log; choose another machine with --limit. Changes nothing there, and needs no running server.
 #   -e since=<point> -e until=<point>  only this span; a point is a time with a zone, as 2026-12-18T14:05Z, or a position
 #   -e backup_name=<name>              a backup in place of a node's log, or latest

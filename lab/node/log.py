@@ -90,6 +90,7 @@ class FileLog:
         take_former(directory, self.writer.position)
         self._chunks = Chunks(directory, self.writer.position)
         self._epoch = Checkpoint(directory / "epoch.chk")
+        self._layout: Layout
         self.cut_bytes = self._load()
         self._note_epoch()
         if not existed:
@@ -137,8 +138,7 @@ class FileLog:
 
     def append(self, entries: t.Sequence[Entry]) -> None:
         if entries and not self.last_index:
-            is_servers = json.dumps(SERVER_LAYOUT).strip("{}").encode() in entries[0].payload
-            self._layout = ServerLayout(self._chunks) if is_servers else FormerLayout(self._chunks)
+            self._choose_layout(json.dumps(SERVER_LAYOUT).strip("{}").encode() in entries[0].payload)
         for entry in entries:
             self._remember(self._layout.write(entry, self.end))
         self._chunks.sync()
@@ -183,7 +183,7 @@ class FileLog:
         self._starts, self._ends = array("Q", [0]), array("Q", [0])
         # As the server, it flushes writer.chk and reads up to there. The former layout keeps whole records behind it.
         is_servers = b'"timeStamp"' in read_first_epoch(self._chunks)
-        self._layout: Layout = ServerLayout(self._chunks) if is_servers else FormerLayout(self._chunks)
+        self._choose_layout(is_servers)
         if is_servers:
             self._chunks.read_footers(durable)
         try:
@@ -199,6 +199,9 @@ class FileLog:
         self._chunks.truncate(self.end)
         self.writer.write(self.end, sync=True)
         return 0 if is_reserved else size - self.end
+
+    def _choose_layout(self, is_servers: bool) -> None:
+        self._layout = ServerLayout(self._chunks) if is_servers else FormerLayout(self._chunks)
 
     def _damage(self, problem: str) -> DamagedLog:
         hint = "Restore the whole directory from a backup, or empty it: the node then replicates from scratch"

@@ -18,7 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import
 if t.TYPE_CHECKING:
     from pathlib import Path
 
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 
 
 class ActionModule(ExclusiveAction):
@@ -33,10 +33,10 @@ class ActionModule(ExclusiveAction):
     def run_on_windows(self) -> Result:
         from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import backups, host
 
-        fetch = functools.partial(backups.fetch_backup, host.Host(self, self.host, check_mode=False))
+        fetch = functools.partial(backups.fetch_backup, host.WindowsHost(self, self.host, check_mode=False))
         return self._fetch(super().run_on_windows(), fetch)
 
-    def on_windows(self, host: Host) -> Result:
+    def on_windows(self, host: WindowsHost) -> Result:
         from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import backups
 
         return backups.make_backup(host, self.read_arguments(ARGUMENTS))

@@ -12,13 +12,13 @@ from ansible_collections.eventstore.cluster.plugins.modules.es_backup_info impor
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 
 
 class ActionModule(HostAction):
     """Runs the module es_backup_info on a POSIX host, or on Windows does its work from here."""
 
-    def on_windows(self, host: Host) -> Result:
+    def on_windows(self, host: WindowsHost) -> Result:
         from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import backups
 
         params = self.read_arguments(ARGUMENTS)

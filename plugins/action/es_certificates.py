@@ -32,7 +32,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.certificates im
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 
 ANSWER_S = 5.0
 
@@ -41,14 +41,14 @@ class ActionModule(HostAction):
     """Runs the module once, or twice if a CA on the controller signs the certificate."""
 
     _supports_async = False
-    _windows: Host | None = None
+    _windows: WindowsHost | None = None
 
     def run_on_posix(self) -> Result:
         if self.plan is None or "authorities" in self._task.args:
             return super().run_on_posix()
         return self._follow_plan()
 
-    def on_windows(self, host: Host) -> Result:
+    def on_windows(self, host: WindowsHost) -> Result:
         self._windows = host
         if self.plan is None or "authorities" in self._task.args:
             return self._run_with(self._task.args)

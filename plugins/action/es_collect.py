@@ -30,7 +30,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import H
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import MachinePlan, Plan
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 
 Members = t.Iterable[tuple[str, bytes]]
 ANSWERS = {"info": "/info", "gossip": "/gossip", "stats": "/stats", "options": "/info/options"}
@@ -55,7 +55,7 @@ class ActionModule(HostAction):
         _add(archive, found)
         return {**result, "archive": archive, "files": len(found)}
 
-    def on_windows(self, host: Host) -> Result:
+    def on_windows(self, host: WindowsHost) -> Result:
         from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import logs
 
         params, archive = self._begin()

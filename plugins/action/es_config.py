@@ -14,7 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.files.wanted im
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result, TaskFailure
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 
 # The options for files that have no effect on Windows.
 _POSIX = {name: {"type": "raw"} for name in FILE_COMMON_ARGUMENTS}
@@ -28,7 +28,7 @@ class ActionModule(HostAction):
 
     task: t.Any = task
 
-    def on_windows(self, host: Host) -> Result:
+    def on_windows(self, host: WindowsHost) -> Result:
         from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import files
         from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import refuse_options
 

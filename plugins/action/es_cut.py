@@ -14,7 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import H
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 
 
 class ActionModule(es_restore.ActionModule):
@@ -46,7 +46,7 @@ class ActionModule(es_restore.ActionModule):
             result["changed"] = task.remove(self._locate_here(), check=check)["changed"] or result.get("changed")
         return result
 
-    def on_windows(self, host: Host) -> Result:
+    def on_windows(self, host: WindowsHost) -> Result:
         if self._params["until"] is not None:
             raise HostError(
                 "restore_until is not offered on Windows",

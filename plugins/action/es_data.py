@@ -9,7 +9,7 @@ from ansible_collections.eventstore.cluster.plugins.modules.es_data import ARGUM
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 
 
 class ActionModule(HostAction):
@@ -17,7 +17,7 @@ class ActionModule(HostAction):
 
     on_windows_hint = "Nothing was removed. Remove the directories of the nodes' data manually"
 
-    def on_windows(self, host: Host) -> Result:
+    def on_windows(self, host: WindowsHost) -> Result:
         from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import logs
 
         if self._task.args.get("content") != "logs":

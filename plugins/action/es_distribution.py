@@ -19,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.software.task i
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result, TaskFailure
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 
 
 class ActionModule(HostAction):
@@ -73,7 +73,7 @@ class ActionModule(HostAction):
         except AnsibleError as error:
             raise TaskFailure(f"Put the file there, or fix the path: {error}") from None
 
-    def on_windows(self, host: Host) -> Result:
+    def on_windows(self, host: WindowsHost) -> Result:
         from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import distribution
 
         params = self.read_arguments(ARGUMENTS, **RULES)

@@ -9,13 +9,13 @@ from ansible_collections.eventstore.cluster.plugins.modules.es_firewall import A
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result, TaskFailure
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 
 
 class ActionModule(HostAction):
     """Brings the rules to their state and verifies it; on POSIX the module says that it makes none."""
 
-    def on_windows(self, host: Host) -> Result:
+    def on_windows(self, host: WindowsHost) -> Result:
         from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import firewall
 
         state = self.read_arguments(ARGUMENTS)["state"]

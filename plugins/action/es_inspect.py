@@ -17,7 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import H
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 
 
 class ActionModule(HostAction):
@@ -25,7 +25,7 @@ class ActionModule(HostAction):
 
     _supports_async = False
 
-    def on_windows(self, host: Host) -> Result:
+    def on_windows(self, host: WindowsHost) -> Result:
         raise HostError(
             "inspect is not offered on Windows",
             where=host.name,

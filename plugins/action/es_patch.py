@@ -10,7 +10,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import H
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 
 SHOWN = 5  # packages; --diff shows all
 
@@ -18,7 +18,7 @@ SHOWN = 5  # packages; --diff shows all
 class ActionModule(HostAction):
     """Runs the module es_patch on a POSIX host, and on Windows the actions of ansible.windows."""
 
-    def on_windows(self, host: Host) -> Result:
+    def on_windows(self, host: WindowsHost) -> Result:
         from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import patches
 
         result = patches.install_updates(host, self.read_arguments(ARGUMENTS), self.run_step)

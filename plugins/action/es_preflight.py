@@ -38,7 +38,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.runs import is_
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import MachinePlan
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 
 
 class ActionModule(HostAction):
@@ -124,7 +124,7 @@ class ActionModule(HostAction):
             result["problems"] += self._check_key()
         return self._complete_problems(result, params["plan"])
 
-    def on_windows(self, host: Host) -> Result:
+    def on_windows(self, host: WindowsHost) -> Result:
         from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import admission, preflight
 
         params = self.read_arguments(ARGUMENTS, **RULES)

@@ -17,7 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import H
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 
 
 class Route(t.NamedTuple):
@@ -79,7 +79,7 @@ class ActionModule(HostAction):
             raise TaskFailure(f"Nothing was restored. The backup was not copied: {error}") from None
         return {"changed": True, "received": True}
 
-    def on_windows(self, host: Host) -> Result:
+    def on_windows(self, host: WindowsHost) -> Result:
         from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import backups, restore
 
         self._inline_authorities()

@@ -10,7 +10,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import R
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.stop_lock import ExclusiveAction
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 
 
 class ActionModule(ExclusiveAction):
@@ -18,7 +18,7 @@ class ActionModule(ExclusiveAction):
 
     work = "scavenge"
 
-    def on_windows(self, host: Host) -> Result:
+    def on_windows(self, host: WindowsHost) -> Result:
         from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import scavenge
 
         return scavenge.scavenge_node(host, self.read_arguments(ARGUMENTS))

@@ -20,7 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.limits i
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.relays import allow_slow_login, find_last_reason
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 
 # An inspection takes about 1 s. With this, playbook status shows its table within 30 s beside a machine that hangs.
 LOOK_S = 12.0
@@ -33,7 +33,7 @@ class ActionModule(HostAction):
     def run_on_windows(self) -> Result:
         return self._inspect_nodes(super().run_on_windows) if "nodes" in self._task.args else super().run_on_windows()
 
-    def on_windows(self, host: Host) -> Result:
+    def on_windows(self, host: WindowsHost) -> Result:
         from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import preflight, search
 
         if "nodes" in self._task.args:

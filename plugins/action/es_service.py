@@ -26,7 +26,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.switchover impo
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 
 
 class ActionModule(HostAction):
@@ -35,16 +35,16 @@ class ActionModule(HostAction):
     def run_on_posix(self) -> Result:
         return self._run_as_step(super().run_on_posix)
 
-    def on_windows(self, host: Host) -> Result:
+    def on_windows(self, host: WindowsHost) -> Result:
         return self._run_as_step(lambda: self._run_from_here(host))
 
-    def _run_from_here(self, host: Host) -> Result:
+    def _run_from_here(self, host: WindowsHost) -> Result:
         from ansible_collections.eventstore.cluster.plugins.module_utils.service.task import (
             ARGUMENTS,
             RULES,
             make_peers,
         )
-        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import exchange, reload, service
+        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import reload, replacement, service
 
         params = self.read_arguments(ARGUMENTS, **RULES)
         service.refuse_unsupported(params)
@@ -52,7 +52,7 @@ class ActionModule(HostAction):
             return reload.reload(host, params)
         peers = make_peers(params)
         if params["replaces"]:
-            return exchange.Exchange(host, params).bring_to(params["state"], peers)
+            return replacement.Replacement(host, params).bring_to(params["state"], peers)
         return reload.add_reasons(host, params, service.WindowsService(host, params).bring_to(params["state"], peers))
 
     def _run_as_step(self, run: t.Callable[[], Result]) -> Result:

@@ -11,13 +11,13 @@ from ansible_collections.eventstore.cluster.plugins.modules.es_urlacl import ARG
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 
 
 class ActionModule(HostAction):
     """Brings the reservations to their state and verifies it; on POSIX the module says that there are none."""
 
-    def on_windows(self, host: Host) -> Result:
+    def on_windows(self, host: WindowsHost) -> Result:
         params = self.read_arguments(ARGUMENTS, **RULES)
         given = params["urls"] if params["url"] is None else [params["url"]]
         wanted = list({url.key: url for url in (urlacl.parse_url(text) for text in given)}.values())
@@ -45,7 +45,7 @@ class ActionModule(HostAction):
         }
 
 
-def _make_sddl(host: Host, params: Result) -> str:
+def _make_sddl(host: WindowsHost, params: Result) -> str:
     if params["sddl"] is not None:
         return urlacl.check_sddl(params["sddl"])
     user = params["user"]
@@ -53,7 +53,7 @@ def _make_sddl(host: Host, params: Result) -> str:
     return urlacl.to_sddl(sid, listen=params["listen"], delegate=params["delegate"])
 
 
-def _read(host: Host) -> list[urlacl.Reservation]:
+def _read(host: WindowsHost) -> list[urlacl.Reservation]:
     ran = host.run(*urlacl.SHOW)
     if ran.code:
         raise HostError(
@@ -64,7 +64,7 @@ def _read(host: Host) -> list[urlacl.Reservation]:
     return urlacl.parse_show(ran.output)
 
 
-def _apply(host: Host, steps: list[urlacl.Step]) -> None:
+def _apply(host: WindowsHost, steps: list[urlacl.Step]) -> None:
     """Change the reservations and read them back; roll back each one that is not as wanted, and then fail."""
     commands = [command for step in steps for command in step.commands]
     rans = host.change_all(commands, then=[script.run(*urlacl.SHOW)])
@@ -83,7 +83,7 @@ def _apply(host: Host, steps: list[urlacl.Step]) -> None:
     )
 
 
-def _roll_back(host: Host, step: urlacl.Step) -> str:
+def _roll_back(host: WindowsHost, step: urlacl.Step) -> str:
     """Restore the old reservation of a prefix, and return a sentence about its state."""
     if step.before in ("", urlacl.UNKNOWN):
         return f"Check it: {' '.join(urlacl.SHOW)}"

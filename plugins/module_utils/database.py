@@ -21,7 +21,7 @@ INDEX_MAP = "indexmap"
 # Files in the directory of a database, each with the time at which something was last done with it, for metrics.
 NOTES = "last-"
 LAST_BACKUP, LAST_SCAVENGE = f"{NOTES}backup", f"{NOTES}scavenge"
-# Files there that say where the data were before a move, and which history they have (service/history.py).
+# Files there that say where the data were before a move, and which history they have (starting/last_data.py).
 FORMER, MARK = "moved-from", "log-history"
 # Directories there that only root may read: a copy on its way into its place, and the data that were there before.
 COPY, ASIDE = ".restore-", "before-restore-"

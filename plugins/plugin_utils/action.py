@@ -26,7 +26,7 @@ if t.TYPE_CHECKING:
 
     from ansible.plugins.action import ActionBase
 
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 
 Result = dict[str, t.Any]
 Spec = dict[str, Result]
@@ -223,14 +223,14 @@ class HostAction(Action):
     def run_on_windows(self) -> Result:
         """Do the work of the module from here: a Python module cannot run there."""
         # Imported here, so that a play without Windows hosts does not load it.
-        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 
-        host = Host(self, self.host, bool(self._task.check_mode))
+        host = WindowsHost(self, self.host, bool(self._task.check_mode))
         host.require_plain_task()
         result = self.on_windows(host)
         return {**result, "commands": host.commands} if host.commands else result
 
-    def on_windows(self, host: Host) -> Result:
+    def on_windows(self, host: WindowsHost) -> Result:
         """Do the module's work for a Windows host."""
         name = type(self).__module__.rpartition(".")[2]
         raise HostError(f"{name} does not run on Windows", where=host.name, hint=self.on_windows_hint)

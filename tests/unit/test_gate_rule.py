@@ -19,7 +19,7 @@ ALLOWED = {
     f"{UTILS}/backup/disk.py": (1, "notes, and the mark of a complete copy"),
     f"{UTILS}/certificates/installed.py": (5, "certificates"),
     f"{UTILS}/service/daemon.py": (1, "a pid file"),
-    f"{UTILS}/service/exchange.py": (1, "a drop-in"),
+    f"{UTILS}/service/replacement.py": (1, "a drop-in"),
     f"{UTILS}/service/restarter.py": (2, "a pid file and its lock"),
     f"{UTILS}/service/systemd.py": (2, "units"),
     f"{UTILS}/service/upgrade.py": (2, "configuration files"),

@@ -2,8 +2,8 @@
 # Private to this collection: may change in any release.
 """Tracks the restore of a whole cluster, so that running it again never discards events written since.
 
-A restore has a name, which becomes the history of the data (service/history.py). ``CONFIG.restore`` has that name from
-before the stop until all nodes are in sync again.
+A restore has a name, which becomes the history of the data (starting/last_data.py). ``CONFIG.restore`` has that name
+from before the stop until all nodes are in sync again.
 """
 
 from __future__ import annotations

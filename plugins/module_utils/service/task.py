@@ -22,7 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import q
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.programs import find_python
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import exchange, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import replacement, systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.control import Control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.daemon import ProcessProvider
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import Definition, Provider
@@ -256,7 +256,7 @@ def run(module: DiscreetModule) -> dict[str, t.Any]:
                 hint="Use it with kind: database, state: started or stopped, executable and config, on a machine that "
                 "runs systemd",
             )
-        running, result = exchange.exchange_services(_make_running(module, params), params["replaces"], state, **given)
+        running, result = replacement.replace_service(_make_running(module, params), params["replaces"], state, **given)
     else:
         upgrade = params["upgrade"]
         control = (

@@ -21,7 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.starting import
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import Member, Node, Occasion
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.place import Place, make_place
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import answers, script
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import FILE, Host
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import FILE, WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.index_directory import check_index
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import Mirror, open_mirror
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.restore import put_aside
@@ -45,7 +45,7 @@ class WindowsNodeFiles:
 
     keeps_down = False
 
-    def __init__(self, host: Host, files: Files, peers: Peers | None, opened: contextlib.ExitStack) -> None:
+    def __init__(self, host: WindowsHost, files: Files, peers: Peers | None, opened: contextlib.ExitStack) -> None:
         self._host, self._peers, self._opened = host, peers, opened
         self._planned = [make_place(node.effective, config) for config, node in files.nodes.items()]
         self._places: list[Place] | None = None  # with the paths of the mirror
@@ -167,7 +167,7 @@ class WindowsNodeFiles:
 
 
 def make_admission(
-    host: Host, params: t.Mapping[str, t.Any], peers: Peers | None, files: WindowsNodeFiles
+    host: WindowsHost, params: t.Mapping[str, t.Any], peers: Peers | None, files: WindowsNodeFiles
 ) -> admission.Admission:
     """Make the admission of the service that these arguments of es_service name."""
     return admission.Admission(
@@ -182,7 +182,7 @@ def make_admission(
 
 
 def refuse_foreign_start(
-    host: Host, params: t.Mapping[str, t.Any], peers: Peers | None, files: Files, *, is_stopped: bool
+    host: WindowsHost, params: t.Mapping[str, t.Any], peers: Peers | None, files: Files, *, is_stopped: bool
 ) -> None:
     """Do as ``Admission.refuse_foreign_start``."""
     with contextlib.ExitStack() as opened:
@@ -210,7 +210,7 @@ def list_note_parts(node: NodePlan) -> list[str]:
 
 
 def describe_nodes(
-    host: Host, machine: InspectedMachine, seen: t.Sequence[dict[str, t.Any]], *, is_operation: bool
+    host: WindowsHost, machine: InspectedMachine, seen: t.Sequence[dict[str, t.Any]], *, is_operation: bool
 ) -> None:
     """Add hold, restore, database and history to what preflight has ``seen`` of each node, as it has them on Linux.
 

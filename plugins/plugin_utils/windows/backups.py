@@ -20,10 +20,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.windows import 
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows.data_script import Copy
 from ansible_collections.eventstore.cluster.plugins.plugin_utils import transfer
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.disk import WindowsDisk
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import FILE, Host
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import FILE, WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.logs import PART_BYTES
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import Mirror, open_mirror
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.work import HostExclusive, lock_directory
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.work import WindowsExclusive, lock_directory
 
 Params = t.Mapping[str, t.Any]
 
@@ -51,18 +51,18 @@ def _overlap(one: str, other: str) -> bool:
     return is_within(one, other) or is_within(other, one)
 
 
-def has_backup(host: Host, path: str, cluster: str, name: str) -> bool:
+def has_backup(host: WindowsHost, path: str, cluster: str, name: str) -> bool:
     return bool(name) and host.kind_of(ntpath.join(locate_backups(path), cluster, name, store.MANIFEST)) == FILE
 
 
-def make_backup(host: Host, params: Params) -> dict[str, t.Any]:
+def make_backup(host: WindowsHost, params: Params) -> dict[str, t.Any]:
     """Do the work of es_backup."""
     with open_mirror(host) as mirror:
         db, index = mount_data(mirror, params)
         source = backup.Source(
             {DB: db, INDEX: index},
             WindowsStore.open(mirror, params["path"], params["cluster"]["name"]),
-            HostExclusive(mirror, db, params["cluster"], backup.REFUSED),
+            WindowsExclusive(mirror, db, params["cluster"], backup.REFUSED),
             WindowsMachine(mirror),
         )
         result = backup.run(params, check=host.check_mode, source=source)
@@ -70,7 +70,7 @@ def make_backup(host: Host, params: Params) -> dict[str, t.Any]:
         return {**result, "directory": mirror.locate(Path(result["directory"])), "warnings": warnings}
 
 
-def describe_backups(host: Host, params: Params) -> dict[str, t.Any]:
+def describe_backups(host: WindowsHost, params: Params) -> dict[str, t.Any]:
     """Do the work of es_backup_info. Windows has no timers, and so no results of jobs."""
     found: dict[str, t.Any] = {"changed": False, "backups": [], "last": {}, "jobs": {}}
     with open_mirror(host) as mirror:
@@ -229,13 +229,13 @@ class WindowsSource:
             WindowsStore.open(self._mirror, *ntpath.split(parent)).note_failure(backup_name, [name])
 
 
-def fetch_backup(host: Host, directory: str, path: str, keep: int) -> Path:
+def fetch_backup(host: WindowsHost, directory: str, path: str, keep: int) -> Path:
     """Do as ``transfer.fetch``."""
     with open_mirror(host) as mirror:
         return transfer.fetch(WindowsSource(mirror), directory, path, keep, host.name)
 
 
-def send_backup(host: Host, source: Path, path: str, cluster: str, data: t.Iterable[str | None] = ()) -> None:
+def send_backup(host: WindowsHost, source: Path, path: str, cluster: str, data: t.Iterable[str | None] = ()) -> None:
     """Copy a backup of the controller to the directory of the option ``path``. ``data``: the node's directories."""
     there = ntpath.join(locate_backups(path), cluster)
     if any(_overlap(there, directory) for directory in data if directory):

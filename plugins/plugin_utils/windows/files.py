@@ -215,9 +215,6 @@ class WindowsUpgradeDisk(Disk):
         self._host.remove(str(path))
 
 
-HostDisk = WindowsUpgradeDisk  # the former name
-
-
 def remove(task: Task, path: str) -> dict[str, t.Any]:
     """Remove the file, and return the result of the task."""
     host = task.host
@@ -230,7 +227,6 @@ def remove(task: Task, path: str) -> dict[str, t.Any]:
 
 
 __all__ = [
-    "HostDisk",
     "Task",
     "WindowsUpgradeDisk",
     "current",

@@ -15,7 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.claim 
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.exclusion import ByClaim, report_rival
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.lease import LeaseHeld
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import answers, claim, script
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host, format_command_line
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost, format_command_line
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.peers import Peers
@@ -28,7 +28,7 @@ LONGEST_PAUSE_S = 2.0
 
 @contextlib.contextmanager
 def permit(
-    host: Host, peers: Peers | None, stop: conditions.Stop, *, hold_s: float
+    host: WindowsHost, peers: Peers | None, stop: conditions.Stop, *, hold_s: float
 ) -> t.Iterator[permission.Permission]:
     """Do as ``permission.permit``, but yield a ``Claimed`` if the other nodes have to be permitted."""
     if peers and stop.nodes and not peers.override and not host.check_mode:
@@ -44,7 +44,7 @@ def permit(
 class Claimed(permission.ClusterPermission):
     """A stop that the host claims, also with managers: the controller's table of connections shows no rival."""
 
-    def __init__(self, host: Host, peers: Peers, stop: conditions.Stop, *, hold_s: float) -> None:
+    def __init__(self, host: WindowsHost, peers: Peers, stop: conditions.Stop, *, hold_s: float) -> None:
         super().__init__(peers, stop, hold_s=hold_s, waits=True)
         self._host = host
         self._has_lease = self._exclusion.covers_the_decision

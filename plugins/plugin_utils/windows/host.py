@@ -338,9 +338,6 @@ class WindowsHost:
         )
 
 
-Host = WindowsHost  # the former name
-
-
 def refuse_options(params: t.Mapping[str, t.Any], *names: str) -> None:
     """Raise HostError if one of these options is set, because it would be ignored in silence."""
     given = [name for name in names if params[name]]
@@ -366,4 +363,4 @@ def _describe_output(answer: dict[str, t.Any]) -> str:
     return ", ".join([f"exit code {answer['rc']}", *(texts or ["no output"])])
 
 
-__all__ = ["ABSENT", "DIRECTORY", "FILE", "Host", "WindowsHost", "format_command_line", "refuse_options"]
+__all__ = ["ABSENT", "DIRECTORY", "FILE", "WindowsHost", "format_command_line", "refuse_options"]

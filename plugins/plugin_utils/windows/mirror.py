@@ -25,7 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import E
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import answers, data_script, script
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows.data_script import Copy, Entry
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import FILE, Host
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import FILE, WindowsHost
 
 # The files of a node's log whose ends are read.
 LOG = ("chunk-??????.??????", "*.chk", database.MARK, f"{database.NOTES}*")
@@ -38,7 +38,7 @@ _LONGEST_NAME_BYTES = 255  # on the controller
 
 
 @contextlib.contextmanager
-def open_mirror(host: Host, *, parent: str | None = None) -> t.Iterator[Mirror]:
+def open_mirror(host: WindowsHost, *, parent: str | None = None) -> t.Iterator[Mirror]:
     """Yield an empty mirror in a temporary directory. Errors name the paths of the host."""
     with tempfile.TemporaryDirectory(prefix="es-mirror-", dir=parent) as root:
         mirror = Mirror(host, Path(root).resolve())
@@ -56,7 +56,7 @@ def open_mirror(host: Host, *, parent: str | None = None) -> t.Iterator[Mirror]:
 class Mirror:
     """The mirror of one task. ``held`` ends with it. ``keepers`` are called before each change on the host."""
 
-    def __init__(self, host: Host, root: Path) -> None:
+    def __init__(self, host: WindowsHost, root: Path) -> None:
         self.host, self._root = host, root
         self._mounts: dict[Path, str] = {}
         self._links: set[Path] = set()

@@ -27,12 +27,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.starting import
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.backups import WindowsStore, mount_data
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.disk import WindowsDisk
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import read_file_text
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import LOG, Mirror, open_mirror
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.servers import parse_options
 
 
-def restore_node(host: Host, params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
+def restore_node(host: WindowsHost, params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     """Do the work of es_restore."""
     given = {"options": {}, "environment": {}, "hold_owner": "", **params}
     with open_mirror(host) as mirror:

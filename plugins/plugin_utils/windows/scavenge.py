@@ -16,7 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import 
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.backups import mount_data
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import Mirror, open_mirror
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.work import HostExclusive
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.work import WindowsExclusive
 
 
 def scavenge_node(host: WindowsHost, params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
@@ -32,7 +32,7 @@ class WindowsMachine(scavenge.Machine):
         super().__init__(params)
         self._mirror = mirror
         self._db, self._index = mount_data(mirror, params)
-        self.stops = HostExclusive(mirror, self._db, params["cluster"], scavenge.REFUSED)
+        self.stops = WindowsExclusive(mirror, self._db, params["cluster"], scavenge.REFUSED)
 
     def open_files(self, _version: str) -> admin.NodeFiles:
         host = self._mirror.host
@@ -82,7 +82,5 @@ class WindowsFiles(admin.NodeFiles):
         self._mirror.look(self.data)
         return super().has_temporary_file()
 
-
-HostFiles = WindowsFiles  # the former name
 
 __all__ = ["scavenge_node"]

@@ -39,10 +39,10 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.admissi
     WindowsNodeFiles,
     make_admission,
 )
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import HostDisk
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import WindowsUpgradeDisk
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import (
     FILE,
-    Host,
+    WindowsHost,
     format_command_line,
     refuse_options,
 )
@@ -103,7 +103,7 @@ class WindowsService:
     _files: _Configurations
     _node_files: WindowsNodeFiles
 
-    def __init__(self, host: Host, params: Params) -> None:
+    def __init__(self, host: WindowsHost, params: Params) -> None:
         self._host = host
         self._params = params
         self._server = servers.Server(host, params)
@@ -433,7 +433,7 @@ class WindowsService:
         if not given:
             return None
         paths = tuple(PureWindowsPath(script.check_path(path, where="upgrade.files")) for path in given["files"])
-        return upgrade.StagedFiles(given["from"], self._params["version"], paths, HostDisk(self._host))
+        return upgrade.StagedFiles(given["from"], self._params["version"], paths, WindowsUpgradeDisk(self._host))
 
     @property
     def _previous_program(self) -> str:

@@ -21,7 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import E
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import exclusive
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.claim import ROOT_PORTS, Claim
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import data_script
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import FILE, Host
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import FILE, WindowsHost
 
 if t.TYPE_CHECKING:
     from pathlib import Path
@@ -95,7 +95,7 @@ def _has_ended(lock: str) -> bool:
     return False
 
 
-class HostExclusive(exclusive.Exclusive):
+class WindowsExclusive(exclusive.Exclusive):
     """A job with the node whose data are in ``db``, which also locks that directory."""
 
     def __init__(self, mirror: Mirror, db: Path, cluster: t.Mapping[str, t.Any], refused: str) -> None:
@@ -131,7 +131,7 @@ class HostExclusive(exclusive.Exclusive):
 class _ControllerClaim(Claim):
     """A claim whose rivals are read from the host. Stops see it only if it comes from a port that needs root."""
 
-    def __init__(self, host: Host, node: Endpoint) -> None:
+    def __init__(self, host: WindowsHost, node: Endpoint) -> None:
         super().__init__([node])
         self._host, self._node = host, node
 
@@ -147,4 +147,4 @@ class _ControllerClaim(Claim):
         return sorted(found)
 
 
-__all__ = ["HostExclusive", "lock_directory"]
+__all__ = ["WindowsExclusive", "lock_directory"]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The base class of what stands in the place of an action plugin, for a Host without Ansible's connection."""
+"""The base class of what stands in the place of an action plugin, for a WindowsHost without Ansible's connection."""
 
 from __future__ import annotations
 

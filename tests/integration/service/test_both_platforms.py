@@ -16,7 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.starting import
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import permission
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import claim
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import guard
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.service import WindowsService
 from tests.doubles.database import Database
 from tests.doubles.windows import services
@@ -95,7 +95,7 @@ class Windows(Machine):
         params |= {"name": "es", "kind": "database", "state": state, "version": simulated.OLD, "timeout": 120}
         params |= {"config": simulated.CONFIG, "executable": simulated.PROGRAMS[simulated.OLD]}
         try:
-            WindowsService(Host(t.cast("t.Any", self._node), "one", False), params).bring_to(
+            WindowsService(WindowsHost(t.cast("t.Any", self._node), "one", False), params).bring_to(
                 state, task.make_peers(params)
             )
         except EventStoreError as refusal:

@@ -12,7 +12,7 @@ import types
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 from tests.doubles.windows import powershell
 from tests.doubles.windows.action import WithoutTask
 from tests.doubles.windows.machine import Machine
@@ -48,8 +48,8 @@ class Direct(WithoutTask):
         self._play_context = types.SimpleNamespace(no_log=False, remote_addr="127.0.0.1")
         self._connection = types.SimpleNamespace(transport="winrm", _play_context=self._play_context)
 
-    def host(self, *, check_mode: bool = False) -> Host:
-        return Host(t.cast("t.Any", self), "win1", check_mode)
+    def host(self, *, check_mode: bool = False) -> WindowsHost:
+        return WindowsHost(t.cast("t.Any", self), "win1", check_mode)
 
     def _find_needle(self, _directory: str, path: str) -> str:
         return path

@@ -417,7 +417,7 @@ def test_a_scavenge_reads_only_the_new_lines_of_a_log(stand_in: Direct, node: Da
     log.parent.mkdir(parents=True)
     log.write_bytes(b"old\r\n")
     with open_mirror(stand_in.host()) as mirror:
-        files = scavenge.HostFiles(mirror, mirror.mount(DATA), mirror.mount(f"{DATA}\\index"), "d:\\logs")
+        files = scavenge.WindowsFiles(mirror, mirror.mount(DATA), mirror.mount(f"{DATA}\\index"), "d:\\logs")
         ((path, size),) = files.measure_logs().items()
         log.write_bytes(b"old\r\nnew\r\n")
         assert list(files.read_lines(path, size)) == [b"new\r\n"]

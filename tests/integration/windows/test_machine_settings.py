@@ -14,7 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan impor
 from ansible_collections.eventstore.cluster.plugins.module_utils.software.task import ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import firewall
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.distribution import Distribution
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 from tests.doubles.windows import programs, registry, rights, services
 from tests.doubles.windows.wrappers import NSSM
 from tests.integration.windows.test_registration import OLD, PROGRAMS, Node
@@ -32,7 +32,7 @@ def make_plan(clients: t.Any, machines: int = 3, **more: t.Any) -> t.Any:
 
 
 def keep_rules(node: Node, made: t.Any, state: str = "present", *, check: bool = False) -> bool:
-    return bool(firewall.bring_to(Host(t.cast("t.Any", node), "n1", check), made, state)["changed"])
+    return bool(firewall.bring_to(WindowsHost(t.cast("t.Any", node), "n1", check), made, state)["changed"])
 
 
 def read_rules(node: Node) -> dict[str, str]:
@@ -96,7 +96,7 @@ def test_a_wrong_variable_is_a_problem_of_the_plan(variables: dict[str, t.Any], 
 def distribute(node: Node, state: str = "present", **more: t.Any) -> dict[str, t.Any]:
     params = {name: spec.get("default") for name, spec in ARGUMENTS.items()}
     params |= {"home": f"c:\\e s\\{OLD}", "executable": "EventStore.ClusterNode.exe", "programs": [], **more}
-    return Distribution(Host(t.cast("t.Any", node), "n1", False), params, str).bring_to(state)
+    return Distribution(WindowsHost(t.cast("t.Any", node), "n1", False), params, str).bring_to(state)
 
 
 def test_nssm_is_installed_once_and_only_with_its_checksum(node: Node, tmp_path: pathlib.Path) -> None:

@@ -12,7 +12,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.task import ARGUMENTS
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.service import WindowsService
 from tests.doubles.windows import rights, services, shells, tasks
 from tests.doubles.windows.action import WithoutTask
@@ -50,7 +50,7 @@ class Node(WithoutTask):
         params = {name: spec.get("default") for name, spec in ARGUMENTS.items()}
         params |= {"name": "es", "kind": "database", "state": state, "version": version, "config": CONFIG}
         params |= {"executable": PROGRAMS[version], **more}
-        return WindowsService(Host(t.cast("t.Any", self), "one", check), params).bring_to(state, None)
+        return WindowsService(WindowsHost(t.cast("t.Any", self), "one", check), params).bring_to(state, None)
 
     @property
     def service(self) -> services.Service:

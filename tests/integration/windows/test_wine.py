@@ -20,7 +20,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import readiness
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.task import make_peers
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import services
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.service import WindowsService
 from tests.doubles.windows import cmdlets, programs, shells
 from tests.doubles.windows.action import WithoutTask
@@ -137,7 +137,9 @@ def test_a_service_from_its_installation_to_its_removal(wine: Wine) -> None:
             **{"user": None, "writable": [], "upgrade": None},
         }
         wine.ran.clear()
-        return WindowsService(Host(t.cast("t.Any", wine), "wine", False), params).bring_to(state, make_peers(params))
+        return WindowsService(WindowsHost(t.cast("t.Any", wine), "wine", False), params).bring_to(
+            state, make_peers(params)
+        )
 
     assert bring("stopped")["status"] == "not installed"
     started = bring("started")

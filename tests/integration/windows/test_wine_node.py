@@ -16,7 +16,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.task import ARGUMENTS, make_peers
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import services
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.service import WindowsService
 from tests.doubles.windows.wine import dotnet
 from tests.lab_site import curl, wait_for
@@ -51,7 +51,7 @@ class Node:
         params = {name: spec.get("default") for name, spec in ARGUMENTS.items()}
         params |= {"name": self.name, "kind": "database", "state": state, "version": version, "config": self.config}
         params |= {"executable": PROGRAMS[version], **more}
-        host = Host(t.cast("t.Any", self._engine), "wine", False)
+        host = WindowsHost(t.cast("t.Any", self._engine), "wine", False)
         return WindowsService(host, params).bring_to(state, make_peers(params))
 
     def list_pids(self) -> list[int]:

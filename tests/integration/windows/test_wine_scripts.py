@@ -23,7 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.windows import 
     nssm,
     script,
 )
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import ABSENT, Host
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import ABSENT, WindowsHost
 from tests.doubles.windows.wine import dotnet
 
 pytestmark = [pytest.mark.slow, pytest.mark.skipif(not dotnet.IS_INSTALLED, reason=dotnet.SKIP_REASON)]
@@ -64,8 +64,8 @@ def windows(engine: dotnet.Engine) -> dotnet.Windows:
 
 
 @pytest.fixture
-def host(engine: dotnet.Engine) -> Host:
-    return Host(t.cast("t.Any", engine), "wine", False)
+def host(engine: dotnet.Engine) -> WindowsHost:
+    return WindowsHost(t.cast("t.Any", engine), "wine", False)
 
 
 @pytest.fixture
@@ -84,7 +84,7 @@ def make_read_only(engine: dotnet.Engine, path: str) -> None:
 
 @pytest.mark.parametrize("share", ["Read", "ReadWrite"])
 def test_a_checkpoint_is_read_and_its_writer_is_seen(
-    windows: dotnet.Windows, host: Host, hold: Hold, home: str, share: str
+    windows: dotnet.Windows, host: WindowsHost, hold: Hold, home: str, share: str
 ) -> None:
     path, position = f"{home}\\writer.chk", (123456789).to_bytes(8, "little")
     windows.put(path, position)
@@ -97,7 +97,7 @@ def test_a_checkpoint_is_read_and_its_writer_is_seen(
 
 @pytest.mark.parametrize("share", ["Read", "ReadWrite"])
 def test_a_chunk_is_read_and_copied_to_another_drive_while_it_is_written(
-    windows: dotnet.Windows, host: Host, hold: Hold, home: str, share: str
+    windows: dotnet.Windows, host: WindowsHost, hold: Hold, home: str, share: str
 ) -> None:
     path, target, used = f"{home}\\{CHUNK}", f"c{home[1:]}", 2**21 + 5
     windows.put(path, CONTENT)
@@ -118,7 +118,7 @@ def test_a_chunk_is_read_and_copied_to_another_drive_while_it_is_written(
 
 
 def test_a_file_that_is_held_stays_and_is_replaced_when_the_script_is_sent_again(
-    windows: dotnet.Windows, host: Host, hold: Hold, home: str
+    windows: dotnet.Windows, host: WindowsHost, hold: Hold, home: str
 ) -> None:
     files = new, path, _old = tuple(f"{home}\\{name}" for name in ("new", "database.yaml", "old"))
     windows.put(new, b"new")
@@ -132,7 +132,9 @@ def test_a_file_that_is_held_stays_and_is_replaced_when_the_script_is_sent_again
         assert [host.read(file) for file in files] == [None, b"new", b"old"]
 
 
-def test_a_read_only_file_is_not_replaced_and_nothing_is_lost(engine: dotnet.Engine, host: Host, home: str) -> None:
+def test_a_read_only_file_is_not_replaced_and_nothing_is_lost(
+    engine: dotnet.Engine, host: WindowsHost, home: str
+) -> None:
     files = new, path, _old = tuple(f"{home}\\{name}" for name in ("new", "database.yaml", "old"))
     engine.windows.put(new, b"new")
     engine.windows.put(path, b"old")
@@ -141,7 +143,7 @@ def test_a_read_only_file_is_not_replaced_and_nothing_is_lost(engine: dotnet.Eng
     assert [host.read(file) for file in files] == [b"new", b"old", None]
 
 
-def test_a_file_is_written_past_the_cache_and_linked(windows: dotnet.Windows, host: Host) -> None:
+def test_a_file_is_written_past_the_cache_and_linked(windows: dotnet.Windows, host: WindowsHost) -> None:
     source, target = "d:\\earlier backup", "d:\\later backup"  # without brackets, as link_files requires
     host.make_directories(source, target)
     host.do(data_script.write_through(f"{source}\\{CHUNK}", b"chunk"), where=source)
@@ -152,7 +154,7 @@ def test_a_file_is_written_past_the_cache_and_linked(windows: dotnet.Windows, ho
 
 
 def test_a_file_that_is_held_is_neither_moved_nor_removed(
-    windows: dotnet.Windows, host: Host, hold: Hold, home: str
+    windows: dotnet.Windows, host: WindowsHost, hold: Hold, home: str
 ) -> None:
     path, aside = f"{home}\\{CHUNK}", f"{home}\\aside"
     windows.put(path, b"chunk")
@@ -163,7 +165,7 @@ def test_a_file_that_is_held_is_neither_moved_nor_removed(
     assert (host.read(path), host.read(f"{aside}\\{CHUNK}")) == (b"chunk", None)
 
 
-def test_read_only_files_are_moved_and_removed(engine: dotnet.Engine, host: Host, home: str) -> None:
+def test_read_only_files_are_moved_and_removed(engine: dotnet.Engine, host: WindowsHost, home: str) -> None:
     data, aside = f"{home}\\data", f"{home}\\aside"
     for name in (CHUNK, "index\\table"):
         engine.windows.put(f"{data}\\{name}", b"complete")
@@ -181,7 +183,7 @@ def test_read_only_files_are_moved_and_removed(engine: dotnet.Engine, host: Host
     assert host.kind_of(home) == ABSENT
 
 
-def test_a_move_replaces_nothing(windows: dotnet.Windows, host: Host, home: str) -> None:
+def test_a_move_replaces_nothing(windows: dotnet.Windows, host: WindowsHost, home: str) -> None:
     for directory in ("one", "other"):
         windows.put(f"{home}\\{directory}\\{CHUNK}", directory.encode())
     one, other = f"{home}\\one", f"{home}\\other"
@@ -191,7 +193,7 @@ def test_a_move_replaces_nothing(windows: dotnet.Windows, host: Host, home: str)
     assert [host.read(f"{directory}\\{CHUNK}") for directory in (one, other)] == [b"one", b"other"]
 
 
-def test_an_archive_is_unpacked_and_installed(windows: dotnet.Windows, host: Host, home: str) -> None:
+def test_an_archive_is_unpacked_and_installed(windows: dotnet.Windows, host: WindowsHost, home: str) -> None:
     archive, unpacked, version = (f"{home}\\{name}" for name in ("server.zip", "unpacked", "26.1.0"))
     with zipfile.ZipFile(windows.locate(archive), "w") as packed:
         packed.writestr("plugins/ü.dll", b"code")
@@ -203,7 +205,7 @@ def test_an_archive_is_unpacked_and_installed(windows: dotnet.Windows, host: Hos
     assert found == [b"code", b"done", None]
 
 
-def test_the_values_of_nssm_are_in_the_registry_with_their_types(windows: dotnet.Windows, host: Host) -> None:
+def test_the_values_of_nssm_are_in_the_registry_with_their_types(windows: dotnet.Windows, host: WindowsHost) -> None:
     line = command.build_node_command("c:\\Event Store\\KurrentDB.exe", "d:\\it's $here\\database.yaml")
     key = nssm.locate_parameters("es")
     assert host.read_registry(key) == {}

@@ -20,7 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host import pro
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import moving, results
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_use
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import boot, data, exchange, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import boot, data, replacement, systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.daemon import Record
 from ansible_collections.eventstore.cluster.plugins.module_utils.software import installed
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data, unfinished
@@ -189,8 +189,8 @@ def open_move_origin(path: Path) -> None:
 def open_take_over_drop_in(path: Path) -> None:
     systemd.UNITS = path.parents[1]
     service = types.SimpleNamespace(definition=types.SimpleNamespace(name="eventstore"))
-    assert exchange.Others.is_barred(service)
-    assert path.read_text("utf-8").partition(exchange._HELD)[2].split() == ["eventstoredb-ee"]
+    assert replacement.Others.is_barred(service)
+    assert path.read_text("utf-8").partition(replacement._HELD)[2].split() == ["eventstoredb-ee"]
 
 
 def open_interrupted_removal(path: Path) -> None:

@@ -15,7 +15,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import exchange, packaged, planned, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import packaged, planned, replacement, systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
 NODE = "{python} {path}/eventstored"
@@ -89,7 +89,7 @@ def test_a_unit_with_another_program_is_never_stopped(start: Start, script: str,
     node = start(script, 2)
     assert explain(node) == f"store.service is not the node's own service: it also runs {stranger}"
     with pytest.raises(ServiceError) as raised:
-        exchange.others("store", version="24.10.14", timeout_s=1)
+        replacement.others("store", version="24.10.14", timeout_s=1)
     assert raised.value.codes == ("shared-service",)
     assert "a systemd service of its own first" in t.cast("t.Any", planned.explain_port_holder(node))[1]
 

@@ -12,7 +12,7 @@ import typing as t
 from ansible.errors import AnsibleError
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import answers, script, services
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 from tests.doubles.windows.action import WithoutTask
 
 
@@ -110,7 +110,7 @@ def parts_of(text: str) -> list[str]:
 
 
 class Scripted(WithoutTask):
-    """``with Scripted(step, …) as host:`` gives a ``Host``; stands where the action plugin does.
+    """``with Scripted(step, …) as host:`` gives a ``WindowsHost``; stands where the action plugin does.
 
     The parts come one by one, in the order of the code: what is asked ahead changes nothing but the time it takes, and
     has tests of its own (``ahead``).
@@ -122,7 +122,7 @@ class Scripted(WithoutTask):
         self.starts = 0
         self._connection = types.SimpleNamespace(transport=transport)
         self._play_context = types.SimpleNamespace(remote_addr="192.168.1.11")
-        self.host = Host(t.cast("t.Any", self), "win1", check_mode)
+        self.host = WindowsHost(t.cast("t.Any", self), "win1", check_mode)
         if not ahead:
             self.host.prefetch = lambda *_parts: None  # type: ignore[method-assign]
             self.host.run_ahead = lambda *_parts: None  # type: ignore[method-assign,assignment]
@@ -130,9 +130,9 @@ class Scripted(WithoutTask):
 
     def _one_by_one(self, commands: t.Sequence[t.Sequence[str]], then: t.Sequence[str] = ()) -> list[answers.Ran]:
         del then
-        return [ran for command in commands for ran in Host.change_all(self.host, [command])]
+        return [ran for command in commands for ran in WindowsHost.change_all(self.host, [command])]
 
-    def __enter__(self) -> Host:
+    def __enter__(self) -> WindowsHost:
         return self.host
 
     def __exit__(self, kind_: object, *_rest: object) -> None:

@@ -123,7 +123,7 @@ def controller(monkeypatch: pytest.MonkeyPatch) -> list[float]:
     # These have their tests in integration/windows/test_fresh_server.py.
     monkeypatch.setattr(preflight.index_directory, "check_index", lambda *_arguments: [])
     monkeypatch.setattr(preflight.record, "read_record", lambda *_arguments: {})
-    monkeypatch.setattr(host_module.Host, "find_file", lambda _host, path: path)
+    monkeypatch.setattr(host_module.WindowsHost, "find_file", lambda _host, path: path)
     monkeypatch.setattr(host_module, "time", types.SimpleNamespace(time=read))
     return durations
 

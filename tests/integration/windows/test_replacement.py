@@ -13,8 +13,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import S
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.task import ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.peers import Peers
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import preflight, search
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.exchange import Exchange
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import Host
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.replacement import Replacement
 from tests.doubles.database import Database
 from tests.doubles.windows import registry, services
 from tests.doubles.windows.wrappers import NSSM
@@ -40,15 +40,15 @@ def node(tmp_path: pathlib.Path) -> t.Iterator[Node]:
     services.end_all(made.machine)
 
 
-def connect(node: Node, *, check: bool = False) -> Host:
-    return Host(t.cast("t.Any", node), "one", check)
+def connect(node: Node, *, check: bool = False) -> WindowsHost:
+    return WindowsHost(t.cast("t.Any", node), "one", check)
 
 
 def exchange(node: Node, state: str, version: str = OLD, *, check: bool = False, cluster: Peers | None = None) -> bool:
     params = {name: spec.get("default") for name, spec in ARGUMENTS.items()}
     params |= {"name": "es", "kind": "database", "state": state, "version": version, "config": CONFIG}
     params |= {"executable": PROGRAMS[version], "replaces": OTHER}
-    return bool(Exchange(connect(node, check=check), params).bring_to(state, cluster)["changed"])
+    return bool(Replacement(connect(node, check=check), params).bring_to(state, cluster)["changed"])
 
 
 def list_enabled(node: Node) -> list[str]:

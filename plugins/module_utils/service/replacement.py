@@ -136,7 +136,7 @@ class Run:
     version: str
 
 
-class Exchange(Change):
+class Replacement(Change):
     """A restart that moves the node to another service."""
 
     _no_rollback = ""  # why the previous service must not start if the new one fails
@@ -319,7 +319,7 @@ def _ask_version(program: str) -> str:
     return found[1] if found else ""
 
 
-def exchange_services(
+def replace_service(
     own: ServiceProcesses, replaces: str, state: str, **given: t.Any
 ) -> tuple[ServiceProcesses, Outcome]:
     """Let the service run the node of ``replaces`` (``started``), or give it back (``stopped``).
@@ -337,8 +337,8 @@ def exchange_services(
         previous.install(result, present=None, enabled=False)
         return new, result
     new.previous = old
-    exchange = Exchange(new, previous, old.definition.name, new.definition.name, **given)
+    exchange = Replacement(new, previous, old.definition.name, new.definition.name, **given)
     return new, exchange.bring_to("restarted")
 
 
-__all__ = ["Exchange", "Run", "exchange_services", "find_mismatch"]
+__all__ = ["Replacement", "Run", "find_mismatch", "replace_service"]

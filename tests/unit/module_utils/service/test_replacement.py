@@ -15,11 +15,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import l
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import programs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, exchange, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, replacement, systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.control import Control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import Definition
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.exchange import Exchange
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import ServiceProcesses
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.replacement import Replacement
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import conditions, unfinished
 
@@ -62,12 +62,12 @@ class Steps:
         return ""
 
 
-class Noted(Steps, Exchange):
+class Noted(Steps, Replacement):
     """The new service."""
 
     def __init__(self, log, previous, **steps):
         Steps.__init__(self, "es-orders", log, **steps)
-        Exchange.__init__(self, self.running, previous, "eventstore", "es-orders", enabled=True)
+        Replacement.__init__(self, self.running, previous, "eventstore", "es-orders", enabled=True)
 
 
 @pytest.fixture
@@ -145,11 +145,11 @@ class Machine:
             program.chmod(0o755)
         (self.path / "units/es-orders.service").write_text(f"{systemd.MARK}ExecStart={paths['own']}\n")
         own = self._service(ServiceProcesses, "es-orders", self.own, paths["own"])
-        package = self._service(exchange.Others, "eventstore", self.package, paths["package"])
+        package = self._service(replacement.Others, "eventstore", self.package, paths["package"])
         if self.noted:
             data.note(own.config, self.noted)
         old, new = (own, package) if back else (package, own)
-        made = Exchange(new, Control(old), old.definition.name, new.definition.name)
+        made = Replacement(new, Control(old), old.definition.name, new.definition.name)
         made.prepare(Outcome(), present=True)
         return made
 
@@ -257,7 +257,7 @@ def test_a_node_without_a_way_back_is_not_stopped(log):
 def test_a_run_that_was_killed_is_finished_without_a_stop(log, monkeypatch):
     """The node runs in its new service, and the old one could still start at the next boot."""
     their, own = Steps("eventstore", log).running, Steps("es-orders", log).running
-    monkeypatch.setattr(exchange, "others", lambda *_name, **_more: their)
+    monkeypatch.setattr(replacement, "others", lambda *_name, **_more: their)
     own.provider.pid = lambda: 7
     own.definition.timeout_s = 1.0
 
@@ -269,8 +269,8 @@ def test_a_run_that_was_killed_is_finished_without_a_stop(log, monkeypatch):
             log.append(f"{self._name} {state}")
             return Outcome()
 
-    monkeypatch.setattr(exchange, "Control", Control)
-    assert exchange.exchange_services(own, "eventstore", "started")[0] is own
+    monkeypatch.setattr(replacement, "Control", Control)
+    assert replacement.replace_service(own, "eventstore", "started")[0] is own
     assert log == ["es-orders started", "eventstore disabled"]
 
 
@@ -287,9 +287,9 @@ def package(monkeypatch, tmp_path):
     monkeypatch.setattr(systemd, "show", lambda _unit, *names: dict.fromkeys(names, "loaded"))
     monkeypatch.setattr(systemd.SystemdProvider, "_systemctl", lambda _self, *words: asked.append(" ".join(words)))
     monkeypatch.setattr(programs, "run", program)
-    monkeypatch.setattr(exchange.vendor, "program", lambda: "apt-get")
+    monkeypatch.setattr(replacement.vendor, "program", lambda: "apt-get")
     definition = Definition(name="eventstore", kind="database", argv=("/usr/bin/eventstored",))
-    return exchange.OthersProvider(definition), asked, tmp_path / "eventstore.service.d/es_taken_over.conf"
+    return replacement.OthersProvider(definition), asked, tmp_path / "eventstore.service.d/es_taken_over.conf"
 
 
 def test_the_way_back_releases_only_what_the_take_over_has_put_on_hold(package):
@@ -324,5 +324,5 @@ def test_a_service_that_starts_no_node_is_neither_barred_nor_started(tmp_path, m
     (tmp_path / "cron.service").write_text("[Service]\nExecStart=/usr/sbin/cron -f\n")
     own = SimpleNamespace(options=SimpleNamespace(version="24.10.14"), definition=SimpleNamespace(timeout_s=1.0))
     with pytest.raises(ServiceError, match=told) as raised:
-        exchange.exchange_services(own, "cron", "stopped" if is_back else "started")
+        replacement.replace_service(own, "cron", "stopped" if is_back else "started")
     assert raised.value.codes == ("shared-service",)

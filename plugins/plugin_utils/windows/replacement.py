@@ -19,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import a
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, HostError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import readiness, states, upgrade
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.exchange import Run, find_mismatch
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.replacement import Run, find_mismatch
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import permission
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.conditions import Stop
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
@@ -27,7 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.windows import 
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import guard, search, servers
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.admission import refuse_foreign_start
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import write
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import FILE, Host
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import FILE, WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.service import Params, WindowsService
 
 if t.TYPE_CHECKING:
@@ -37,7 +37,7 @@ if t.TYPE_CHECKING:
 class ForeignService:
     """A service that this collection did not create. Only its start mode is changed, and whether it runs."""
 
-    def __init__(self, host: Host, name: str, timeout_s: float, result: states.Outcome) -> None:
+    def __init__(self, host: WindowsHost, name: str, timeout_s: float, result: states.Outcome) -> None:
         self._host, self._timeout_s, self._result = host, timeout_s, result
         self.name = script.check_text(name, where="replaces")
 
@@ -104,10 +104,10 @@ class ForeignService:
         return f"the service is {state or 'gone'}" if state in (None, services.STOPPED) else ""
 
 
-class Exchange(WindowsService):
+class Replacement(WindowsService):
     """The service of this collection, which takes the node of ``replaces`` (started) or gives it back (stopped)."""
 
-    def __init__(self, host: Host, params: Params) -> None:
+    def __init__(self, host: WindowsHost, params: Params) -> None:
         super().__init__(host, params)
         self._other = ForeignService(host, params["replaces"], self._timeout_s, self._result)
 
@@ -299,4 +299,4 @@ def _never_stays(_permitted: permission.Permission) -> tuple[bool, str]:
     return False, ""
 
 
-__all__ = ["Exchange"]
+__all__ = ["Replacement"]
