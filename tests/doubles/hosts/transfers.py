@@ -35,7 +35,7 @@ class Transfers:
         made = back_up(database.path, scratch, "20261218T201501Z")
         self._name = made.name
         with subprocess.Popen(["/bin/tar", "-cS", "-C", made.path.parent, made.name], stdout=subprocess.PIPE) as tar:
-            unpack = [HERE / "machine", "exec", "es1", "sh", "-ec", f"mkdir -p {BACKUPS}; tar -x -C {BACKUPS}"]
+            unpack = [str(HERE / "machine"), "exec", "es1", "sh", "-ec", f"mkdir -p {BACKUPS}; tar -x -C {BACKUPS}"]
             subprocess.run(unpack, stdin=tar.stdout, check=True)
         shutil.rmtree(scratch)
 
@@ -48,10 +48,10 @@ class Transfers:
     def play(self, hosts: str, state: str) -> Played:
         """Run es_restore with this state; the seconds are those of its task alone."""
         arguments = {"name": "es/database", "backup": self._name, "state": state, "data": DATA, "version": "3.4.0"}
-        arguments |= {"fetch": "backups"} if state == "fetched" else {"origin": {"host": "es1"}}
+        way = {"fetch": "backups"} if state == "fetched" else {"origin": {"host": "es1"}}
         cluster = {"name": "orders", "endpoints": [f"{ADDRESSES['es1']}:2113"]}
         clock = {"ansible.builtin.debug": {"msg": "clock {{ now().timestamp() }}"}, "run_once": True}
-        task = {"eventstore.cluster.es_restore": {**arguments, "cluster": cluster}}
+        task = {"eventstore.cluster.es_restore": {**arguments, **way, "cluster": cluster}}
         self.company.write(
             "play.yml", json.dumps([{"hosts": hosts, "gather_facts": False, "tasks": [clock, task, clock]}])
         )
