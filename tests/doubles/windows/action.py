@@ -5,11 +5,18 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.internals import Base
+from ansible_collections.eventstore.cluster.plugins.plugin_utils import internals
+
+# A subclass has only the private methods of an action that these call, and only with the arguments that they pass.
+_BORROWED = ("connection", "play_context", "run_command", "suppress_logging", "transfer_data", "transfer_file")
 
 
-class WithoutTask(Base):
-    """A subclass sets ``_play_context`` and ``_connection``, and runs the commands and transfers itself."""
+class WithoutTask:
+    """A subclass sets the two attributes, and runs the commands and transfers itself."""
 
-    def run(self, *_arguments: t.Any, **_named: t.Any) -> t.Any:
-        raise AssertionError("it has no task")
+    _play_context: t.Any
+    _connection: t.Any
+
+
+for _name in _BORROWED:
+    setattr(WithoutTask, _name, vars(internals.Base)[_name])
