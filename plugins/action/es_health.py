@@ -14,7 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import q
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import requested_version
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports.summary import report_two_databases
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import start_failures
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import lost_log, start_failures
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import unfinished
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import support
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import USER, ControllerAction, Result
@@ -80,12 +80,14 @@ def _list_stopped_voters(task_vars: t.Mapping[str, t.Any], plan: Plan) -> list[s
 def _find_machine_problems(
     task_vars: t.Mapping[str, t.Any], plan: Plan, answering: t.Container[str], in_sync: t.Container[str] = ()
 ) -> list[Problem]:
-    """Report unfinished operations, stopped nodes, and two databases, if playbook status has inspected them."""
+    """Report what playbook status has seen on the machines: deleted logs, operations, stopped nodes, two databases."""
     machines = task_vars["hostvars"]
-    nodes = identity.index_seen_nodes({host: machines[host].get("status_services") or {} for host in plan["hosts"]})
+    looks = {host: machines[host].get("status_services") or {} for host in plan["hosts"]}
+    nodes = identity.index_seen_nodes(looks)
     # The reason for which a node exited can be older than its last start.
     silent_nodes = {name: node for name, node in nodes.items() if name not in answering}
     problems = [
+        *_report_lost_logs(looks),
         *unfinished.find_operations(nodes, plan["cluster_name"]),
         *start_failures.explain_stopped_nodes(silent_nodes),
     ]
@@ -102,3 +104,9 @@ def _find_machine_problems(
             remedies=[Remedy("To correct the record while all nodes run", Playbook("start"))],
         )
     return [*problems, *([two] if two else [])]
+
+
+def _report_lost_logs(looks: t.Mapping[str, Result]) -> t.Iterator[Problem]:
+    for host, look in looks.items():
+        for lost in look.get("lost_logs", ()):
+            yield lost_log.explain(lost_log.LostLog(**lost), host, host)

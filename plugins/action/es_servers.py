@@ -73,6 +73,7 @@ class ActionModule(HostAction):
             "changed": False,
             "problems": problems,
             "nodes": found.get("nodes", []),
+            "lost_logs": found.get("lost_logs", []),
             "noted": found.get("noted", {}),
         }
 

@@ -51,12 +51,18 @@ EXAMPLES = r"""
 
 RETURN = r"""
 problems:
-  description: Those of O(nodes) that run without their log on the disk, and the services that would start one a
-    second time at the next boot, as in the fact C(es_gossip).
+  description: The services that would start one of O(nodes) a second time at the next boot, as in the fact
+    C(es_gossip).
   returned: with O(nodes)
   type: list
   elements: dict
   version_added: 2.1.0
+lost_logs:
+  description: The C(pid), C(directory) and file C(names) of each of O(nodes) that runs with a deleted log.
+  returned: with O(nodes)
+  type: list
+  elements: dict
+  version_added: 2.3.0
 elsewhere:
   description: If RV(servers) is empty, the addresses of the servers that run on the machine; an empty string for a
     server without an address in its options.
@@ -129,10 +135,10 @@ def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     if nodes is None:
         found = search_servers(params["ip"], search=params["search"])
         return {"changed": False, **found, "stopped": report_stopped_services()}
-    lost = [problem for node in nodes for problem in lost_log.check_node(node["config"])]
     return {
         "changed": False,
-        "problems": [problem.facts() for problem in (*lost, *find_second_services(nodes))],
+        "problems": [problem.facts() for problem in find_second_services(nodes)],
+        "lost_logs": [lost._asdict() for node in nodes for lost in lost_log.find_of_node(node["config"])],
         "nodes": [*inspect_nodes(t.cast("t.Any", {"nodes": nodes, **nodes[0]}))] if nodes else [],
     }
 

@@ -30,11 +30,12 @@ _SAVE = (
 
 
 class LostLog(t.NamedTuple):
-    """The files of a log in ``directory`` that only the process ``pid`` still has."""
+    """The files of a log in ``directory`` that only the process ``pid`` still has. ``note``: CONFIG.history, if any."""
 
     pid: int
     directory: str
-    names: tuple[str, ...]
+    names: t.Sequence[str]
+    note: str = ""
 
 
 def find(pids: t.Iterable[int]) -> list[LostLog]:
@@ -44,7 +45,9 @@ def find(pids: t.Iterable[int]) -> list[LostLog]:
         targets = {target for _number, target in procfs.list_descriptors(pid) if target.endswith(_DELETED)}
         paths = sorted(filter(_is_needed, (target.removesuffix(_DELETED) for target in targets)))
         if paths:
-            found.append(LostLog(pid, os.path.dirname(paths[0]), tuple(map(os.path.basename, paths))))
+            note = str(last_data.locate_marks_note(process_tree.find_config_file(pid) or "/"))
+            names = [os.path.basename(path) for path in paths]
+            found.append(LostLog(pid, os.path.dirname(paths[0]), names, note if os.path.exists(note) else ""))
     return found
 
 
@@ -53,10 +56,15 @@ def is_on_disk(pid: int) -> bool | None:
     return not find([pid, *procfs.list_descendants([pid])]) if procfs.is_visible(pid) else None
 
 
+def find_of_node(config: str) -> list[LostLog]:
+    """Find the deleted log of the node with this configuration."""
+    pids = process_tree.find_with_config([config])
+    return find({*pids, *procfs.list_descendants(pids)}) if pids else []
+
+
 def check_node(config: str) -> list[Problem]:
     """Report the node with this configuration if it runs without its log."""
-    pids = process_tree.find_with_config([config])
-    return [explain(lost) for lost in find({*pids, *procfs.list_descendants(pids)})] if pids else []
+    return [explain(lost) for lost in find_of_node(config)]
 
 
 def refuse(pids: t.Iterable[int], where: str) -> None:
@@ -65,7 +73,7 @@ def refuse(pids: t.Iterable[int], where: str) -> None:
         raise ServiceError.of(explain(lost, where))
 
 
-def explain(lost: LostLog, where: str = "") -> Problem:
+def explain(lost: LostLog, where: str = "", machine: str = "") -> Problem:
     shown = ", ".join(lost.names[:2]) + (f" and {len(lost.names) - 2} more" if lost.names[2:] else "")
     saved = f"{lost.directory}-saved-{lost.pid}"
     return Problem(
@@ -76,15 +84,14 @@ def explain(lost: LostLog, where: str = "") -> Problem:
         "Only then stop the service by hand, remove the cause (such as an Index that leads to this directory), copy "
         f"the files of {saved} to {lost.directory} with cp -p, and run playbook eventstore.cluster.start",
         where,
-        [Remedy("To save the log", Shell("", _build_save_command(lost, saved)))],
+        [Remedy("To save the log", Shell(machine, _build_save_command(lost, saved)))],
     )
 
 
 def _build_save_command(lost: LostLog, target: str) -> str:
     line = f"to={shlex.quote(target)}; {_SAVE.format(pid=lost.pid)}"
-    note = last_data.locate_marks_note(process_tree.find_config_file(lost.pid) or "/")
     # The mark went with the log, and without it the data would count as from before any restore.
-    return f'{line}; tail -n 1 {shlex.quote(str(note))} >"$to/{MARK}"' if os.path.exists(note) else line
+    return f'{line}; tail -n 1 {shlex.quote(lost.note)} >"$to/{MARK}"' if lost.note else line
 
 
 def _is_needed(path: str) -> bool:
@@ -97,4 +104,4 @@ def _is_needed(path: str) -> bool:
     return not any(os.path.basename(version) > name for version in versions)
 
 
-__all__ = ["LOG_DELETED", "LostLog", "check_node", "explain", "find", "is_on_disk", "refuse"]
+__all__ = ["LOG_DELETED", "LostLog", "check_node", "explain", "find", "find_of_node", "is_on_disk", "refuse"]

@@ -43,3 +43,12 @@ def test_nodes_that_follow_one_leader_are_one_database_whatever_their_records_sa
 def test_an_unfinished_restore_is_the_one_message_also_while_the_nodes_run():
     assert report("abc", a={"restore": "b@1"}) == ["restore-unfinished"]
     assert report("", a={"restore": "b@2", "history": "b@2"}) == ["restore-unfinished"]
+
+
+def test_a_deleted_log_is_a_problem_of_the_health_and_its_command_names_the_machine():
+    looks = {
+        "a": {},
+        "b": {"status_services": {"lost_logs": [{"pid": 7, "directory": "/db", "names": ["writer.chk"]}]}},
+    }
+    (problem,) = _find_machine_problems({"hostvars": {**looks, "c": {}}}, PLAN, ())
+    assert (problem.code, problem.remedies[0].commands[0].machine) == ("log-deleted", "b")
