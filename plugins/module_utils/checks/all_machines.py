@@ -84,10 +84,12 @@ def _check_sizes(gossip: Facts, plan: Plan, looks: t.Mapping[str, Facts], *, wri
 
 
 def _select_own_problems(look: Facts) -> Problems:
-    """Return a machine's problems, except missing software if another service runs the node: take_over copies it."""
+    """Return a machine's problems, except those whose advice another one makes wrong."""
     codes = {problem["code"] for problem in look["problems"]}
-    is_others = look.get("others") and codes & {"port-taken", "packaged-data"}
-    return [problem for problem in look["problems"] if not is_others or problem["code"] != "no-software"]
+    misleading = {"data-missing"} if "log-deleted" in codes else set()  # the running node can have the only copy
+    if look.get("others") and codes & {"port-taken", "packaged-data"}:  # take_over copies the software
+        misleading.add("no-software")
+    return [problem for problem in look["problems"] if problem["code"] not in misleading]
 
 
 def check_running_versions(gossip: Facts, plan: Plan, *, started: bool = False) -> Problems:

@@ -81,3 +81,9 @@ def test_software_is_not_missing_where_a_take_over_brings_it():
 @pytest.mark.parametrize("code", ["other-cluster", "second-service", "log-deleted"])
 def test_no_node_starts_in_the_place_of_another_service(code):
     assert codes(node1={"problems": [{**TAKEN, "code": code}]}, only_version=True) == [code]
+
+
+def test_a_node_that_runs_without_its_log_is_not_advised_to_start_empty():
+    missing, deleted = ({**TAKEN, "code": code} for code in ("data-missing", "log-deleted"))
+    assert codes(node1={"problems": [deleted, missing]}) == ["log-deleted"]
+    assert codes(node1={"problems": [missing]}) == ["data-missing"]
