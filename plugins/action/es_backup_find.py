@@ -34,6 +34,8 @@ class ActionModule(ControllerAction):
     }
 
     def work(self, params: Result) -> Result:
+        if misnamed := finding.check_point_is_named(self.variables):
+            raise ServiceError.of(misnamed)
         machines = params["machines"]
         fetched = store.Store(os.path.abspath(os.path.expanduser(params["fetch"])), params["source"])
         places = finding.Places(

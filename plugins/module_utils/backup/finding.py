@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import difflib
 import re
 import typing as t
 from dataclasses import dataclass, field
@@ -12,6 +13,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import P
 
 LATEST = "latest"
 SHOWN_NAMES = 5
+UNTIL = "restore_until"
+_OTHER_WORDS = re.compile(
+    r"until|since|(?:backup|clone|eventstore_restore)_until|(?:restore|clone)_(?:time|to|at|before|point|position|since)"
+)
+_ALIKE = 0.85  # two wrong letters
 # The names of backups in any text, such as a listing with slashes after them, or with the extension of an archive.
 _NAME = re.compile(r"\d{8}T\d{6}Z-[\w.-]*?\w(?=\.(?:tar|tgz|zip)\b|[^\w.-]|$)")
 _DERIVED = re.compile(r"[^-]*-(?:clone|cut-\d+-[\w-]*)")
@@ -100,6 +106,22 @@ def check_exists(name: str, places: Places, *, is_check: bool) -> Problem | None
     return Problem("backup-missing", text, _offer_names(places), remedies=[Remedy("To list all", Playbook("backups"))])
 
 
+def check_point_is_named(variables: t.Mapping[str, object]) -> Problem | None:
+    """Report a variable that seems to be meant as restore_until: a whole backup would drop the events before it too."""
+    if UNTIL in variables:
+        return None
+    for name in variables:
+        word = name.lower().replace("-", "_")
+        is_alike = _OTHER_WORDS.fullmatch(word) or difflib.get_close_matches(word, [UNTIL], cutoff=_ALIKE)
+        if is_alike and variables[name] != "":
+            return Problem(
+                "point-misnamed",
+                f"{name} is set, but the point to go back to is named {UNTIL}",
+                f"Nothing was changed. Use -e {UNTIL}=POINT. To restore the whole backup, add -e {name}=",
+            )
+    return None
+
+
 def _offer_names(places: Places) -> str:
     names = sorted({*(backup["name"] for listed in places.stores for backup in listed), *(places.away or ())})
     if not names:
@@ -107,4 +129,4 @@ def _offer_names(places: Places) -> str:
     return f"Nothing was changed. Set -e backup_name=NAME; the last ones are {', '.join(names[-SHOWN_NAMES:])}"
 
 
-__all__ = ["LATEST", "Places", "check_exists", "check_latest", "find_latest", "read_names"]
+__all__ = ["LATEST", "Places", "check_exists", "check_latest", "check_point_is_named", "find_latest", "read_names"]
