@@ -1507,6 +1507,13 @@ codes:
       For a cluster without TLS, set `eventstore_tls: insecure`, or omit `tls` in the module. If only this node runs
       without TLS, correct its configuration: it cannot join nodes that use TLS.
 
+  point-misnamed:
+    severity: [refusal]
+    meaning: >-
+      A variable such as until or restore_untill is set, and restore_until is not. The whole backup would be restored,
+      without the events between it and that point.
+    remedy: >-
+      Use restore_until. If the variable means something else, make it empty for this run.
   point-not-in-log:
     severity: [refusal]
     meaning: >-

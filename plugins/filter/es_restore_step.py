@@ -74,7 +74,7 @@ def es_restore_step(
     else:
         nodes = identity.index_seen_nodes(collect_preflight_results(plan["hosts"], hostvars))
         point = progress.name_point(str(backup), str(until))
-        found = progress.decide(nodes, point, move_aside.now(), again=bool(again), is_clone=clone)
+        found = progress.decide(nodes, point, move_aside.now(), again=bool(again), is_clone=clone, cluster=name)
     if isinstance(found, Problem):
         return {"history": "", "is_put": False, "problems": [found.facts()]}
     return {**found, "problems": []}

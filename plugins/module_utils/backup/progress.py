@@ -8,10 +8,12 @@ from before the stop until all nodes are in sync again.
 
 from __future__ import annotations
 
+import contextlib
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.log import points
 
 _NO_BACKUP = "log"  # in the name of a restore to a point in the logs of the nodes
 
@@ -24,8 +26,19 @@ class Step(t.TypedDict):
 
 
 def name_point(backup: str, until: str) -> str:
-    """Name what the operator has asked for, so that two points of one backup are two restores."""
-    return f"{backup or _NO_BACKUP}~{until}" if until else backup
+    """Name what the operator has asked for. Two points of one backup are two restores, two spellings of one are not."""
+    if not until:
+        return backup
+    with contextlib.suppress(ConfigError):  # the step that looks for the point says what is wrong with it
+        point = points.parse_point(until, where="restore_until")
+        until = points.format_time(point.value).replace(".0000000", "") if point.is_time else str(point.value)
+    return f"{backup or _NO_BACKUP}~{until}"
+
+
+def _describe_point(point: str) -> str:
+    backup, _tilde, until = point.partition("~")
+    source = "the log" if until and backup == _NO_BACKUP else f"backup {backup}"
+    return f"{source} up to {until}" if until else source
 
 
 def name_restore(backup: str, time: str) -> str:
@@ -44,7 +57,13 @@ def find_unfinished_backup(nodes: t.Mapping[str, t.Mapping[str, t.Any]], until: 
 
 
 def decide(
-    nodes: t.Mapping[str, t.Mapping[str, t.Any]], backup: str, time: str, *, again: bool, is_clone: bool
+    nodes: t.Mapping[str, t.Mapping[str, t.Any]],
+    backup: str,
+    time: str,
+    *,
+    again: bool,
+    is_clone: bool,
+    cluster: str = "NAME",
 ) -> Step | Problem:
     """Decide between a new restore and an unfinished one. ``nodes``: all of the cluster, as es_preflight has seen them.
 
@@ -63,9 +82,9 @@ def decide(
         for name in (name for name in histories if name.startswith(prefix)):
             return Problem(
                 "restored-before",
-                f"backup {backup} was restored at {name.removeprefix(prefix)}, and that restore has finished. Another "
-                "one discards all events written since",
-                "Nothing was restored. To do it once more, add -e restore_again=<the cluster's name>",
+                f"{_describe_point(backup)} was restored at {name.removeprefix(prefix)}, and that restore has "
+                "finished. Another one discards all events written since",
+                f"Nothing was restored. To do it once more, add -e restore_again={cluster}",
             )
     return Step(history=name_restore(backup, time), is_put=False)
 

@@ -14,3 +14,12 @@ def test_two_points_of_one_backup_are_two_restores(until: str, is_refused: bool)
     nodes = {"a": {"history": progress.name_restore(progress.name_point("b", "100"), "1")}}
     step = progress.decide(nodes, progress.name_point("b", until), "2", again=False, is_clone=False)
     assert isinstance(step, Problem) == is_refused
+
+
+@pytest.mark.parametrize("typed", ["2026-12-18T14:05:00.0000000Z", "2026-12-18T15:05+01:00", "2026-12-18 14:05 UTC"])
+def test_two_spellings_of_a_point_are_one_restore(typed: str) -> None:
+    first, point = progress.name_restore("log~2026-12-18T14:05:00Z", "1"), progress.name_point("", typed)
+    refusal = progress.decide({"a": {"history": first}}, point, "2", again=False, is_clone=False, cluster="orders")
+    assert getattr(refusal, "hint", "").endswith("restore_again=orders")
+    step = progress.decide({"a": {"history": first, "restore": first}}, point, "2", again=False, is_clone=False)
+    assert step == {"history": first, "is_put": True}
