@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import time
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
@@ -70,4 +71,9 @@ class ActionModule(ControllerAction):
         if unknown or not name:
             text = f"there is no backup of {params['source']} that has events and has not failed a check"
             raise ServiceError.of(unknown or Problem("backup-missing", text, "Nothing was changed"))
+        # A clone is made again and again from the newest backup, and a point is known by its name.
+        if params["source"] == self.plan["cluster_name"] and not params["until"]:
+            yesterday = move_aside.format_time(time.time() - backups.DAY_S)
+            if repeated := progress.check_latest_is_meant(nodes, name, yesterday):
+                raise ServiceError.of(repeated)
         return name

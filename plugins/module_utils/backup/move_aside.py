@@ -55,7 +55,12 @@ def look(data_dirs: DataDirectories, disk: Disk) -> None:
 
 
 def now() -> str:
-    return time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
+    return format_time(time.time())
+
+
+def format_time(moment: float) -> str:
+    """Format a Unix time as the names of backups and restores have it."""
+    return time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(moment))
 
 
 def clear(data_dirs: DataDirectories, subdirectory: str, stays: Stays, disk: Disk) -> None:
@@ -111,6 +116,7 @@ __all__ = [
     "LAST_SENT",
     "DataDirectories",
     "clear",
+    "format_time",
     "locate_data_directories",
     "locate_subdirectories",
     "look",

@@ -56,6 +56,20 @@ def find_unfinished_backup(nodes: t.Mapping[str, t.Mapping[str, t.Any]], until: 
     return ""
 
 
+def check_latest_is_meant(nodes: t.Mapping[str, t.Mapping[str, t.Any]], latest: str, since: str) -> Problem | None:
+    """Report that the latest backup was made after a restore that began after ``since``: the command may be its own."""
+    for node in nodes.values():
+        point, _at, began = str(node.get("history", "")).rpartition("@")
+        if point and since <= began <= latest.partition("-")[0]:
+            return Problem(
+                "restored-before",
+                f"{_describe_point(point)} was restored at {began}, and that restore has finished. The latest backup "
+                f"is now {latest}, and its restore discards all events written since",
+                f"Nothing was restored. If you want that, name it: -e backup_name={latest}",
+            )
+    return None
+
+
 def decide(
     nodes: t.Mapping[str, t.Mapping[str, t.Any]],
     backup: str,
@@ -89,4 +103,4 @@ def decide(
     return Step(history=name_restore(backup, time), is_put=False)
 
 
-__all__ = ["Step", "decide", "find_unfinished_backup", "name_point", "name_restore"]
+__all__ = ["Step", "check_latest_is_meant", "decide", "find_unfinished_backup", "name_point", "name_restore"]

@@ -23,3 +23,13 @@ def test_two_spellings_of_a_point_are_one_restore(typed: str) -> None:
     assert getattr(refusal, "hint", "").endswith("restore_again=orders")
     step = progress.decide({"a": {"history": first, "restore": first}}, point, "2", again=False, is_clone=False)
     assert step == {"history": first, "is_put": True}
+
+
+@pytest.mark.parametrize(
+    ("history", "latest", "is_refused"),
+    [("1-n@3", "4-n", True), ("1-n@3", "2-n", False), ("0-n@1", "4-n", False), ("original", "4-n", False)],
+)
+def test_latest_does_not_repeat_a_recent_restore_with_a_later_backup(
+    history: str, latest: str, is_refused: bool
+) -> None:
+    assert bool(progress.check_latest_is_meant({"a": {"history": history}, "b": {}}, latest, "2")) == is_refused
