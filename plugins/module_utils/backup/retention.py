@@ -28,7 +28,7 @@ def is_replaced(entry: Entry, later: t.Iterable[Entry]) -> bool:
 def apply(backups: Store, keep: int, made: str) -> Outcome:
     """Remove the backups before the newest ``keep`` ones that a later, undamaged one replaces; never ``made``.
 
-    A backup that was cut from another one displaces none, and goes when the copies of nodes around it do.
+    A backup that was cut from another one displaces none, and any later, undamaged one replaces it.
     """
     entries = backups.all()
     copies = [entry for entry in entries if not entry.cut_of]
@@ -38,7 +38,8 @@ def apply(backups: Store, keep: int, made: str) -> Outcome:
     for number, entry in enumerate(entries[: entries.index(kept[0])] if kept else [], start=1):
         if entry.name == made:
             continue
-        if not entry.cut_of and not is_replaced(entry, (later for later in entries[number:] if later.name in sound)):
+        later = [other for other in entries[number:] if other.name in sound]
+        if not (later if entry.cut_of else is_replaced(entry, later)):
             outcome.spared.append(entry.name)
         elif backups.remove(entry):
             outcome.removed.append(entry.name)

@@ -96,6 +96,10 @@ def test_a_cut_displaces_no_backup_and_is_not_the_newest(tmp_path: Path, backups
     database = make_database(tmp_path / "data", "one", 1500)
     for date, cut_of in (("1", "0-n"), ("2", ""), ("3", ""), ("4", "3-n")):
         take(database, backups, date, cut_of=cut_of)
+    for name in ("2-n", "3-n"):
+        backups.note_failure(name)
+    assert retention.apply(backups, 2, "3-n") == ([], ["1-n"])
+    backups.forget("3-n")
     assert retention.apply(backups, 2, "3-n") == (["1-n"], [])
     assert getattr(backups.find(None), "name", None) == "3-n"
 
