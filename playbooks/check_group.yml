@@ -74,7 +74,7 @@
         - name: Leave out the lost machines
           ansible.builtin.set_fact:
             preflight_plan: "{{ preflight_plan | eventstore.cluster.es_lost(hostvars, check_playbook | default(''),
-              check_gossip.ansible_facts.es_gossip.members | default([])) }}"
+              check_gossip.ansible_facts.es_gossip.members | default([]), ansible_play_hosts_all) }}"
           run_once: true
           no_log: true # the plan holds every option, secret ones too
 

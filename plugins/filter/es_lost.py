@@ -23,7 +23,7 @@ description:
 extends_documentation_fragment:
   - eventstore.cluster.filters.planned
   - eventstore.cluster.filters.hostvars
-positional: _input, hostvars, playbook, members
+positional: _input, hostvars, playbook, members, hosts
 options:
   playbook:
     description: The name of a playbook of this collection, such as V(restore).
@@ -34,10 +34,16 @@ options:
     type: list
     elements: dict
     required: true
+  hosts:
+    description: The hosts of the play, C(ansible_play_hosts_all).
+    type: list
+    elements: str
+    required: true
 """
 
 EXAMPLES = r"""
-plan: "{{ preflight_plan | eventstore.cluster.es_lost(hostvars, 'start', ansible_facts.es_gossip.members) }}"
+plan: "{{ preflight_plan | eventstore.cluster.es_lost(hostvars, 'start', ansible_facts.es_gossip.members,
+  ansible_play_hosts_all) }}"
 """
 
 RETURN = r"""
@@ -47,11 +53,13 @@ _value:
 """
 
 
-def es_lost(plan: Plan, hostvars: HostVars, playbook: str, members: t.Sequence[t.Any]) -> dict[str, t.Any]:
+def es_lost(
+    plan: Plan, hostvars: HostVars, playbook: str, members: t.Sequence[t.Any], hosts: t.Sequence[str]
+) -> dict[str, t.Any]:
     """Return the plan with its lost machines, or with a refusal."""
     given = hostvars[next(iter(plan["hosts"]))]
     typed = {name: str(given[name]) for name in lost.TYPED if name in given}
-    request = lost.Request(str(playbook), lost.read_names(given.get(lost.LOST)), typed)
+    request = lost.Request(str(playbook), lost.read_names(given.get(lost.LOST)), typed, list(hosts))
     found = lost.decide(plan, request, _read_probes(plan, hostvars), members)
     return {**plan, "problems": [found.facts()]} if isinstance(found, Problem) else {**plan, lost.LOST: found}
 

@@ -39,15 +39,19 @@ TYPED = (
 
 @dataclass(frozen=True)
 class Request:
-    """A run of a playbook. ``typed``: the values of the variables in ``TYPED``; ``lost``: names or addresses."""
+    """A run of a playbook. ``typed``: the values of the variables in ``TYPED``; ``lost``: names or addresses.
+
+    ``hosts``: those that --limit has left.
+    """
 
     playbook: str
-    lost: t.Sequence[str] = ()
-    typed: t.Mapping[str, str] = field(default_factory=dict)
+    lost: t.Sequence[str]
+    typed: t.Mapping[str, str]
+    hosts: t.Collection[str]
 
-    def repeat(self, lost: t.Sequence[str]) -> Playbook:
-        """Return the same run with these lost machines."""
-        return Playbook(self.playbook, {**self.typed, **({LOST: ",".join(lost)} if lost else {})})
+    def repeat(self, lost: t.Sequence[str], **more: str) -> Playbook:
+        """Return the same run with these lost machines, and without --limit."""
+        return Playbook(self.playbook, {**self.typed, **more, **({LOST: ",".join(lost)} if lost else {})})
 
 
 @dataclass(frozen=True)
@@ -82,7 +86,8 @@ def decide(plan: Plan, request: Request, probes: Probes, members: t.Sequence[Mem
     return (
         _check_silent(plan, request, probes)
         or _check_gone(plan, request, lost, probes, members)
-        or _check_majority(plan, lost)
+        or _check_majority(plan, request, lost)
+        or _check_limit(plan, request, lost)
         or _check_successor(plan, request, lost)
         or lost
     )
@@ -117,7 +122,7 @@ def _check_silent(plan: Plan, request: Request, probes: Probes) -> Problem | Non
     reasons = "; ".join(f"{host}: {probes.silent[host]}" for host in silent)
     text = f"playbook {request.playbook} needs all machines, and {', '.join(silent)} cannot be reached ({reasons})"
     hint, lost = "Nothing was changed. Switch the machines on, and run the playbook again", [*request.lost, *silent]
-    majority = _check_majority(plan, lost)
+    majority = _check_majority(plan, request, lost)
     if majority:
         return Problem("machine-unreachable", text, f"{hint}. If they never return: {majority.hint}")
     remedy = Remedy("If they never return", request.repeat(lost), discards=f"the data on {', '.join(silent)}")
@@ -128,12 +133,17 @@ def _check_gone(
     plan: Plan, request: Request, lost: t.Sequence[str], probes: Probes, members: t.Sequence[MemberFacts]
 ) -> Problem | None:
     """Refuse a lost machine whose node runs, or would start with the next boot."""
-    running = {member["host"] for member in members if member["answers"] or member["is_alive"]}
+    running = _find_running_machines(plan, members)
     there = [host for host in lost if host in running or host in probes.deployed]
     if not there:
         return None
-    remedies = [Remedy("If that is a mistake", request.repeat([name for name in request.lost if name not in there]))]
-    if all(host in probes.deployed and plan["hosts"][host]["nodes"] for host in there):
+    others = [name for name in request.lost if name not in there]
+    remedies = (
+        [Remedy("If that is a mistake", request.repeat(others))] if others or request.playbook != "replace" else []
+    )
+    if any(plan["hosts"][host]["leaving"] for host in there):
+        remedies.append(Remedy("To remove the node of a machine that leaves", Playbook("scale")))
+    elif all(host in probes.deployed for host in there):
         remove = Playbook("remove", {"stop_cluster": plan["cluster_name"]}, there)
         remedies.append(Remedy("To remove the node and keep its files", remove, request.repeat(request.lost)))
     what = "its node runs" if running.intersection(there) else "it answers, and its node could start"
@@ -141,17 +151,44 @@ def _check_gone(
     return Problem("lost-node-runs", f"declared lost, but {what}", hint, ", ".join(there), remedies)
 
 
-def _check_majority(plan: Plan, lost: t.Sequence[str]) -> Problem | None:
+def _find_running_machines(plan: Plan, members: t.Sequence[MemberFacts]) -> set[str]:
+    """Return the machines whose nodes run. One that leaves has no endpoint, and gossip has only its address."""
+    alive = [member for member in members if member["answers"] or member["is_alive"]]
+    unplanned = {member["internal"].rpartition(":")[0] for member in alive if not member["host"]}
+    leaving = {host: machine for host, machine in plan["hosts"].items() if machine["leaving"]}
+    found = {host for host, machine in leaving.items() if unplanned & {machine["int_ip"], machine["ext_ip"]}}
+    return found | {member["host"] for member in alive}
+
+
+def _check_majority(plan: Plan, request: Request, lost: t.Sequence[str]) -> Problem | None:
     left = [name for name in list_voting_nodes(plan) if name.partition("/")[0] not in lost]
     if len(left) >= plan["quorum_size"]:
         return None
+    remedies = [Remedy("With new machines, to see which data are left and how to go on", Playbook("recover"))]
+    if any(machine["leaving"] and host not in lost for host, machine in plan["hosts"].items()):
+        again = request.repeat(lost, eventstore_leaving="false")
+        remedies.insert(0, Remedy("If the machines that are to leave still have their nodes", again))
     return Problem(
         "majority-lost",
         f"without {', '.join(lost)}, {len(left)} of {plan['cluster_size']} voting nodes are left, and a leader needs "
         f"{plan['quorum_size']}",
         "Install new machines under the names of lost ones, until a majority is there",
-        remedies=[Remedy("Then, to see which data are left and how to go on", Playbook("recover"))],
+        remedies=remedies,
     )
+
+
+def _check_limit(plan: Plan, request: Request, lost: t.Sequence[str]) -> Problem | None:
+    """Refuse a --limit that leaves only lost machines, or keeps a restore of all from looking at a lost one."""
+    present = [host for host in plan["hosts"] if host not in lost]
+    if lost and not any(host in request.hosts for host in present):
+        text = f"--limit leaves only machines that are declared lost: {', '.join(lost)}"
+        return Problem("no-machines", text, f"Nothing was changed. Use one of these in --limit: {', '.join(present)}")
+    unasked = [host for host in lost if host not in request.hosts]
+    if request.playbook != "restore" or not unasked or not all(host in request.hosts for host in present):
+        return None
+    text = "declared lost, but --limit keeps the playbook from checking that its node cannot start with the old data"
+    remedy = Remedy("To check that and restore all other machines", request.repeat(request.lost))
+    return Problem("lost-node-runs", text, "Nothing was changed", ", ".join(unasked), [remedy])
 
 
 def _check_successor(plan: Plan, request: Request, lost: t.Sequence[str]) -> Problem | None:

@@ -13,11 +13,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.reports.summary
 
 SILENT, BARE, DEPLOYED = {"unreachable": True, "msg": "No route\r\nto host"}, {"rc": 1}, {"rc": 0}
 PLAN = plan({f"es{number}": {"eventstore_int_ip": f"192.168.1.1{number}"} for number in (1, 2, 3)})
+SHRINKING = plan(
+    {f"es{n}": {"eventstore_int_ip": f"192.168.1.1{n}", "eventstore_leaving": n > 3} for n in (1, 2, 3, 4, 5)}
+)
 
 
-def decide(playbook, lost, *, members=(), typed=(), **probes):
-    hostvars = {host: {"lost": lost, **dict(typed), "check_probe": probes.get(host)} for host in PLAN["hosts"]}
-    return es_lost(PLAN, hostvars, playbook, members)
+def decide(playbook, lost, *, members=(), typed=(), made=PLAN, limit=(), **probes):
+    hostvars = {host: {"lost": lost, **dict(typed), "check_probe": probes.get(host)} for host in made["hosts"]}
+    return es_lost(made, hostvars, playbook, members, limit or [*made["hosts"], "localhost"])
 
 
 @pytest.mark.parametrize("lost", ["es3", " es3, es3,", ["es3"]])
@@ -53,7 +56,7 @@ def test_a_slip_is_refused(playbook, lost, probes, code):
 
 @pytest.mark.parametrize(("answers", "is_alive"), [(True, False), (False, True)])
 def test_a_node_that_runs_is_not_lost(answers, is_alive):
-    members = [{"host": "es3", "answers": answers, "is_alive": is_alive}]
+    members = [{"host": "es3", "internal": "", "answers": answers, "is_alive": is_alive}]
     (problem,) = decide("start", "es3", es3=SILENT, members=members)["problems"]
     assert (problem["code"], problem["where"]) == ("lost-node-runs", "es3")
 
@@ -106,4 +109,33 @@ def test_a_wait_is_for_all_nodes_but_the_lost_ones(state, agreed, is_whole):
 def test_a_windows_machine_is_lost_unless_it_may_have_a_node(probe, is_refused):
     made = {**PLAN, "hosts": {host: {**machine, "platform": "windows"} for host, machine in PLAN["hosts"].items()}}
     hostvars = {"es1": {"lost": "es3"}, "es2": {}, "es3": {"check_windows_probe": probe}}
-    assert bool(es_lost(made, hostvars, "start", [])["problems"]) == is_refused
+    assert bool(es_lost(made, hostvars, "start", [], list(hostvars))["problems"]) == is_refused
+
+
+def test_the_node_of_a_leaving_machine_is_known_by_its_address():
+    members = [{"host": "", "internal": "192.168.1.14:2112", "answers": False, "is_alive": True}]
+    (problem,) = decide("restore", "es4,es5", made=SHRINKING, members=members, es4=SILENT, es5=SILENT)["problems"]
+    assert (problem["code"], problem["where"]) == ("lost-node-runs", "es4")
+
+
+def test_a_leaving_machine_that_answers_is_left_to_scale():
+    (problem,) = decide("replace", "es4", made=SHRINKING, es4=DEPLOYED)["problems"]
+    assert [remedy["commands"][0]["playbook"] for remedy in problem["remedies"]] == ["scale"]
+
+
+def test_leaving_machines_can_make_the_majority():
+    (problem,) = decide("start", "es1,es2", made=SHRINKING)["problems"]
+    assert problem["remedies"][0]["commands"][0]["variables"] == {"eventstore_leaving": "false", "lost": "es1,es2"}
+
+
+@pytest.mark.parametrize(
+    ("playbook", "limit", "codes"),
+    [
+        ("start", ["es3"], ["no-machines"]),
+        ("restore", ["es1", "es2"], ["lost-node-runs"]),  # the whole cluster, and no one has looked at es3
+        ("restore", ["es1"], []),
+        ("start", ["es1", "es2"], []),
+    ],
+)
+def test_a_limit_hides_no_slip(playbook, limit, codes):
+    assert [problem["code"] for problem in decide(playbook, "es3", limit=limit)["problems"]] == codes
