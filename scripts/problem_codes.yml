@@ -1492,10 +1492,10 @@ codes:
       Open the ports in the message between the two machines. The playbooks do not change firewalls.
 
   pending-change:
-    severity: [preflight]
+    severity: [preflight, alert]
     meaning: >-
       The inventory has a change, such as another directory, port or role, or a machine that leaves, and this playbook
-      does not make it.
+      does not make it. Playbook `status` reports a node that is deployed at another address than the one it has asked.
     remedy: >-
       Finish the change with the playbook that the message names, or take it out of the inventory until then.
   plain-http:

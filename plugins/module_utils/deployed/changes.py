@@ -53,13 +53,13 @@ REFUSED: dict[str, frozenset[str]] = {
     "clone": _ALL,
     "move_data": _ALL - {DIRECTORY, LOG},
     "rolling_upgrade": _ALL - {LOG, NEW, UNKNOWN},
-    "scale": _OF_ALL_NODES | {ROLE},  # and replace
+    "scale": _OF_ALL_NODES | {LOG, ROLE},  # and replace
     "full_stop_upgrade": _UNPLANNED | {DIRECTORY, ROLE},
 }
 
 
 # Changes of which no playbook makes two at once.
-_ONE_AT_A_TIME = ({DIRECTORY}, {LEAVING, NEW}, _OF_ALL_NODES, {ROLE})
+_ONE_AT_A_TIME = ({DIRECTORY}, {LEAVING, NEW}, _OF_ALL_NODES | {LOG}, {ROLE})
 
 
 class Change(t.NamedTuple):
@@ -189,6 +189,21 @@ def check_pending_changes(playbook: str, plan: Plan, looks: Looks) -> t.Iterator
         yield Problem(PENDING, text, f"Nothing was changed. {hint}", change.host, remedies)
 
 
+def report_other_addresses(machine: MachinePlan, record: Record, version: str) -> t.Iterator[Problem]:
+    """Report the nodes of a machine that playbook status asks in vain: they are deployed at another address."""
+    deployed = {node["name"]: node["address"] for node in record["nodes"] if node["is_ours"]}
+    for node in machine["nodes"]:
+        now, planned = deployed.get(node["name"]), describe_planned("database", node["name"], node, version)["address"]
+        if now and planned and now != planned:
+            yield Problem(
+                PENDING,
+                f"{node['name']} is deployed at {now}, and was asked at {planned}, which the inventory has. Its state "
+                "and the quorum are therefore not known",
+                "To see the cluster, take the change out of the inventory. To make the change, run playbook "
+                "eventstore.cluster.site",
+            )
+
+
 def check_running_are_known(plan: Plan, looks: Looks) -> t.Iterator[Problem]:
     """Refuse to write the file of a running node with unknown options: its role or its port could change unnoticed."""
     for name, node in index_own_nodes(looks).items():
@@ -264,4 +279,5 @@ __all__ = [
     "compare_machine",
     "find_changes",
     "list_stop_all_options",
+    "report_other_addresses",
 ]

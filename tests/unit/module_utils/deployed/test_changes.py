@@ -148,7 +148,7 @@ nothing   .    .     .       .    .      .       .     .       .     .         .
 harmless  .    .     .       .    .      .       .     .       .     .         .       .       .
 directory .    .     .       .    .      P       P     P       P     .         P       P       .
 index     .    .     .       .    .      P       P     P       P     .         P       P       .
-log       .    .     .       .    .      P       P     P       P     .         .       .       .
+log       .    .     .       .    .      P       P     P       P     .         .       .       P
 version   V    V     V       .    .      V       V     V       V     V         .       .       .
 address   T    .     .       .    .      T       T     P       P     P         P       .       P
 port      T    .     .       .    .      T       T     P       P     P         P       .       P
