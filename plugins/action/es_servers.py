@@ -8,7 +8,9 @@ import typing as t
 
 from ansible.errors import AnsibleError
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.changes import report_other_addresses
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import HostError, Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import read_service_name
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import planned
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import notes
@@ -46,13 +48,20 @@ class ActionModule(HostAction):
         if nodes is None:
             return super().run_on_posix()
         machine = self.plan["hosts"][self.host]
-        manager = machine["manager"] and {"service": machine["manager"]["service"]}
+        manager = machine["manager"] and {
+            **{key: machine["manager"][key] for key in ("service", "config")},
+            "environment": {},
+        }
         services = {"manager": manager, "run_dir": machine["run_dir"], "provider": self.plan["provider"]}
+        services |= {"software": {"home": machine["software"]["home"]}, "service_name": read_service_name(machine)}
         given = [{**_strip_secrets(node), **services} for node in nodes]
         return self._inspect_nodes(lambda: self._run_with_notes(given))
 
     def _run_with_notes(self, nodes: list[Result]) -> Result:
         found = self.run_module({"nodes": nodes})
+        if "deployed" in found:
+            moved = report_other_addresses(self.plan["hosts"][self.host], found["deployed"], self.plan["version"])
+            found["problems"] += (problem.facts() for problem in moved)
         if found.get("nodes"):  # in the same task and time, so that status stays short
             asked = {"cluster": self.plan["cluster_name"], "data": nodes[0]["options"]["Db"]}
             found["noted"] = self.run_step("es_backup_info", {**asked, "brief": True})

@@ -52,7 +52,7 @@ EXAMPLES = r"""
 RETURN = r"""
 problems:
   description: The services that would start one of O(nodes) a second time at the next boot, as in the fact
-    C(es_gossip).
+    C(es_gossip). On Linux also the nodes that are deployed at another address than the planned one.
   returned: with O(nodes)
   type: list
   elements: dict
@@ -119,7 +119,9 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks.dotnet import get_planned_version
 from ansible_collections.eventstore.cluster.plugins.module_utils.checks.preflight import inspect_nodes
+from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.reading import read_record
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish, require_yaml
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import lost_log
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.planned import find_second_services
@@ -135,11 +137,13 @@ def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     if nodes is None:
         found = search_servers(params["ip"], search=params["search"])
         return {"changed": False, **found, "stopped": report_stopped_services()}
+    machine = t.cast("t.Any", {"nodes": nodes, **nodes[0]}) if nodes else {}
     return {
+        **({"deployed": read_record(machine, get_planned_version(machine), {})} if "software" in machine else {}),
         "changed": False,
         "problems": [problem.facts() for problem in find_second_services(nodes)],
         "lost_logs": [lost._asdict() for node in nodes for lost in lost_log.find_of_node(node["config"])],
-        "nodes": [*inspect_nodes(t.cast("t.Any", {"nodes": nodes, **nodes[0]}))] if nodes else [],
+        "nodes": [*inspect_nodes(machine)] if nodes else [],
     }
 
 
