@@ -135,6 +135,9 @@ class Mover:
         index_directory.require_safe_index(self._shall.db, self._shall.index, self._others)
         hint = "Nothing was moved. Plan an empty directory"
         for room in self._copied:
+            if not room.is_index and locations.is_same(room.new, self._was.index):
+                problem = "it is the node's Index now, in which a start would delete the copied log"
+                raise ServiceError(problem, where=str(room.new), hint="Nothing was moved. Plan a subdirectory of it")
             there = data.find(str(room.new))
             if (room.new.parent / store.MANIFEST).exists():
                 raise ServiceError("it is a part of a backup", where=str(room.new), hint=hint)

@@ -72,6 +72,14 @@ def test_what_the_node_has_written_after_a_killed_run_is_not_lost(tmp_path: Path
     assert files(new) == files(old.path)
 
 
+def test_the_log_is_not_copied_into_the_index_in_use(tmp_path: Path, old: Database) -> None:
+    index = (old.path / "index").rename(tmp_path / "ssd")
+    before = files(index)
+    with pytest.raises(ServiceError, match="Plan a subdirectory"):
+        moving.Mover(place(old.path, index), place(index)).copy()
+    assert files(index) == before
+
+
 def test_an_index_moves_alone(tmp_path: Path, old: Database) -> None:
     before = files(old.path / "index")
     moving.Mover(place(old.path), place(old.path, tmp_path / "fast")).copy()
