@@ -4,13 +4,13 @@
 from __future__ import annotations
 
 import json
-import re
 import shutil
 import uuid
 
 import pytest
 import yaml
 
+from tests.advice import Command, read_advice
 from tests.lab_site import Site, append, has_full_cluster, lose_power, stored, wait_for
 
 SITE = "playbooks/site.yml"
@@ -97,11 +97,9 @@ def test_new_machines_copy_what_the_last_one_has_by_the_way_that_recover_names(c
     wait_for(lambda: event in stored(cluster.nodes[2]))
     renew(cluster, "node1", "node2")
     lose_power(cluster, "node3")
-    named = re.search(
-        r"run playbook eventstore\.cluster\.site with (--limit \S+ -e \S+ -e \S+), and then", cluster.refused(RECOVER)
-    )
-    assert named
-    cluster.done(SITE, *named[1].split())
+    first, then = next(advice for advice in read_advice(cluster.refused(RECOVER)) if advice.discards).commands
+    assert (first.playbook, then) == ("site", Command("site"))
+    cluster.done(SITE, *first.arguments)
     assert event in stored(cluster.nodes[2])
     cluster.done(SITE)
     wait_for(lambda: all(event in stored(address) for address in cluster.nodes))

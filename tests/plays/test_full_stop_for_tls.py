@@ -62,7 +62,7 @@ def test_the_way_back_and_the_way_on(site: Site) -> None:
     wait_for(lambda: append(NODES[0], event) == 201)
     said = fail_at_node1(site)
     assert "Next: fix the cause, and run the same command again" in said, said
-    assert "set eventstore_tls to insecure again, and run playbook eventstore.cluster.site" in said
+    assert "set eventstore_tls to insecure again, and run `ansible-playbook eventstore.cluster.site" in said
 
     site.done("site.yml")
     wait_for(lambda: has_full_cluster(NET))
