@@ -205,6 +205,7 @@ class _Copy:
     ) -> None:
         self._source, self._directory, self._backup, self._receiver = source, directory, backup, receiver
         self._request = {"directory": unfinished, "rooms": rooms, "manifest": store.MANIFEST}
+        self._request["digest"] = arrival.digest(backup.files)
         self.trusted: dict[str, list[str]] = {}
         self.reserve_bytes = copying.RESERVE_BYTES
         self._missing: dict[str, int] = {}  # name -> the first byte that the receiver lacks

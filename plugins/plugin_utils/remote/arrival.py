@@ -11,8 +11,10 @@ from __future__ import annotations
 
 import base64
 import contextlib
+import errno
 import fcntl
 import glob
+import hashlib
 import itertools
 import json
 import os
@@ -35,6 +37,7 @@ END_BYTES = 128
 # A smaller file is sent, wherever else it may be.
 REUSED_BYTES = 4096
 _TRIED_FILES = 2
+_TAKEN = "another run has taken this directory for its backup. Run the playbook again when that has ended"
 _WANTED, _PART, _COPY = ".wanted", ".part", ".copy"
 
 
@@ -66,6 +69,11 @@ class Feed:
 def locate_samples(used: int) -> list[tuple[int, int]]:
     """Return start and length of the bytes that ``reuse`` needs of a file: its ends, and some of its middle."""
     return [(start, END_BYTES) for start in (0, used // 2, used - END_BYTES)]
+
+
+def digest(files: t.Mapping[str, t.Sequence[int]]) -> str:
+    """Return what tells the files of one backup from those of another."""
+    return hashlib.sha256(json.dumps(files, sort_keys=True).encode()).hexdigest()
 
 
 def read(request: Message, _feed: Feed) -> Output:
@@ -108,7 +116,7 @@ def begin(request: Message, _feed: Feed) -> Output:
 def reuse(request: Message, feed: Feed) -> Output:
     """Make the files ``names`` from similar ones here, where the checksum is right then. The feed has their samples."""
     directory = Path(request["directory"])
-    files, others = _read_files(directory / _WANTED), _index_similar(request)
+    files, others = _read_wanted(request), _index_similar(request)
     with _keep(directory):
         for name in request["names"]:
             file, copy = files[name], directory / f"{name}{_COPY}"
@@ -126,7 +134,7 @@ def reuse(request: Message, feed: Feed) -> Output:
 def write(request: Message, feed: Feed) -> Output:
     """Append the ``parts`` of the feed, each a name, a start and a length, to their files."""
     directory = Path(request["directory"])
-    files = _read_files(directory / _WANTED)
+    files = _read_wanted(request)
     with _keep(directory):
         for name, start, length in request["parts"]:
             for _message in _append(directory / f"{name}{_PART}", feed.take(length), files[name], start):
@@ -141,7 +149,7 @@ def publish(request: Message, feed: Feed) -> Output:
     directory = Path(request["directory"])
     final = directory.with_name(request["name"])
     with _keep(directory):
-        for name in _read_files(directory / _WANTED):
+        for name in _read_wanted(request):
             (directory / name).stat()
         with open(directory / request["manifest"], "wb", opener=_open_private) as stream:
             stream.writelines(feed.take(request["length"]))
@@ -170,6 +178,7 @@ def publish(request: Message, feed: Feed) -> Output:
 
 def discard(request: Message, _feed: Feed) -> Output:
     """Remove the unfinished ``directory``."""
+    _read_wanted(request)
     shutil.rmtree(request["directory"])
     yield {}
 
@@ -233,6 +242,14 @@ def _read_files(path: Path, key: str = "") -> dict[str, File]:
         return {name: File(*file) for name, file in (content[key] if key else content).items()}
     except (OSError, ValueError, LookupError, TypeError, AttributeError):
         return {}
+
+
+def _read_wanted(request: Message) -> dict[str, File]:
+    """Return the files of the directory; raise OSError unless they are those with the ``digest`` of the request."""
+    files = _read_files(Path(request["directory"], _WANTED))
+    if digest(files) != request["digest"]:
+        raise OSError(errno.EBUSY, _TAKEN, request["directory"])
+    return files
 
 
 def _drop_others(directory: Path, files: dict[str, File]) -> None:
@@ -313,6 +330,8 @@ def _append(path: Path, blocks: t.Iterable[bytes], file: File, start: int = 0) -
         stream.flush()
         for block in _read_range(stream, 0, file.used) if start else ():
             checksum = zlib.crc32(block, checksum)
+        if not (path.exists() and os.path.samestat(path.stat(), os.fstat(stream.fileno()))):
+            raise OSError(errno.EBUSY, _TAKEN, str(path))
         if checksum != file.crc32:
             path.unlink()
             return
@@ -356,4 +375,4 @@ def _sync(directory: Path) -> None:
         os.close(descriptor)
 
 
-__all__ = ["MARK", "WORKS", "Feed", "Message", "Output", "locate_samples", "seal", "serve"]
+__all__ = ["MARK", "WORKS", "Feed", "Message", "Output", "digest", "locate_samples", "seal", "serve"]

@@ -248,6 +248,39 @@ def test_a_source_that_is_cut_off_meanwhile_is_not_asked_for_ever(backup, tmp_pa
         send(transfer.Controller(), backup, tmp_path)
 
 
+@pytest.mark.parametrize("blocks", [0, 2])
+def test_a_transfer_ends_when_another_takes_its_directory_and_blames_no_backup(node, backup, tmp_path, blocks):
+    """Before it writes, and in the middle of a file."""
+    node.scavenge(0)
+    node.chunk(0).with_suffix(".000001").rename(node.chunk(0))
+    other, rival = back_up(node.path, tmp_path / "others", "2"), Counted(channels.Here)
+    rival.cuts = [300_000] * 9
+
+    def begin_the_other() -> None:
+        with pytest.raises(ServiceError, match="the connection ended"):
+            send(rival, other, tmp_path, channels.Here)
+
+    class Overtaken(channels.Here):
+        def run(self, request, payload=()):
+            if request["work"] == "write" and not blocks:
+                begin_the_other()
+            return super().run(request, self.interrupt(payload))
+
+        def interrupt(self, payload):
+            count = 0
+            for block in payload:
+                yield block
+                count += len(block) > 100_000
+                if blocks and count == blocks:
+                    begin_the_other()
+
+    with pytest.raises((OSError, ServiceError), match="another run has taken"):
+        send(transfer.Controller(), backup, tmp_path, Overtaken)
+    assert not (tmp_path / "there/orders" / backup.name).exists()
+    assert not (tmp_path / "there/orders/.unfinished-es1" / FIRST).exists()
+    assert store.Store.around(backup.path).damaged_files(backup.name) == []
+
+
 def test_a_machine_whose_ssh_ends_in_a_file_gets_the_rest(backup, tmp_path):
     login = 'dd bs=4096 count=200 2>/dev/null | eval "$0"'
     source = Counted(stream)
