@@ -6,15 +6,18 @@ from __future__ import annotations
 import json
 import typing as t
 from pathlib import Path
+from unittest.mock import MagicMock
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.action.es_servers import ActionModule
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.other_clusters import list_left_over_services
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.reading import read_record
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.services import build_service_entries
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import planned, process_tree, systemd
+from ansible_collections.eventstore.cluster.plugins.modules import es_servers
 
 
 @pytest.fixture(autouse=True)
@@ -141,3 +144,16 @@ def test_a_plain_process_is_found_by_its_file(tmp_path, monkeypatch):
     monkeypatch.setattr(process_tree, "find_config_file", lambda _pid: machine["nodes"][0]["config"])
     (node,) = read(machine)["nodes"]
     assert (node["running"], node["service"], node["is_ours"]) == (True, "", True)
+
+
+@pytest.mark.parametrize(("version", "port"), [("3.4.0", "ext_http_port"), ("26.1.0", "node_port")])
+@pytest.mark.parametrize("number", [2113, 2213])
+def test_status_names_a_node_that_it_asks_at_an_address_that_is_only_planned(tmp_path, version, port, number):
+    deploy(plan_machine(tmp_path, version=version))
+    machine = plan_machine(tmp_path, version=version, **{port: number})
+    action = ActionModule(MagicMock(args={"nodes": machine["nodes"]}), *(MagicMock() for _number in range(5)))
+    action.variables = {"inventory_hostname": "es1"}
+    action.plan = {"hosts": {"es1": machine}, "provider": "process", "version": version, "cluster_name": "orders"}
+    action.run_module, action.run_step, action._inspect = es_servers.run, MagicMock(), lambda look: look()
+    texts = [problem["text"].partition(", which")[0] for problem in action.run_on_posix()["problems"]]
+    assert texts == ["database is deployed at 10.0.0.1:2113, and was asked at 10.0.0.1:2213"] * (number == 2213)
