@@ -21,3 +21,4 @@ bugfixes:
   - The advice for ``foreign-data`` creates the account of the services if the machine has none, as after a reinstalled root disk.
   - roles rolling, services - after a failed turn, the message that a ``rescue`` gets ends with the problem codes again.
   - A controller without the certificate of the cluster's CA is told how to fetch it from a machine (``no-ca``).
+  - site - no longer starts nodes empty, or in spite of a hold, when ``eventstore_config_dir`` changes.

@@ -11,7 +11,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_mach
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed import changes
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.checks import check_record
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.following import is_half_upgraded
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ProblemFacts
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ProblemFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_use, scaling
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.requested_version import check_new_deployment
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
@@ -115,10 +115,15 @@ def es_machine_problems(
     found += (problem.facts() for problem in more if problem)
     if any(problem["code"] != in_use.CHANGES_TOGETHER for problem in found):  # these say more about the same change
         return found
-    pending = check_record(playbook, plan, looks, gossip, writes_files=not only_version)
-    if any(problem.code != changes.PENDING for problem in pending) or not found:
-        return [problem.facts() for problem in pending]
-    return found
+    return _choose_problems(found, check_record(playbook, plan, looks, gossip, writes_files=not only_version), playbook)
+
+
+def _choose_problems(together: list[ProblemFacts], of_record: list[Problem], playbook: str) -> list[ProblemFacts]:
+    """Choose between changes-together and the problems of the record. Playbook site takes the former as "stage it"."""
+    is_same_change = playbook not in ("", "site") and all(problem.code == changes.PENDING for problem in of_record)
+    if not of_record or (together and is_same_change):
+        return together
+    return [problem.facts() for problem in of_record]
 
 
 class FilterModule:

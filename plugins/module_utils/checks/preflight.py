@@ -91,6 +91,8 @@ def inspect(machine: InspectedMachine, *, controller_time: float | None = None) 
     record = read_record(machine, dotnet.get_planned_version(machine), last_versions)
     account = list(_check_account(machine, absent_user, absent_group))
     tight, nodes = list(_find_tight_disks(machine)), list(inspect_nodes(machine))
+    former = _find_former_configs(machine, record)
+    nodes = [{**_read_operations(former.get(node["name"], "")), **node} for node in nodes]
     problems = [
         *_check_clock(machine, now, controller_time),
         *_check_provider(machine),
@@ -110,7 +112,11 @@ def inspect(machine: InspectedMachine, *, controller_time: float | None = None) 
         *peers.check_cluster_dns(machine, peers.resolve),
         *peers.check_peer_names(machine, resolved),
         *_check_last_version(machine, last_versions),
-        *([] if machine.get("start_empty") else [*_check_data(machine), *planned.find_service_conflicts(machine)]),
+        *(
+            []
+            if machine.get("start_empty")
+            else [*_check_data(machine, former), *planned.find_service_conflicts(machine)]
+        ),
     ]
     return {
         "problems": [problem.facts() for problem in problems],
@@ -353,13 +359,21 @@ def _check_last_version(machine: InspectedMachine, last_versions: t.Mapping[str,
             )
 
 
-def _check_data(machine: InspectedMachine) -> Problems:
+def _find_former_configs(machine: InspectedMachine, record: Record) -> dict[str, str]:
+    """Map each node that is to get its configuration in another directory to the file beside which its notes are."""
+    deployed = {node["name"]: node["config"] for node in record["nodes"] if node["is_ours"]}
+    moving = [node for node in machine["nodes"] if deployed.get(node["name"], node["config"]) != node["config"]]
+    return {node["name"]: deployed[node["name"]] for node in moving}
+
+
+def _check_data(machine: InspectedMachine, former_configs: t.Mapping[str, str]) -> Problems:
     """Refuse nodes that would start without their data: the directory was changed, emptied or is not mounted."""
     for node in machine["nodes"]:
         try:
-            place = planned.locate_data(node)
-            used = data.find_open_databases(node["config"], procfs.all_pids())
-            before = data.read_place(["--config", node["config"]], {})
+            config = former_configs.get(node["name"], node["config"])
+            place = planned.locate_data({**node, "config": config})
+            used = data.find_open_databases(config, procfs.all_pids())
+            before = data.read_place(["--config", config], {})
             found = data.losses(place, [*used, before.db if before else None])
             if before and not found:
                 found = planned.check_index_left_behind(place, before)
@@ -481,14 +495,14 @@ def inspect_nodes(machine: InspectedMachine) -> t.Iterator[dict[str, t.Any]]:
             **({"reason": reasons[node["name"]]} if node["name"] in reasons else {}),
             "cluster_size": size,
             "insecure": in_use.read_file_insecure(text),
-            **_read_operations(node),
+            **_read_operations(node["config"]),
             **_inspect_data(node, is_running=bool(pids), is_given_up=bool(machine.get("start_empty"))),
         }
 
 
-def _read_operations(node: NodePlan) -> dict[str, t.Any]:
+def _read_operations(config: str) -> dict[str, t.Any]:
     with contextlib.suppress(EventStoreError):  # _check_files says so
-        return unfinished.read(node["config"]).facts()
+        return unfinished.read(config).facts() if config else {}
     return {}
 
 

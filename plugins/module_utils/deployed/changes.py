@@ -30,6 +30,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types impo
 PENDING, UNKNOWN_OPTIONS, ADDRESS_MOVES = "pending-change", "unknown-options", "address-moves"
 
 DIRECTORY, LOG, ADDRESS, PORT, OPTION, ROLE = "directory", "log", "address", "port", "option", "role"
+CONFIG = "config"  # the configuration gets another directory, and the notes beside it stay behind
 NEW = "new"  # a planned node has no files
 LEAVING = "leaving"  # a node is deployed on a machine with eventstore_leaving
 DROPPED = "dropped"  # a node is deployed, and is no longer in eventstore_nodes
@@ -38,7 +39,7 @@ UNKNOWN = "unknown"  # the options of a node cannot be read
 
 _UNPLANNED = frozenset({LEAVING, DROPPED, NAME})
 _OF_ALL_NODES = frozenset({ADDRESS, PORT, OPTION})
-_ALL = _UNPLANNED | _OF_ALL_NODES | {DIRECTORY, LOG, ROLE, NEW, UNKNOWN}
+_ALL = _UNPLANNED | _OF_ALL_NODES | {DIRECTORY, LOG, CONFIG, ROLE, NEW, UNKNOWN}
 
 # Playbook -> the changes that it refuses. It makes the others, or works from the record.
 REFUSED: dict[str, frozenset[str]] = {
@@ -53,13 +54,13 @@ REFUSED: dict[str, frozenset[str]] = {
     "clone": _ALL,
     "move_data": _ALL - {DIRECTORY, LOG},
     "rolling_upgrade": _ALL - {LOG, NEW, UNKNOWN},
-    "scale": _OF_ALL_NODES | {LOG, ROLE},  # and replace
-    "full_stop_upgrade": _UNPLANNED | {DIRECTORY, ROLE},
+    "scale": _OF_ALL_NODES | {LOG, CONFIG, ROLE},  # and replace
+    "full_stop_upgrade": _UNPLANNED | {DIRECTORY, CONFIG, ROLE},
 }
 
 
 # Changes of which no playbook makes two at once.
-_ONE_AT_A_TIME = ({DIRECTORY}, {LEAVING, NEW}, _OF_ALL_NODES | {LOG}, {ROLE})
+_ONE_AT_A_TIME = ({DIRECTORY}, {LEAVING, NEW}, _OF_ALL_NODES | {LOG, CONFIG}, {ROLE})
 
 
 class Change(t.NamedTuple):
@@ -89,10 +90,10 @@ def compare_machine(host: str, machine: MachinePlan, record: Record, version: st
         if node["name"] in deployed:
             planned = describe_planned("database", node["name"], node, version)
             yield from _compare_server(host, deployed.pop(node["name"]), planned, machine["platform"] == "windows")
-    for manager in record["managers"]:
-        if manager["is_ours"] and machine["manager"]:
-            planned = describe_planned("manager", manager["name"], machine["manager"], version)
-            yield from _compare_server(host, manager, planned, machine["platform"] == "windows")
+    managers = [manager for manager in record["managers"] if manager["is_ours"]]
+    if managers and machine["manager"]:  # as for nodes the last one counts: a process can still have a former file
+        planned = describe_planned("manager", managers[-1]["name"], machine["manager"], version)
+        yield from _compare_server(host, managers[-1], planned, machine["platform"] == "windows")
     for name in new:
         yield Change(NEW, host, name, "is in the inventory, and is not deployed")
     yield from _list_unplanned(host, machine, deployed.values(), new)
@@ -117,6 +118,8 @@ def _list_unplanned(
 
 def _compare_server(host: str, now: DeployedServer, planned: DeployedServer, is_windows: bool) -> t.Iterator[Change]:
     name = now["name"]
+    if normalize_path(now["config"], windows=is_windows) != normalize_path(planned["config"], windows=is_windows):
+        yield Change(CONFIG, host, name, _describe_values("the file", now["config"], planned["config"]))
     if now["unknown"] or planned["unknown"]:
         yield Change(UNKNOWN, host, name, f"has unknown options: {now['unknown'] or planned['unknown']}")
         return
@@ -214,6 +217,17 @@ def check_running_are_known(plan: Plan, looks: Looks) -> t.Iterator[Problem]:
             yield Problem(UNKNOWN_OPTIONS, text, "Nothing was changed", host, [_rewrite_file(host, plan)])
 
 
+def check_data_stay_known(plan: Plan, looks: Looks) -> t.Iterator[Problem]:
+    """Refuse new directories for configuration and data at once: only the old configuration knows of the data."""
+    changes = find_changes(plan, looks)
+    moved = {(change.host, change.server) for change in changes if change.kind == CONFIG}
+    for change in changes:
+        if change.kind == DIRECTORY and (change.host, change.server) in moved:
+            text = f"{change.server} {change.text}, and another eventstore_config_dir too. It could start empty"
+            hint = "Nothing was changed. Set eventstore_config_dir back until the data have moved"
+            yield Problem(PENDING, text, hint, change.host, [Remedy("Then, to move them", Playbook("move_data"))])
+
+
 def check_found_addresses(plan: Plan, looks: Looks) -> t.Iterator[Problem]:
     """Refuse to move a node to an address that nobody has asked for: the inventory has only the machine's name."""
     for name, node in index_own_nodes(looks).items():
@@ -273,6 +287,7 @@ __all__ = [
     "ROLE",
     "UNKNOWN",
     "Change",
+    "check_data_stay_known",
     "check_found_addresses",
     "check_pending_changes",
     "check_running_are_known",

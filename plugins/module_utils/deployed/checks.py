@@ -16,6 +16,7 @@ def check_record(playbook: str, plan: Plan, looks: Looks, gossip: roles.Gossip, 
     if not problems:
         problems += changes.check_pending_changes(playbook, plan, looks)
     if not problems and writes_files:
+        problems += changes.check_data_stay_known(plan, looks)
         problems += roles.check_role_changes(plan, looks, gossip)
         problems += changes.check_running_are_known(plan, looks)
     if playbook == "patch":

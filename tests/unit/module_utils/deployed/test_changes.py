@@ -123,6 +123,7 @@ def change(name: str, version: str) -> t.Any:
     everywhere: t.Any = {
         "directory": {"data_dir": "/data/eventstore"},
         "index": {"database_options": {"Index": "/data/index"}},
+        "config": {"config_dir": "/etc/orders"},
         "log": {"log_dir": "/data/log"},
         "version": {"version": "3.9.4" if is_old else "26.1.1"},
         "port": {"int_tcp_port" if is_old else "replication_port": 1212},
@@ -149,6 +150,7 @@ harmless  .    .     .       .    .      .       .     .       .     .         .
 directory .    .     .       .    .      P       P     P       P     .         P       P       .
 index     .    .     .       .    .      P       P     P       P     .         P       P       .
 log       .    .     .       .    .      P       P     P       P     .         .       .       P
+config    .    .     .       .    .      P       P     P       P     P         P       P       P
 version   V    V     V       .    .      V       V     V       V     V         .       .       .
 address   T    .     .       .    .      T       T     P       P     P         P       .       P
 port      T    .     .       .    .      T       T     P       P     P         P       .       P
@@ -265,8 +267,10 @@ def test_an_option_that_the_next_version_renames_is_no_change():
 def test_unknown_options_are_not_unchanged(playbook, stopped, codes):
     plan = change("nothing", MODERN)
     hostvars = look_at(plan, plan, stopped=stopped)
-    server = Installed("database", "database", "es-orders-database", "/etc/x.yaml", True, not stopped, True, MODERN)
-    hostvars["es1"]["preflight_look"]["deployed"]["nodes"] = [describe_unknown(server, "/etc/x.yaml is missing")]
+    server = Installed(
+        "database", "database", "es-orders-database", "/etc/eventstore/database.yaml", True, not stopped, True, MODERN
+    )
+    hostvars["es1"]["preflight_look"]["deployed"]["nodes"] = [describe_unknown(server, "its file is missing")]
     assert [problem["code"] for problem in check(playbook, plan, hostvars, gossip_of(plan, plan))] == codes
 
 
@@ -325,6 +329,13 @@ def test_data_that_are_in_the_planned_directory_need_no_move(problems, finisher)
     look |= {"problems": problems, "nodes": [{"name": "database", "has_data": True}]}
     (problem,) = changes.check_pending_changes("restore", plan, {"es1": look})
     assert problem.remedies[0].commands[0].name == finisher
+
+
+@pytest.mark.parametrize("version", [OLD, MODERN])
+def test_site_does_not_change_the_directories_of_configuration_and_data_at_once(version):
+    deployed, plan = change("nothing", version), plan_of(version, {"config_dir": "/etc/orders", "data_dir": "/data"})
+    problems = check("site", plan, look_at(deployed, plan, stopped=HOSTS), gossip_of(deployed, plan, stopped=HOSTS))
+    assert {problem["code"] for problem in problems} == {"pending-change"}
 
 
 def check_roles(*, stopped=("es1", "es4"), leaders=("es2",), without="", plan=None) -> str:

@@ -11,6 +11,7 @@ from unittest.mock import MagicMock
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.action.es_servers import ActionModule
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks import peers, preflight
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.other_clusters import list_left_over_services
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.reading import read_record
@@ -157,3 +158,16 @@ def test_status_names_a_node_that_it_asks_at_an_address_that_is_only_planned(tmp
     action.run_module, action.run_step, action._inspect = es_servers.run, MagicMock(), lambda look: look()
     texts = [problem["text"].partition(", which")[0] for problem in action.run_on_posix()["problems"]]
     assert texts == ["database is deployed at 10.0.0.1:2113, and was asked at 10.0.0.1:2213"] * (number == 2213)
+
+
+def test_the_notes_of_a_node_count_while_its_configuration_gets_another_directory(tmp_path, monkeypatch):
+    monkeypatch.setattr(peers, "find_unreachable_peers", lambda *_given, **_named: [])
+    monkeypatch.setattr(peers, "check_listening", lambda _machine: [])
+    before = plan_machine(tmp_path)
+    deploy(before)
+    config = before["nodes"][0]["config"]
+    Path(f"{config}.data").write_text(f"{tmp_path}/orders/data_dir\n")
+    Path(f"{config}.hold").write_text(json.dumps({"operation": "restore", "owner": "ann", "since": "today"}))
+    look = preflight.inspect(plan_machine(tmp_path, config_dir=str(tmp_path / "new")))
+    assert "data-missing" in [problem["code"] for problem in look["problems"]]
+    assert look["nodes"][0]["hold"]["operation"] == "restore"
