@@ -14,6 +14,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import HostError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.rules_quorum import settle_unknown_quorum
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import unfinished
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import answers, foreign
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import (
     index_directory,
@@ -197,6 +198,16 @@ def test_the_record_has_what_the_next_start_would_read(server: Server) -> None:
     assert [own[key] for key in keys] == [True, False, True, "26.1.0", "c:\\old\\data", f"{IP}:2200", True]
     assert [other[key] for key in keys] == [False, False, True, "26.1.0", None, None, None]
     assert (loose["is_ours"], loose["running"], "process 9" in loose["unknown"]) == (False, True, True)
+
+
+def test_an_operation_counts_although_the_configuration_gets_another_directory(server: Server) -> None:
+    config = "c:\\old\\database.yaml"
+    install_node(server, "es-cluster1-database", config, "Db: c:\\es-data\n")
+    assert "restore" not in server.look("26.1.0", **ON_C)["nodes"][0]
+    unfinished.acquire(str(server.machine.path(config)), "restore", "another run")
+    unfinished.note_restore(str(server.machine.path(config)), "backup-1")
+    (seen,) = server.look("26.1.0", **ON_C)["nodes"]
+    assert (seen["hold"]["operation"], seen["restore"]) == ("restore", "backup-1")
 
 
 def test_the_record_has_the_nodes_of_a_manager(server: Server) -> None:

@@ -122,7 +122,7 @@ def controller(monkeypatch: pytest.MonkeyPatch) -> list[float]:
 
     # These have their tests in integration/windows/test_fresh_server.py.
     monkeypatch.setattr(preflight.index_directory, "check_index", lambda *_arguments: [])
-    monkeypatch.setattr(preflight.record, "read_record", lambda *_arguments: {})
+    monkeypatch.setattr(preflight.record, "read_record", lambda *_arguments: {"nodes": []})
     monkeypatch.setattr(host_module.WindowsHost, "find_file", lambda _host, path: path)
     monkeypatch.setattr(host_module, "time", types.SimpleNamespace(time=read))
     return durations
@@ -156,7 +156,7 @@ def test_a_machine_that_can_run_its_part_has_no_problem() -> None:
                 "checkpoints": {"epoch.chk": None, "writer.chk": None, "truncate.chk": None},
             }
         ],
-        **{"last_versions": {}, "full_stop_mark": MARK, "full_stop_begun": False, "deployed": {}},
+        **{"last_versions": {}, "full_stop_mark": MARK, "full_stop_begun": False, "deployed": {"nodes": []}},
     }
     assert look(planned(), **INSTALLED)["software_installed"]
 
