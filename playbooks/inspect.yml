@@ -35,7 +35,8 @@
     - name: Read the log
       eventstore.cluster.es_inspect:
         <<: *asked
-        fetch: "{{ eventstore_backup_fetch | default('backups') if backup_name is defined and not inspect_having else omit }}"
+        fetch: "{{ eventstore_backup_fetch | default('backups') }}"
+        rank: "{{ inspect_found.rank | default([]) }}"
         report: "{{ eventstore_report | default(omit, true) }}"
         backup_times: "{{ inspect_results | map(attribute='backups', default=[]) | flatten }}"
       vars:

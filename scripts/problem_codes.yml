@@ -1518,7 +1518,8 @@ codes:
     severity: [refusal]
     meaning: >-
       No log on the machines or the controller has the point in `restore_until`. It is before the first record, after
-      the last one, or in a span that an earlier restore has replaced and of which no log is left.
+      the last one, a position at which no record begins or ends, or in a span that an earlier restore has replaced and
+      of which no log is left.
     remedy: >-
       Playbook `backups` shows the spans of time that can be restored. Choose a time in one of them, or restore a whole
       backup with `backup_name`. With both, `eventstore_backup_receive` brings that backup back and it is cut.

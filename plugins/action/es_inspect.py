@@ -10,7 +10,7 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import inspecting
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import HostError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic, gate
-from ansible_collections.eventstore.cluster.plugins.module_utils.log import wording
+from ansible_collections.eventstore.cluster.plugins.module_utils.log import exporting, wording
 from ansible_collections.eventstore.cluster.plugins.modules.es_inspect import ARGUMENTS, RULES
 from ansible_collections.eventstore.cluster.plugins.plugin_utils import page_log
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result, TaskFailure
@@ -45,9 +45,14 @@ class ActionModule(HostAction):
             raise TaskFailure(f"{error.filename} on the controller: {error.strerror}") from None
 
     def _inspect(self, params: Result) -> Result:
+        here = inspecting.locate(_locate_here(params)) if params["backup"] and params["fetch"] else {}
+        if here.get("rank", []) <= params["rank"]:
+            params["fetch"] = None
         result = self._read(params)
         found = result["summary"]
         place = f"{result['directory']} on {'the controller' if params['fetch'] else self.host}"
+        if params["stream"] is not None:
+            place += f", stream {wording.format_name(params['stream'])}"
         for line in (f"{params['cluster']}: {place}", *wording.format_summary(found, params["show"])):
             show(line)
         if params["report"]:
@@ -61,7 +66,7 @@ class ActionModule(HostAction):
 
     def _read(self, params: Result, **more: t.Any) -> Result:
         if params["fetch"]:
-            return inspecting.inspect({**params, **more, "path": _expand(params["fetch"]), "data": []})
+            return inspecting.inspect({**_locate_here(params), **more})
         result = self.run_module({**self._task.args, **more})
         if result.get("failed"):
             raise TaskFailure(str(result.get("msg")), codes=result.get("codes"))
@@ -77,8 +82,15 @@ class ActionModule(HostAction):
                     lines, position = inspecting.unpack_page(page["page"]), page["next"]
                     stream.write(lines)
                     count += lines.count(b"\n")
+            if not count:
+                raise exporting.explain_empty(params["stream"])
             gate.move(Path(unfinished), Path(path))
         return count
+
+
+def _locate_here(params: Result) -> Result:
+    """Return the arguments with which the backups of the controller are read."""
+    return {**params, "path": _expand(params["fetch"]), "data": []}
 
 
 def _expand(path: str) -> str:

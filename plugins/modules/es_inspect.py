@@ -35,8 +35,13 @@ options:
     description: The name of a backup that is read in place of a node's log, or V(latest).
     type: str
   fetch:
-    description: A directory on the controller with backups, where O(backup) is read in place of O(path).
+    description: A directory on the controller with backups, where O(backup) is read if it outranks O(rank).
     type: str
+  rank:
+    description: RV(rank) of this machine.
+    type: list
+    elements: raw
+    default: []
   locate:
     description: Only says which log the machine would read.
     type: bool
@@ -143,6 +148,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "export_from": {"type": "int"},
     # Read by the action plugin.
     "fetch": {"type": "str"},
+    "rank": {"type": "list", "elements": "raw", "default": []},
     "export": {"type": "str"},
     "report": {"type": "str"},
     "backup_times": {"type": "list", "elements": "str", "default": []},

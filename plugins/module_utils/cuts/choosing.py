@@ -51,6 +51,12 @@ def choose(surveys: t.Mapping[str, Survey], point: Point, *, named: str = "", un
         problem = f"{missing}{''.join(unread[-1:])}"
         raise ServiceError(problem, hint=f"{REFUSED}{only}", codes=[NOT_IN_LOG], remedies=[_SPANS]) from None
     chosen = _choose_whole(best, witnesses, point)
+    if chosen["around"]:  # as a date, a Unix time, or a position that lacks a digit
+        raise ServiceError(
+            f"no record begins or ends at {point}. The nearest begin at {chosen['around']}",
+            hint=f"{REFUSED}. Take a position that playbook inspect shows, or write a time as 2026-12-18T14:05:00Z",
+            codes=[NOT_IN_LOG],
+        )
     # A node that has seen a higher proposal would refuse to elect any of the new history.
     related = [offer for offer in offers if offer["kept"]["database"] == chosen["kept"]["database"]]
     chosen["proposal"] = max(offer["proposal"] for offer in related)

@@ -10,7 +10,7 @@ import zlib
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import database
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import store
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import finding, listing, move_aside, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Remedy, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.log import exporting, summary, wording
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import Point, parse_point
@@ -21,7 +21,6 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
 
 Params = t.Mapping[str, t.Any]
-LATEST = "latest"
 PAGE_BYTES = 2 * 1024 * 1024  # of an export; a module's result is held in memory several times
 
 
@@ -35,12 +34,15 @@ def read_span(params: Params) -> tuple[Point | None, Point | None]:
 
 def locate(params: Params) -> dict[str, t.Any]:
     """Say which log this machine would read, with a ``rank`` that is highest on the machine with the newest one."""
-    entries = [entry for entry in store.Store(params["path"], params["cluster"]).all() if not entry.cut_of]
+    backups, name, present = store.Store(params["path"], params["cluster"]), params["backup"], move_aside.now()
+    entries = [entry for entry in backups.all() if not entry.cut_of]
     found: list[tuple[list[t.Any], str]]
-    if params["backup"] is None:
+    if name is None:
         found = [([data.epoch, data.log_end], data.directory) for data in map(database.find, params["data"]) if data]
     else:
-        found = [([entry.time], str(entry.path)) for entry in entries if params["backup"] in (entry.name, LATEST)]
+        if name == finding.LATEST:  # as for a restore
+            name = finding.find_latest(finding.Places({}, listing.describe(backups)), present)
+        found = [([entry.time <= present, name], str(entry.path)) for entry in entries if entry.name == name]
     located = dict(zip(("rank", "directory"), max(found))) if found else {}
     return {"changed": False, "backups": [entry.time for entry in entries], **located}
 

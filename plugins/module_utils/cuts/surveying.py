@@ -11,9 +11,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import joi
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.sources import BACKUP, Source
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, FormatError
 from ansible_collections.eventstore.cluster.plugins.module_utils.log import finding
-from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import Point
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import Point, format_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import read_checkpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.log.records import EPOCH
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.records import EPOCH, Record
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.summary import EventFacts, describe_event
 
 if t.TYPE_CHECKING:
@@ -38,6 +38,7 @@ class Offer(t.TypedDict):
     ``reaches``: it has a record at or after the point. ``time_before``: of the last one before. ``election_after``: the
     time of the first one after, if that is an epoch. ``progress``: the number of its last epoch, and its end.
     ``epoch``: the ID of the one in force at the cut. ``base``: the backup that fits best, or empty.
+    ``around``: names the records around a position at which none begins or ends; else empty.
     """
 
     machine: str
@@ -54,6 +55,7 @@ class Offer(t.TypedDict):
     base: str
     base_end: int
     is_whole: bool
+    around: str
     kept: Kept
 
 
@@ -110,8 +112,15 @@ def _make_offer(source: Source, sources: t.Sequence[Source], point: Point | None
         base=base.name if base else "",
         base_end=base.log.end if base else 0,
         is_whole=joining.is_whole(base.log if base else None, log, cut),
+        around="" if position == log.end else _name_neighbours(position, before, after),
         kept=describe_kept(log, cut),
     )
+
+
+def _name_neighbours(position: int, before: Record | None, after: Record | None) -> str:
+    if (before and before.end == position) or (after and after.position == position):
+        return ""
+    return " and ".join(f"{record.position} ({format_time(record.time)})" for record in (before, after) if record)
 
 
 def list_bases(sources: t.Iterable[Source], donor: Log) -> list[Source]:

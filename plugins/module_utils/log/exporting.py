@@ -7,8 +7,10 @@ from __future__ import annotations
 import base64
 import json
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import format_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.records import JSON, PROPERTIES, REDACTED, Record
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable
 
 
 def format_event(event: Record, *, with_data: bool = False) -> str:
@@ -32,6 +34,14 @@ def format_event(event: Record, *, with_data: bool = False) -> str:
     return json.dumps(line)
 
 
+def explain_empty(stream: str) -> ServiceError:
+    """Return the error for an export without events, which could be taken for the proof that a stream had none."""
+    return ServiceError(
+        f"found no event of the stream '{make_printable(stream)}', so nothing was exported",
+        hint="Check the name and the span. In a shell, a name with $ needs single quotes",
+    )
+
+
 def _encode(key: str, content: bytes) -> tuple[str, str]:
     try:
         return key, content.decode()
@@ -39,4 +49,4 @@ def _encode(key: str, content: bytes) -> tuple[str, str]:
         return f"{key}_base64", base64.b64encode(content).decode()
 
 
-__all__ = ["format_event"]
+__all__ = ["explain_empty", "format_event"]

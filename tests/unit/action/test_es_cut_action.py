@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""On Windows, what reads a log says that it is not offered, and a whole backup is still restored."""
+"""The controller halves of es_cut and es_inspect: on Windows, and with backups and files of the controller."""
 
 from __future__ import annotations
 
@@ -12,6 +12,8 @@ from ansible.errors import AnsibleActionFail
 from ansible.plugins.shell import powershell, sh
 
 from ansible_collections.eventstore.cluster.plugins.action import es_cut, es_inspect
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, store
+from tests.doubles import logs
 
 
 def run(plugin: t.Any, *, windows: bool = True, **given: object) -> dict[str, t.Any]:
@@ -41,3 +43,34 @@ def test_an_export_replaces_no_file(tmp_path: Path) -> None:
     (tmp_path / "order-17.jsonl").write_text("earlier")
     with pytest.raises(AnsibleActionFail, match="exists"):
         run(es_inspect, windows=False, stream="order-17", export=str(tmp_path / "order-17.jsonl"))
+
+
+def back_up(folder: Path, *days: int) -> list[str]:
+    """Give the controller a backup of each day, and return their names."""
+    backups, db = store.Store(str(folder), "orders"), logs.unpack("3.4.0") / "scavenged/db"
+    backups.create()
+    for day in days:
+        backup = store.Backup("orders", "es1/database", "3.4.0", f"202001{day:02}T000000Z")
+        copying.fill(backups, backup, str(db), str(db / "index"), None, lambda: None)
+    return [entry.name for entry in backups.all()]
+
+
+def test_an_export_without_events_fails_and_leaves_no_file(tmp_path: Path) -> None:
+    back_up(tmp_path, 1)
+    asked = {"backup": "latest", "fetch": str(tmp_path), "export": str(tmp_path / "metadata.jsonl")}
+    with pytest.raises(AnsibleActionFail, match="no event of the stream '4711soft'"):
+        run(es_inspect, windows=False, stream="4711soft", **asked)
+    assert [path.name for path in tmp_path.iterdir()] == ["orders"]
+
+
+def test_latest_is_the_newest_sound_backup_of_the_machines_and_the_controller(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    sound, failed = back_up(tmp_path, 2, 4)
+    store.Store(str(tmp_path), "orders").note_failure(failed)
+    asked = {"backup": "latest", "fetch": str(tmp_path)}
+    older = run(es_inspect, windows=False, rank=[True, "20200101T000000Z-es2-database"], **asked)
+    assert Path(older["directory"]).name == sound
+    monkeypatch.setattr(es_inspect.ActionModule, "run_module", lambda *_given: {**older, "directory": "machine"})
+    newer = run(es_inspect, windows=False, rank=[True, "20200103T000000Z-es2-database"], **asked)
+    assert newer["directory"] == "machine"

@@ -58,3 +58,8 @@ def test_an_error_is_one_line(arguments: list[str], code: int, said: str, capsys
 def test_events_that_a_later_scavenge_may_have_removed_are_mentioned(copy: str, capsys: Captured) -> None:
     assert main(["inspect", str(logs.unpack("26.1.0") / copy), "--events", "--until", "94321"]) == 0
     assert ("scavenge may have removed" in capsys.readouterr().err) == (copy == "scavenged")
+
+
+def test_an_export_without_events_fails(capsys: Captured) -> None:
+    assert main(["inspect", str(logs.unpack("26.1.0") / "after"), "--stream", "4711soft", "--export"]) == 1
+    assert "no event of the stream '4711soft'" in capsys.readouterr().err

@@ -18,7 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading imp
 
 
 def main(arguments: t.Sequence[str]) -> int:
-    """Print a summary or events. 0: all was printed; 1: the log cannot be read; 2: the arguments are wrong."""
+    """Print a summary or events. 0: all was printed; 1: the log or the export fails; 2: the arguments are wrong."""
     given = _parse(arguments)
     if isinstance(sys.stdout, io.TextIOWrapper):
         sys.stdout.reconfigure(errors="backslashreplace")  # for names in a locale without them
@@ -70,6 +70,10 @@ def _inspect(given: argparse.Namespace) -> t.Iterator[str]:
         end = finding.find_cut(log, until)
         if not joining.is_whole(None, log, end):
             print(f"es-manager: a later scavenge may have removed events from before {until}", file=sys.stderr)
+    is_empty = True
     for event in log.read_events(start, end):
         if stream in (None, event.stream):
+            is_empty = False
             yield exporting.format_event(event, with_data=given.export)
+    if is_empty and given.export:
+        raise exporting.explain_empty(given.stream)

@@ -117,7 +117,7 @@ def test_a_complete_chunk_becomes_one_that_a_node_can_go_on_writing(machine: Mac
         chunk.chmod(0o444)
     machine.back_up(machine.db)
     shutil.rmtree(machine.db)
-    derived = machine.derive(1500)
+    derived = machine.derive(logs.read_lines(logs.unpack(server) / "after/all.jsonl")[5]["position"])
     (chunk,) = (derived.path / "db").glob("chunk-*")
     content, active = chunk.read_bytes(), max(real(server, "after").glob("chunk-*"))
     assert (len(content), chunk.stat().st_mode & 0o200) == (active.stat().st_size, 0o200)
@@ -222,7 +222,7 @@ def test_a_time_means_the_history_of_that_time(machine: Machine, forked: tuple[P
     assert list_streams(machine.derive(at(7))) == ["common"] * 4 + ["first"] * 2
     assert list_streams(machine.derive(at(30))) == ["common"] * 4 + ["first"] * 5
     assert list_streams(machine.derive(at(73))) == ["common"] * 4 + ["second"] * 2
-    assert list_streams(machine.derive(read_checkpoint(first, "writer")))[-1] == "second"
+    assert list_streams(machine.derive(list(open_log(second).walk())[-1].position))[-1] == "second"
     lines = "\n".join(machine.preview(at(7)))
     assert "Dropped: 5 events in 1 stream" in lines
     assert "Comes back" in lines
@@ -247,7 +247,7 @@ def test_a_backup_of_another_history_is_no_base(machine: Machine, forked: tuple[
 def test_a_run_after_an_interruption_cuts_the_former_log(machine: Machine, forked: tuple[Path, Path, Path]) -> None:
     machine.give(forked[1], "before-restore-20261218T120100Z")
     machine.give(forked[2], of_history=RESTORED)
-    assert "before-restore" in machine.choose(800, history=RESTORED)["offer"]["name"]
+    assert "before-restore" in machine.choose(read_checkpoint(forked[1], "writer"), history=RESTORED)["offer"]["name"]
 
 
 def test_bytes_that_an_election_has_removed_are_not_restored(tmp_path: Path, forked: tuple[Path, Path, Path]) -> None:
@@ -319,3 +319,10 @@ def test_a_named_backup_is_the_only_one_that_is_cut(machine: Machine, forked: tu
     assert machine.choose(at(3), backup=base.name)["offer"]["name"] == base.name
     with pytest.raises(ServiceError, match="without backup_name, all logs are"):
         machine.choose(at(7), backup=base.name)
+
+
+@pytest.mark.parametrize("position", [9432, 94322, 1405])
+def test_a_number_at_which_no_record_begins_or_ends_is_refused(machine: Machine, position: int) -> None:
+    machine.give(real("26.1.0", "after"))
+    with pytest.raises(ServiceError, match=rf"at position {position}. The nearest begin at \d+ \(2026.* and \d+"):
+        machine.choose(position)
