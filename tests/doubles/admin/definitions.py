@@ -11,6 +11,7 @@ from urllib.parse import parse_qsl, unquote, urlsplit
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.server import Request, Response
 from lab.node.appends import EVENTS_TYPE, Appends
+from lab.node.chunks import DEFAULT_SIZE
 from lab.node.modern import projections
 from lab.node.modern.subscriptions import Subscriptions
 from lab.node.streams import Streams
@@ -29,8 +30,8 @@ class _Node:
         self.log = [b""]  # entries count from 1
         self.streams = Streams(lambda index: self.log[index])
         self.named = {"StartStandardProjections": True, "RunProjections": "All"}
-        self.options = self.raft = self
-        self.term = 0
+        self.options = self.raft = self.disk = self
+        self.term, self.chunk_size = 0, DEFAULT_SIZE
 
     def value(self, _name: str) -> str:
         return "/nonexistent"
