@@ -28,7 +28,7 @@ Result = dict[str, t.Any]
 
 # With 2.19, ansible-core got new templates, and strings with tags in place of its own types.
 HAS_TAGS = tuple(int(part) for part in __version__.split(".")[:2]) >= (2, 19)
-_OMITTED = (vars(errors)["AnsibleValueOmittedError"],) if HAS_TAGS else ()
+_OMITTED: tuple[type[Exception], ...] = tuple(vars(errors)[name] for name in ["AnsibleValueOmittedError"] if HAS_TAGS)
 _WINDOWS_SHELLS = ("powershell", "cmd")
 
 

@@ -15,7 +15,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.admin import no
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.canary import Pulse
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query, view
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ServerView
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import handover
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
@@ -66,7 +67,7 @@ def hand_over(cluster: t.Mapping[str, t.Any], host: str, operator: Operator, lea
     turn = handover.await_switchover(look, host, leaving, wait_s=wait_s, whole=whole)
     if not turn.successors and not turn.refusal:
         return HandedOver()
-    leader = t.cast("view.ServerView", turn.cluster.master)
+    leader = t.cast(ServerView, turn.cluster.master)
 
     def has_ended() -> bool:
         running = {node.own.instance_id for node in look().nodes if node.own}

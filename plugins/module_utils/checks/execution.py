@@ -82,7 +82,7 @@ def check_selinux(machine: InspectedMachine, program: str) -> t.Iterator[Problem
         return
     real = Path(os.path.realpath(program))
     # A new file gets the type of its directory.
-    kind = _read_selinux_type(str(next(path for path in (real, *real.parents) if os.path.exists(path))))
+    kind = _read_selinux_type(str(next((path for path in (real, *real.parents) if os.path.exists(path)), real)))
     root = os.path.realpath(machine["software"]["root"])
     if kind == "nfs_t":
         text = f"SELinux does not let systemd execute {program}, which is on NFS"

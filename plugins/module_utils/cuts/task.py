@@ -90,7 +90,7 @@ def derive(params: Params, *, check: bool) -> Result:
 
 def remove(params: Params, *, check: bool) -> Result:
     """Remove the backups that ``derive`` has made, or that were sent here, from the stores of both clusters."""
-    stores = [store.Store(params["path"], name) for name in {params["cluster"], params["target"]}]
+    stores = [store.Store(params["path"], name) for name in dict.fromkeys((params["cluster"], params["target"]))]
     removed = [name for backups in stores for name in deriving.remove_cuts(backups, params["target"], check=check)]
     return {"changed": bool(removed)}
 

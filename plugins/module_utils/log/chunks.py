@@ -167,7 +167,7 @@ class Reader:
         """Yield the records before this offset, the last one first."""
         while offset > 0:
             length = read_length(self._read(offset - 4, 4), 0)
-            record = next(self.walk(offset - length)) if length <= offset else None
+            record = next(self.walk(offset - length), None) if length <= offset else None
             if record is None or record.length != length:
                 raise FormatError(f"no record ends at byte {HEADER_BYTES + offset}")
             yield record

@@ -163,7 +163,7 @@ class _Counter:
         """Count the events, and return the last one."""
         streams: dict[bytes, int] = {}
         types: dict[bytes, int] = {}
-        batch_end = bar = bar_start = bar_end = 0
+        batch_end = bar_number = bar_start = bar_end = 0
         bars, event = self.bars, None
         for event in events:
             time, stream, kind = event.time, event.stream, event.type
@@ -171,10 +171,10 @@ class _Counter:
             streams[stream] = streams.get(stream, 0) + amount
             types[kind] = types.get(kind, 0) + amount
             if not bar_start <= time < bar_end:
-                bar = min(max(0, (time - self.origin) // self.width), len(bars) - 1)
-                bar_start = self.origin + bar * self.width
+                bar_number = min(max(0, (time - self.origin) // self.width), len(bars) - 1)
+                bar_start = self.origin + bar_number * self.width
                 bar_end = bar_start + self.width
-            bars[bar] += 1
+            bars[bar_number] += 1
             if event.flags & DELETES or stream < _AFTER_METADATA:
                 self._note_deletion(event)
             if event.position > batch_end:
