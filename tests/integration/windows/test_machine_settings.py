@@ -25,6 +25,12 @@ def node(tmp_path: pathlib.Path) -> Node:
     return Node(tmp_path)
 
 
+@pytest.fixture(autouse=True)
+def no_real_listeners(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The simulated netstat also shows this computer's listeners on all addresses, such as those of parallel tests."""
+    monkeypatch.setattr(programs.psutil, "net_connections", lambda _kind: [])
+
+
 def make_plan(clients: t.Any, machines: int = 3, **more: t.Any) -> t.Any:
     group = {"ansible_connection": "winrm", "eventstore_discovery": "seeds", "eventstore_firewall_clients": clients}
     ips = {f"n{n}": {"eventstore_int_ip": f"10.0.0.{n}", "eventstore_ext_ip": f"10.1.0.{n}"} for n in range(1, 6)}
