@@ -58,7 +58,7 @@
         msg: >-
           Nothing was restored. Without these machines {{ preflight_plan.cluster_name }} is not known to have quorum, and the nodes of
           {{ restore_others | join(', ') }} could replace the backup with what they have. Restore all machines at once, without --limit. If these machines never
-          return, add -e lost={{ restore_others | join(',') }}
+          return, replace --limit by -e lost={{ restore_others | join(',') }}
       vars:
         restore_in_sync: "{{ ansible_facts.es_gossip.members | selectattr('in_sync') | selectattr('host', 'in', ansible_play_hosts_all) }}"
       when:

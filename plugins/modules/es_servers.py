@@ -137,7 +137,7 @@ def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     if nodes is None:
         found = search_servers(params["ip"], search=params["search"])
         return {"changed": False, **found, "stopped": report_stopped_services()}
-    machine = t.cast("t.Any", {"nodes": nodes, **nodes[0]}) if nodes else {}
+    machine: t.Any = {"nodes": nodes, **nodes[0]} if nodes else {}
     return {
         **({"deployed": read_record(machine, get_planned_version(machine), {})} if "software" in machine else {}),
         "changed": False,
