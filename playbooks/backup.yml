@@ -20,7 +20,7 @@
     - name: Read what is deployed
       ansible.builtin.import_role:
         name: eventstore.cluster.preflight
-        tasks_from: look
+        tasks_from: look.yml
 
     - name: Use the directories of the nodes, also before or during a move
       ansible.builtin.import_role:

@@ -23,8 +23,10 @@ from scripts import vendor
 ROOT = pathlib.Path(__file__).parents[1]
 BIN = pathlib.Path(sys.executable).parent
 HOSTS = ("node1", "node2", "node3")
-# No play may make Ansible say this, whatever its result.
-ANSIBLE_COMPLAINS = re.compile(r"DEPRECATION WARNING|Callback dispatch|Failure using method|Traceback \(most recent")
+# No play may make Ansible say this, whatever its result. 2.16.20 deprecates its own task that validates a role.
+ANSIBLE_COMPLAINS = re.compile(
+    r"DEPRECATION WARNING\]: (?!Using a mapping for `action`)|Callback dispatch|Failure using method|Traceback \(most"
+)
 
 # A module comes to a machine as source text and is compiled there in each run, which takes longer than its work. This
 # Python takes the same code from the compiled files of the clone. So it cannot show that something is missing in what
