@@ -4,7 +4,6 @@
 
 from __future__ import annotations
 
-import copy
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
@@ -33,7 +32,7 @@ def follow_record(plan: Plan, looks: Looks, playbook: str) -> Plan:
     No file may be written from the result, so it names the ``playbook`` for which it was made.
     """
     hosts = dict.fromkeys(change.host for change in find_changes(plan, looks))
-    followed = copy.deepcopy(plan)
+    followed: Plan = _copy_data(plan)
     for host in hosts:
         machine, record = followed["hosts"][host], looks[host]["deployed"]
         servers = {
@@ -75,6 +74,13 @@ def _follow_version(machine: MachinePlan, planned: str, last: str) -> None:
     if manager:
         manager["program"] = manager["program"].replace(home, software["home"])
         manager["arguments"] = [word.replace(home, software["home"]) for word in manager["arguments"]]
+
+
+def _copy_data(value: t.Any) -> t.Any:
+    """Copy nested data. ``copy.deepcopy`` would also copy Ansible's templar and loaders, which 2.22 deprecates."""
+    if isinstance(value, dict):
+        return {key: _copy_data(item) for key, item in value.items()}
+    return [_copy_data(item) for item in value] if isinstance(value, list) else value
 
 
 def _follow_machine(machine: MachinePlan, servers: t.Mapping[str, DeployedServer], version: str) -> None:
