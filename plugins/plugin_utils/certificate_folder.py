@@ -196,7 +196,8 @@ def make_authority(root: str, cluster: str, *, check_mode: bool) -> dict[str, t.
         atomic.write(certificate, made.certificate.encode(), mode=0o644)
     return {
         "changed": True,
-        "msg": f"{folder} has a new CA. Encrypt its key:\nansible-vault encrypt {key}",
+        "msg": f"{folder} has a new CA. Encrypt its key, and then run playbooks with --ask-vault-password:\n"
+        f"ansible-vault encrypt {key}",
     }
 
 

@@ -266,7 +266,7 @@ NO_SERVICE = "the program is no service"
 def _launch_node(machine: Machine, name: str, service: Service) -> str:
     """Start a node that is a service itself, as only some versions can be: the file of the program has its version."""
     config, version = service["config"], machine.get(program_of(service)).decode()
-    if version not in NODE_SERVICES:
+    if not NODE_SERVICES.fullmatch(version):
         return NO_SERVICE
     if version == machine.setting("fails_in"):
         return "it exits at once, as machine.json says"
@@ -330,7 +330,7 @@ def _launch_wrapper(machine: Machine, name: str, service: Service) -> str:
 
 
 # KurrentDB issue 5255: from 24.10.6 and 25.1.0 on.
-NODE_SERVICES = ("24.10.6", "24.10.14", "25.1.0", "26.0.3", "26.1.0")
+NODE_SERVICES = re.compile(r"24\.10\.([6-9]|\d\d)|25\.1\.\d+|26\.\d+\.\d+")
 
 # Popen objects are kept, so that ended children are waited for.
 CHILDREN: list[subprocess.Popen[bytes]] = []
