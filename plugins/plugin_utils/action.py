@@ -14,6 +14,7 @@ from ansible.errors import AnsibleActionFail, AnsibleError
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, HostError, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.payload import collect_garbage_rarely
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import tls
 from ansible_collections.eventstore.cluster.plugins.plugin_utils import internals
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import router
@@ -57,6 +58,7 @@ class Action(internals.Base):
     variables: Result
 
     def run(self, tmp: str | None = None, task_vars: Result | None = None) -> Result:
+        collect_garbage_rarely()  # Ansible parses all that a module imports, in this worker
         self.variables = dict(task_vars or {})
         self._task.args = decrypt(self._task.args)
         result: Result = super().run(tmp, task_vars)

@@ -9,9 +9,13 @@ of its imports by a third: about 0.2 s of processor time for es_machine and 0.14
 
 from __future__ import annotations
 
+import gc
 import os
 import sys
 import zipimport
+
+# Python searches for cycles after each 700 new objects. Parsing makes millions, and no cycles.
+OBJECTS_BETWEEN_SEARCHES = 100_000
 
 
 class _SourceImporter(zipimport.zipimporter):
@@ -25,6 +29,12 @@ class _SourceImporter(zipimport.zipimporter):
 def compile_once() -> None:
     """Let the packages that this process has not imported yet be compiled only once."""
     sys.path_hooks.insert(0, _SourceImporter)
+    collect_garbage_rarely()
 
 
-__all__ = ["compile_once"]
+def collect_garbage_rarely() -> None:
+    """Save the time of searches for cycles, in a process that ends with its task."""
+    gc.set_threshold(OBJECTS_BETWEEN_SEARCHES)
+
+
+__all__ = ["collect_garbage_rarely", "compile_once"]
