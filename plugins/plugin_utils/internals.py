@@ -28,7 +28,7 @@ Result = dict[str, t.Any]
 
 # With 2.19, ansible-core got new templates, and strings with tags in place of its own types.
 HAS_TAGS = tuple(int(part) for part in __version__.split(".")[:2]) >= (2, 19)
-_OMITTED: tuple[type[Exception], ...] = tuple(vars(errors)[name] for name in ["AnsibleValueOmittedError"] if HAS_TAGS)
+_OMITTED = vars(errors)["AnsibleValueOmittedError"] if HAS_TAGS else None
 _WINDOWS_SHELLS = ("powershell", "cmd")
 
 
@@ -169,8 +169,10 @@ class Scope:
             return value
         try:
             value = self._templar.template(value)
-        except _OMITTED:
-            return None
+        except errors.AnsibleError as error:
+            if error.__class__ is _OMITTED:
+                return None
+            raise
         return None if not HAS_TAGS and value == self._values["omit"] else value
 
     def _read_connection(self) -> t.Any:
