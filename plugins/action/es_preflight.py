@@ -152,7 +152,7 @@ class ActionModule(HostAction):
             result["problems"] += self._check_archive(plan["software"])
         for problem in [*result.get("problems", []), *result.get("unreached_peers", [])]:
             if problem["code"] == "data-missing":  # only the controller knows the machine's name
-                missing = Problem(problem["code"], problem["text"], problem["hint"], problem["where"])
+                missing = Problem("data-missing", problem["text"], problem["hint"], problem["where"])
                 problem.update(conditions.advise_to_empty(missing, self.host).facts())
             problem["where"] = ": ".join(filter(None, (self.host, problem["where"])))
         return result

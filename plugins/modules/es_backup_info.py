@@ -67,10 +67,22 @@ backups:
     failed: {description: When it failed a check., type: float}
     sent: {description: When it was sent., type: float}
     due: {description: Whether it waits to be sent., type: bool}
-    may_be_sent: {description: "Whether release 2.0, which noted only its last copy, may have sent it.", type: bool}
-    history: {description: "The restore that its data come from, or V(original). Empty if unknown.", type: str}
-    cut_of: {description: The backup of which it is the beginning. Empty for the copy of a node., type: str}
-    is_empty: {description: Whether no client had written an event yet., type: bool}
+    may_be_sent:
+      description: "Whether release 2.0, which noted only its last copy, may have sent it."
+      type: bool
+      version_added: 2.3.0
+    history:
+      description: "The restore that its data come from, or V(original). Empty if unknown."
+      type: str
+      version_added: 2.3.0
+    cut_of:
+      description: The backup of which it is the beginning. Empty for the copy of a node.
+      type: str
+      version_added: 2.3.0
+    is_empty:
+      description: Whether no client had written an event yet.
+      type: bool
+      version_added: 2.3.0
 away:
   description: The names of the backups in other storage.
   returned: with O(command)
