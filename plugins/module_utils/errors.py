@@ -16,8 +16,13 @@ _Error = t.TypeVar("_Error", bound="EventStoreError")
 
 
 class CommandFacts(t.TypedDict, total=False):
-    """A command as modules return it: ``playbook``, ``variables`` and ``limit``, or ``machine`` and ``shell``."""
+    """A command as modules return it: ``playbook``, ``variables`` and ``limit``, or ``machine`` and ``shell``.
 
+    With ``again``, it is the refused command with more ``variables``, and perhaps ``without_limit``.
+    """
+
+    again: bool
+    without_limit: bool
     playbook: str
     variables: dict[str, str]
     limit: list[str]
@@ -58,13 +63,35 @@ class Playbook:
         return {"playbook": self.name, "variables": dict(self.variables), "limit": list(self.limit)}
 
     def __str__(self) -> str:
-        words = ["ansible-playbook", f"eventstore.cluster.{self.name}"]
-        for name, value in self.variables.items():
-            # Ansible splits name=value at blanks, and keeps JSON whole.
-            words += ["-e", json.dumps({name: value}) if " " in value else f"{name}={value}"]
+        words = ["ansible-playbook", f"eventstore.cluster.{self.name}", *_list_arguments(self.variables)]
         if self.limit:
             words += ["--limit", ",".join(self.limit)]
         return f"`{shlex.join(words)}`"
+
+
+@dataclass(frozen=True)
+class Again:
+    """The refused command once more, with more variables. A module does not know that command, nor whose play it is."""
+
+    variables: t.Mapping[str, str] = field(default_factory=dict, hash=False)
+    without_limit: bool = False
+
+    def facts(self) -> CommandFacts:
+        return {"again": True, "variables": dict(self.variables), "without_limit": self.without_limit}
+
+    def __str__(self) -> str:
+        changes = ["without `--limit`"] if self.without_limit else []
+        if self.variables:
+            changes.append(f"with `{shlex.join(_list_arguments(self.variables))}`")
+        return f"the same command {' and '.join(changes) or 'again'}"
+
+
+def _list_arguments(variables: t.Mapping[str, str]) -> list[str]:
+    words = []
+    for name, value in variables.items():
+        # Ansible splits name=value at blanks, and keeps JSON whole.
+        words += ["-e", json.dumps({name: value}) if " " in value else f"{name}={value}"]
+    return words
 
 
 @dataclass(frozen=True)
@@ -89,10 +116,10 @@ class Remedy:
     """
 
     purpose: str
-    commands: tuple[Playbook | Shell, ...]
+    commands: tuple[Playbook | Again | Shell, ...]
     discards: str
 
-    def __init__(self, purpose: str, *commands: Playbook | Shell, discards: str = "") -> None:
+    def __init__(self, purpose: str, *commands: Playbook | Again | Shell, discards: str = "") -> None:
         object.__setattr__(self, "purpose", purpose)
         object.__setattr__(self, "commands", commands)
         object.__setattr__(self, "discards", discards)
@@ -104,6 +131,9 @@ class Remedy:
     def __str__(self) -> str:
         cost = f" (discards {self.discards})" if self.discards else ""
         return f"{self.purpose}{cost}: {', then '.join(map(str, self.commands))}"
+
+
+SEE_STATUS = Remedy("To see the cluster and its problems", Playbook("status"))
 
 
 def order_remedies(remedies: t.Iterable[Remedy]) -> tuple[Remedy, ...]:
@@ -248,6 +278,8 @@ class FormatError(EventStoreError, ValueError):
 
 
 __all__ = [
+    "SEE_STATUS",
+    "Again",
     "CommandFacts",
     "ConfigError",
     "DistributionError",

@@ -1,7 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 from __future__ import annotations
 
+import pytest
+
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    Again,
     Playbook,
     Problem,
     Remedy,
@@ -102,3 +105,19 @@ def test_a_command_for_this_machine_is_for_those_that_have_the_problem() -> None
     found = [Problem("full", "it is full", "", host, [Remedy("To go on", Shell("", "rm /a"))]) for host in ("a", "b")]
     (advice,) = read_advice(format_problem_lines(problem.facts() for problem in found)[0])
     assert advice.commands == (Command(machine="a", line="rm /a"), Command(machine="b", line="rm /a"))
+
+
+@pytest.mark.parametrize(
+    ("again", "arguments"),
+    [
+        (Again(), ("--limit", "es1")),
+        (Again({"stop_cluster": "orders"}), ("--limit", "es1", "-e", "stop_cluster=orders")),
+        (Again(without_limit=True), ()),
+        (Again({"lost": "es3"}, without_limit=True), ("-e", "lost=es3")),
+    ],
+)
+def test_a_remedy_can_repeat_the_refused_command(again: Again, arguments: tuple[str, ...]) -> None:
+    said = str(ServiceError("refused", remedies=[Remedy("To go on", Playbook("site"), again, discards="all")]))
+    ran = Command("restore", ("--limit", "es1"))
+    assert read_advice(said, ran) == [Advice((Command("site"), Command("restore", arguments)), "all")]
+    assert read_advice(said) == []
