@@ -1,45 +1,89 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""This plugin lets Ansible's loader of collections use __pycache__, which halves the time of a play in a test.
+"""This plugin keeps what Ansible compiles from one run of a test to the next, which halves the time of a play.
 
-Without it, each worker compiles the files of the collection that it imports, and each run parses all that a module
-imports. The search for cycles among objects is off too: it finds few, and makes each worker copy its parent's memory.
+Without it, each worker compiles the files of the collection that it imports and each template that it meets, and each
+run packs its modules anew. The search for cycles among objects is off too: it finds few, and makes each worker copy its
+parent's memory.
 """
 
 from __future__ import annotations
 
-import ast
 import gc
 import hashlib
 import importlib.machinery
+import marshal
 import os
 import sys
 import typing as t
 from pathlib import Path
 
-from ansible.executor import module_common
+import jinja2
+from ansible import constants, release
 from ansible.plugins.callback import CallbackBase
 from ansible.utils.collection_loader._collection_finder import _AnsibleCollectionPkgLoaderBase
 
-CACHE = Path(__file__).with_name("__pycache__")
+ROOT = Path(__file__).resolve().parents[3]
+CACHE = ROOT / ".cache" / "compiled"
+# That of requirements/dev.txt. Any other packs its modules and compiles its templates itself, as it does for a user.
+PINNED_CORE = "2.19."
 
 
-def parse_imports(name: str, source: str | bytes) -> ast.Module:
-    """Parse a file of module_utils without the statements that have no import, which is all that Ansible looks for."""
-    if isinstance(source, str) or ".module_utils." not in name:  # a str stands in for a missing __init__.py
-        return ast.parse(source)
-    kept = CACHE / f"{hashlib.sha256(source).hexdigest()}.imports"
-    if not kept.exists():
-        tree = ast.parse(source)
-        tree.body = [statement for statement in tree.body if has_import(statement)]
-        CACHE.mkdir(exist_ok=True)
-        unfinished = kept.with_suffix(f".{os.urandom(8).hex()}")
-        unfinished.write_text(ast.unparse(tree), "utf-8")
-        unfinished.replace(kept)
-    return ast.parse(kept.read_bytes())
+def use_pycache() -> None:
+    """Let Ansible's loader of collections read and write compiled files."""
+    sys.dont_write_bytecode = False
+    compile_source = _AnsibleCollectionPkgLoaderBase.get_code
+
+    def get_code(loader: t.Any, name: str) -> t.Any:
+        path = loader.get_filename(name)
+        if path and path.endswith(".py") and os.path.isfile(path):
+            return importlib.machinery.SourceFileLoader(name, path).get_code(name)
+        return compile_source(loader, name)
+
+    loader_class = _AnsibleCollectionPkgLoaderBase
+    loader_class.get_code = get_code  # type: ignore[method-assign,assignment]  # Ansible has no hook for this
 
 
-def has_import(statement: ast.stmt) -> bool:
-    return any(isinstance(node, (ast.Import, ast.ImportFrom)) for node in ast.walk(statement))
+def find_plugins() -> Path:
+    """Return the plugins that this run uses. They may be those of another checkout."""
+    try:
+        return Path(importlib.import_module("ansible_collections.eventstore.cluster").__path__[0], "plugins")
+    except ImportError:  # the play needs none, or will say so
+        return ROOT / "plugins"
+
+
+def make_cache(*sources: Path) -> Path:
+    """Return a directory for what is made from the Python files in these directories, as they are now."""
+    digest = hashlib.sha256(f"{sys.version} {release.__version__} {jinja2.__version__}".encode())
+    for path in sorted(path for directory in sources for path in directory.rglob("*.py")):
+        digest.update(bytes(path) + path.read_bytes())
+    cache = CACHE / digest.hexdigest()
+    cache.mkdir(parents=True, exist_ok=True)
+    return cache
+
+
+def keep_modules(cache: Path) -> None:
+    """Replace the directory in which Ansible keeps the packed modules of one run. Ansible locks each file of it."""
+    link = Path(vars(constants)["DEFAULT_LOCAL_TMP"], "ansiballz_cache")
+    if not link.exists():  # it does for the second playbook of one command
+        link.symlink_to(cache)
+
+
+def keep_templates(cache: Path) -> None:
+    """Compile each syntax tree once. The text would not do as a key: Ansible parses it in several ways."""
+    compile_tree = jinja2.Environment.compile
+
+    def compile_once(environment: jinja2.Environment, source: t.Any, *arguments: t.Any, **options: t.Any) -> t.Any:
+        if arguments or options:  # a file that a template includes
+            return compile_tree(environment, source, *arguments, **options)
+        tree = environment.parse(source) if isinstance(source, str) else source
+        kept = cache / hashlib.sha256(f"{type(environment)} {tree!r}".encode()).hexdigest()
+        if not kept.exists():
+            unfinished = kept.with_suffix(f".{os.urandom(8).hex()}")
+            unfinished.write_bytes(marshal.dumps(compile_tree(environment, source)))
+            unfinished.replace(kept)
+        return marshal.loads(kept.read_bytes())  # noqa: S302 -- written above
+
+    jinja2.Environment.compile = compile_once  # type: ignore[method-assign,assignment]  # Jinja's cache is for files
 
 
 class CallbackModule(CallbackBase):
@@ -48,17 +92,11 @@ class CallbackModule(CallbackBase):
     CALLBACK_NAME = "compiled"
 
     def v2_playbook_on_start(self, _playbook: object) -> None:
-        sys.dont_write_bytecode = False
         gc.disable()
-        # From ansible-core 2.19 on; earlier ones never read this name.
-        vars(module_common)["_compile_module_ast"] = parse_imports
-        compile_source = _AnsibleCollectionPkgLoaderBase.get_code
-
-        def get_code(loader: t.Any, name: str) -> t.Any:
-            path = loader.get_filename(name)
-            if path and path.endswith(".py") and os.path.isfile(path):
-                return importlib.machinery.SourceFileLoader(name, path).get_code(name)
-            return compile_source(loader, name)
-
-        loader_class = _AnsibleCollectionPkgLoaderBase
-        loader_class.get_code = get_code  # type: ignore[method-assign,assignment]  # Ansible has no hook for this
+        # As in ansible.cfg, which not every test reads.
+        vars(constants)["DEFAULT_INTERNAL_POLL_INTERVAL"] = 0.02
+        use_pycache()
+        if release.__version__.startswith(PINNED_CORE):
+            plugins = find_plugins()
+            keep_modules(make_cache(plugins / "modules", plugins / "module_utils"))
+            keep_templates(make_cache(plugins / "filter"))  # a filter's decorators decide how it is called
