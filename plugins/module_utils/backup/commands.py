@@ -27,6 +27,9 @@ _OTHERS = re.compile(
     r"""|sshpass +-p *['"]?([^\s'"]+)|[?&]sig(?:nature)?=([^\s'"&]+)"""
 )
 _PLACE = re.compile("(path|file|dir|command)$", re.IGNORECASE)  # where a secret is, is no secret
+# A comment, a quoted text or an escaped character; and a text in double quotes that runs a command all the same.
+_NO_CODE = re.compile(r"""(?<!\S)#[^\n]*|'[^']*'|"(?:[^"\\]|\\.)*"|\\.""", re.DOTALL)
+_SUBSTITUTION = re.compile(r'".*(?:\$\(|`)', re.DOTALL)
 
 
 class Outcome(t.NamedTuple):
@@ -50,8 +53,13 @@ def find_secrets(command: str) -> set[str]:
 
 def has_several_steps(command: str) -> bool:
     """Tell whether a command could go on after a failure in a plain shell, as it did up to release 2.0."""
-    unquoted = re.sub(r"""'[^']*'|"(?:[^"\\]|\\.)*"|\\.""", "", command.strip(), flags=re.DOTALL)
-    return bool(re.search(r"[;\n]|(?<!\|)\|(?!\|)", unquoted))
+    code = _NO_CODE.sub(lambda found: found[0] if _SUBSTITUTION.match(found[0]) else "", command)
+    return bool(re.search(r"[;\n]|(?<!\|)\|(?!\|)", code.strip()))
+
+
+def advise_on_steps(command: str) -> str:
+    """Return the sentence to append to the hint for a failed command; empty if the command has one step."""
+    return f". {STEPS}" if has_several_steps(command) else ""
 
 
 def _extend_path() -> str:
@@ -86,4 +94,4 @@ def run(command: str, variables: t.Mapping[str, str], show: t.Callable[[str], ob
     return Outcome(program.returncode, last_line)
 
 
-__all__ = ["STEPS", "Outcome", "find_secrets", "has_several_steps", "run"]
+__all__ = ["STEPS", "Outcome", "advise_on_steps", "find_secrets", "has_several_steps", "run"]

@@ -33,7 +33,8 @@ def receive(backups: store.Store, name: str, command: str) -> store.Backup:
     with backups.unfinished(name) as directory:
         outcome = commands.run(command, {"NAME": name, "BACKUP": str(directory)})
         if outcome.code:
-            raise ServiceError(f"exited with {outcome.code}: {outcome.last_line}", where=WHERE, hint=HINT)
+            hint = HINT + commands.advise_on_steps(command)
+            raise ServiceError(f"exited with {outcome.code}: {outcome.last_line}", where=WHERE, hint=hint)
         backup = _find(directory, name)
         for part in (copying.DB, copying.INDEX):
             (backup.path / part).mkdir(0o700, exist_ok=True)  # object stores have no empty directories

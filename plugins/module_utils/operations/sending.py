@@ -68,7 +68,7 @@ class Outbox:
             variables = {"BACKUP": str(entry.path), "NAME": entry.name, "LAST": self._read_last_sent()}
             outcome = commands.run(self._settings["send"], variables, show)
             if outcome.code:
-                steps = f". {commands.STEPS}" if commands.has_several_steps(self._settings["send"]) else ""
+                steps = commands.advise_on_steps(self._settings["send"])
                 raise ServiceError(
                     f"eventstore_backup_send exited with {outcome.code}: {outcome.last_line}",
                     where=entry.name,

@@ -8,12 +8,14 @@ import json
 import os
 import re
 import shutil
+import subprocess
 import typing as t
 from pathlib import Path
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import commands, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import commands, receiving, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import results
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations.calendar import find_skipped
@@ -73,6 +75,28 @@ def test_a_failing_step_fails_the_copy(machine: Machine, command: str) -> None:
 )
 def test_a_command_of_several_steps_is_told(command: str, is_several: bool) -> None:
     assert commands.has_several_steps(command) == is_several
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        'last="$(false | cat)" && true',
+        'last="`false; true`"',
+        "# it's new\nfalse\n# it's done\ntrue",
+        "(false; true)",
+    ],
+)
+def test_each_command_that_only_a_plain_shell_finishes_is_told(command: str) -> None:
+    assert subprocess.run(["/bin/sh", "-c", command], check=False).returncode == 0
+    assert commands.run(command, {}).code == 1
+    assert commands.has_several_steps(command)
+
+
+@pytest.mark.parametrize(("command", "is_several"), [("false; true", True), ("false", False)])
+def test_a_failed_step_of_a_receiving_command_gets_its_remedy(tmp_path: Path, command: str, is_several: bool) -> None:
+    with pytest.raises(ServiceError, match="exited with 1") as raised:
+        receiving.receive(store.Store(str(tmp_path), "orders"), "20261226T062500Z-es1-database", command)
+    assert ("|| true" in str(raised.value)) == is_several
 
 
 def test_a_command_finds_the_programs_that_sudo_drops_from_the_path(monkeypatch: pytest.MonkeyPatch) -> None:
