@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, listing, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, listing, mounts, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
@@ -33,6 +33,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.windows import 
 from es_manager import jobs
 from es_manager.state import State
 from lab.node.log import FileLog
+from tests.doubles.logs import Writer
 
 STORED = Path(__file__).parent / "stored"
 BOOT = "00000000-0000-4000-8000-000000000000"
@@ -143,7 +144,8 @@ def open_full_stop_mark(path: Path) -> None:
 
 
 def open_data_note(path: Path) -> None:
-    assert data.noted(str(path.with_suffix(""))) == "/srv/lab/node1/data"
+    directory = r"c:\EventStore\Data" if path.parent.name == "windows" else "/srv/lab/node1/data"
+    assert data.noted(str(path.with_suffix(""))) == directory
 
 
 def open_inventory(path: Path) -> None:
@@ -157,6 +159,10 @@ def open_job_settings(path: Path) -> None:
     """The job sends a backup of the same release, and its result follows the old note."""
     release = path.parent
     path.write_text(path.read_text("utf-8").replace("/srv/lab", str(release)))
+    if release.name == "2.3.0":  # only its command that lists backups knows that the cluster had data
+        empty = Writer(release / "empty")
+        empty.elect()
+        assert jobs._awaits_restore(json.loads(path.read_text("utf-8")), str(empty.close()))
     backups = store.Store(f"{release}/backups", "cluster1")
     if not backups.path.exists():
         shutil.copytree(release / "backup", backups.path / store.load(release / "backup").name)
@@ -168,6 +174,21 @@ def open_job_settings(path: Path) -> None:
 
 def open_job_result(path: Path) -> None:
     assert results.read_results(path.parent)["backup"]["code"] == "lease-held"
+
+
+def open_backup_disk_note(path: Path) -> None:
+    assert "/srv/lab/backups" in mounts.find_missing("/srv/lab/backups/cluster1", str(path.parent))
+
+
+def open_failed_verification(path: Path) -> None:
+    assert results.read_last(str(path.parent))["failed"]["name"] == EARLIER_BACKUP
+
+
+def open_other_files(path: Path) -> None:
+    """What an operator had put into a removed backup is no backup, and stays."""
+    backups = store.Store.around(path.parent)
+    backups.clear()
+    assert (backups.all(), path.exists()) == ([], True)
 
 
 def open_move_origin(path: Path) -> None:
@@ -197,7 +218,7 @@ def open_interrupted_removal(path: Path) -> None:
     backups = store.Store.around(path.parents[1])
     assert backups.all() == []
     backups.clear()
-    assert list(backups.path.iterdir()) == []
+    assert [left.suffix for left in backups.path.iterdir()] == [".other-files"]  # of another backup
 
 
 def open_staged_file(path: Path) -> None:
@@ -227,6 +248,9 @@ OPENED: dict[str, t.Callable[[Path], None]] = {
     "adopted.yml": open_inventory,
     "jobs.json": open_job_settings,
     "last-run-backup": open_job_result,
+    "last-backup-disk": open_backup_disk_note,
+    "last-proof-failed": open_failed_verification,
+    "notes.txt": open_other_files,
     "moved-from": open_move_origin,
     "es_taken_over.conf": open_take_over_drop_in,
     "log-history": open_history_mark,

@@ -176,6 +176,15 @@ def test_the_time_of_the_last_scavenge_goes_aside_with_the_data(tmp_path: Path, 
     assert "last-scavenge" in set(aside(tmp_path / "data")) - set(restored(tmp_path / "data"))
 
 
+@pytest.mark.parametrize("name", ["kontroller/raft/0", "index/kontext/segment", "kurrent.ddb.wal.checkpoint"])
+def test_what_servers_derive_from_the_log_goes_aside_with_it(tmp_path: Path, made: Backup, name: str) -> None:
+    old_data(tmp_path / "data")
+    (tmp_path / "data" / name).parent.mkdir(parents=True, exist_ok=True)
+    (tmp_path / "data" / name).touch()
+    restore(tmp_path / "data", made)
+    assert name in set(aside(tmp_path / "data")) - set(restored(tmp_path / "data"))
+
+
 def test_what_is_noted_of_the_backups_of_another_database_goes_aside(tmp_path: Path, made: Backup) -> None:
     other = Database(tmp_path / "data")
     other.write(900)
