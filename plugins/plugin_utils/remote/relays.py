@@ -187,6 +187,7 @@ class Relay:
     def __init__(self, login: Login) -> None:
         self.host = login.host
         self._login = login
+        self._route: tuple[t.Any, str] | None = None
         self._lock = threading.Lock()
         self._idle: list[_Stream | _Commands] = []
         self._busy: set[_Stream | _Commands] = set()
@@ -200,16 +201,18 @@ class Relay:
     def prepare(self) -> None:
         """Make the connection plugin. Templates and Ansible's loaders are not made for threads that run at once."""
         with contextlib.suppress(Exception):  # the first question reports it
-            self._route  # noqa: B018
+            self._load_route()
 
-    @functools.cached_property
-    def _route(self) -> tuple[t.Any, str]:
-        return self._login.connection(), self._login.python
+    def _load_route(self) -> tuple[t.Any, str]:
+        """Return the connection plugin and the machine's Python, which only the first call makes."""
+        if self._route is None:
+            self._route = self._login.connection(), self._login.python
+        return self._route
 
     @property
     def _extra_s(self) -> float:
         with self._lock, contextlib.suppress(Exception):  # the first question reports it
-            return allow_slow_login(self._route[0])
+            return allow_slow_login(self._load_route()[0])
         return 0.0
 
     def _take_channel(self) -> _Stream | _Commands:
@@ -219,7 +222,7 @@ class Relay:
             if self._idle:
                 channel = self._idle.pop()
             else:
-                plugin, python = self._route
+                plugin, python = self._load_route()
                 is_ssh = internals.is_openssh(plugin)
                 has_password = is_ssh and any(plugin.get_option(name) for name in ("password", "pkcs11_provider"))
                 kind = _Stream if is_ssh and not has_password else _Commands
