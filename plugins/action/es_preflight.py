@@ -21,6 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret i
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import build_settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed import changes
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.following import follow_record
+from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.types import follow_configs
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     EventStoreError,
     Problem,
@@ -130,7 +131,8 @@ class ActionModule(HostAction):
         params = self.read_arguments(ARGUMENTS, **RULES)
         plan = params["plan"]
         result = preflight.inspect(host, plan)
-        admission.describe_nodes(host, plan, result["nodes"], is_operation=bool(self.variables.get("services_hold")))
+        as_deployed, is_operation = follow_configs(plan, result["deployed"]), bool(self.variables.get("services_hold"))
+        admission.describe_nodes(host, as_deployed, result["nodes"], is_operation=is_operation)
         if params["certificates"] and plan.get("certificates"):
             result["problems"] += self._check_key()
         given = {name: self.variables.get(name) for name in settings.SCHEDULES.values()}

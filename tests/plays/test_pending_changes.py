@@ -63,6 +63,20 @@ def test_stop_and_start_find_the_nodes_where_they_are_deployed(site: Site) -> No
     assert site.files() == files
 
 
+def test_the_configuration_gets_another_directory_only_with_data_that_were_compared(site: Site) -> None:
+    site.done("playbooks/stop.yml", "--limit", "node2")
+    (site.lab / "node2/data/log-history").write_text(f"{'0' * 32} original 24.10.4\n")  # as of another disk
+    site.change(eventstore_config_dir="{{ lab_machine }}/etc")
+    assert "data-exchanged" in site.refused("playbooks/site.yml")
+    site.done("playbooks/start.yml")
+    assert not list(site.lab.glob("node*/etc"))
+    site.done("playbooks/site.yml")
+    site.done("playbooks/rolling_restart.yml")
+    for machine in site.lab.glob("node?"):
+        assert (machine / "etc/database.yaml.history").read_text() == (machine / "data/log-history").read_text()
+    assert all("/etc/" in process.cmdline()[-1] for process in site.node_processes())
+
+
 def test_a_rescue_gets_the_code_of_a_refused_stop(site: Site) -> None:
     site.done("playbooks/stop.yml", "--limit", "node2")
     (site.folder / "hook.yml").write_text('[{"ansible.builtin.debug": {"msg": "drained"}}]')

@@ -26,7 +26,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import d
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.other_clusters import list_left_over_services
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.reading import read_record
-from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.types import Record
+from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.types import Record, follow_configs
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     EventStoreError,
     Problem,
@@ -90,9 +90,8 @@ def inspect(machine: InspectedMachine, *, controller_time: float | None = None) 
     last_versions = last_version.read_last_versions(machine)
     record = read_record(machine, dotnet.get_planned_version(machine), last_versions)
     account = list(_check_account(machine, absent_user, absent_group))
-    tight, nodes = list(_find_tight_disks(machine)), list(inspect_nodes(machine))
-    former = _find_former_configs(machine, record)
-    nodes = [{**_read_operations(former.get(node["name"], "")), **node} for node in nodes]
+    as_deployed = follow_configs(machine, record)
+    tight, nodes = list(_find_tight_disks(machine)), list(inspect_nodes(as_deployed))
     problems = [
         *_check_clock(machine, now, controller_time),
         *_check_provider(machine),
@@ -112,11 +111,7 @@ def inspect(machine: InspectedMachine, *, controller_time: float | None = None) 
         *peers.check_cluster_dns(machine, peers.resolve),
         *peers.check_peer_names(machine, resolved),
         *_check_last_version(machine, last_versions),
-        *(
-            []
-            if machine.get("start_empty")
-            else [*_check_data(machine, former), *planned.find_service_conflicts(machine)]
-        ),
+        *([] if machine.get("start_empty") else [*_check_data(as_deployed), *planned.find_service_conflicts(machine)]),
     ]
     return {
         "problems": [problem.facts() for problem in problems],
@@ -359,21 +354,13 @@ def _check_last_version(machine: InspectedMachine, last_versions: t.Mapping[str,
             )
 
 
-def _find_former_configs(machine: InspectedMachine, record: Record) -> dict[str, str]:
-    """Map each node that is to get its configuration in another directory to the file beside which its notes are."""
-    deployed = {node["name"]: node["config"] for node in record["nodes"] if node["is_ours"]}
-    moving = [node for node in machine["nodes"] if deployed.get(node["name"], node["config"]) != node["config"]]
-    return {node["name"]: deployed[node["name"]] for node in moving}
-
-
-def _check_data(machine: InspectedMachine, former_configs: t.Mapping[str, str]) -> Problems:
+def _check_data(machine: InspectedMachine) -> Problems:
     """Refuse nodes that would start without their data: the directory was changed, emptied or is not mounted."""
     for node in machine["nodes"]:
         try:
-            config = former_configs.get(node["name"], node["config"])
-            place = planned.locate_data({**node, "config": config})
-            used = data.find_open_databases(config, procfs.all_pids())
-            before = data.read_place(["--config", config], {})
+            place = planned.locate_data(node)
+            used = data.find_open_databases(node["config"], procfs.all_pids())
+            before = data.read_place(["--config", node["config"]], {})
             found = data.losses(place, [*used, before.db if before else None])
             if before and not found:
                 found = planned.check_index_left_behind(place, before)
@@ -502,7 +489,7 @@ def inspect_nodes(machine: InspectedMachine) -> t.Iterator[dict[str, t.Any]]:
 
 def _read_operations(config: str) -> dict[str, t.Any]:
     with contextlib.suppress(EventStoreError):  # _check_files says so
-        return unfinished.read(config).facts() if config else {}
+        return unfinished.read(config).facts()
     return {}
 
 
@@ -517,7 +504,7 @@ def _inspect_data(node: NodePlan, *, is_running: bool, is_given_up: bool) -> dic
         found = None if is_given_up else data.find(directory)
         known = {"database": found.identity, "log_end": found.log_end} if found else {}
         if found and found.log_end:
-            known["history"] = last_data.read(node["config"], directory).history
+            known.update(last_data.read(node["config"], directory).facts())
         return {"has_data": data.has_data(place), **known}
     return {"has_data": None}
 

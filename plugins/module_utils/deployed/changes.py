@@ -218,7 +218,7 @@ def check_running_are_known(plan: Plan, looks: Looks) -> t.Iterator[Problem]:
 
 
 def check_data_stay_known(plan: Plan, looks: Looks) -> t.Iterator[Problem]:
-    """Refuse new directories for configuration and data at once: only the old configuration knows of the data."""
+    """Refuse a new directory for the configuration while its notes, which stay behind, are all that guards the data."""
     changes = find_changes(plan, looks)
     moved = {(change.host, change.server) for change in changes if change.kind == CONFIG}
     for change in changes:
@@ -226,6 +226,15 @@ def check_data_stay_known(plan: Plan, looks: Looks) -> t.Iterator[Problem]:
             text = f"{change.server} {change.text}, and another eventstore_config_dir too. It could start empty"
             hint = "Nothing was changed. Set eventstore_config_dir back until the data have moved"
             yield Problem(PENDING, text, hint, change.host, [Remedy("Then, to move them", Playbook("move_data"))])
+    for host, look in looks.items():
+        for node in look.get("nodes", ()):
+            if node.get("is_exchanged") and not node["running"] and (host, node["name"]) in moved:
+                text = (
+                    f"the data of {node['name']} are not those with which it ran last, and with another "
+                    "eventstore_config_dir it would start without that record"
+                )
+                first = Remedy("First, to compare the data of all nodes and start it", Playbook("start"))
+                yield Problem("data-exchanged", text, "Nothing was changed", host, [first])
 
 
 def check_found_addresses(plan: Plan, looks: Looks) -> t.Iterator[Problem]:

@@ -27,7 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.versions import
 
 
 def follow_record(plan: Plan, looks: Looks, playbook: str) -> Plan:
-    """Return the plan with the deployed directories, addresses and roles, and in a half-done upgrade the versions.
+    """Return the plan with the deployed paths, addresses and roles, and in a half-done upgrade the versions.
 
     No file may be written from the result, so it names the ``playbook`` for which it was made.
     """
@@ -90,6 +90,8 @@ def _follow_machine(machine: MachinePlan, servers: t.Mapping[str, DeployedServer
                 node, servers[node["name"]], find_default_log(version, windows=machine["platform"] == "windows")
             )
     if machine["manager"]:
+        if "manager" in servers:
+            machine["manager"]["config"] = servers["manager"]["config"]
         log = servers["manager"]["log"] if "manager" in servers else machine["manager"]["options"]["Log"]
         of_nodes = [path for node in machine["nodes"] for path in node["directories"]]
         machine["manager"]["directories"] = _drop_repeats([*of_nodes, log])
@@ -104,7 +106,7 @@ def _follow_node(node: NodePlan, deployed: DeployedServer, default_log: str | No
         node["options"]["Index"] = index
     else:
         node["options"].pop("Index", None)
-    node["role"] = str(deployed["role"])
+    node["config"], node["role"] = deployed["config"], str(deployed["role"])
     node["log"] = deployed["log"] or default_log
     node["data"] = _drop_repeats([db, index])
     node["directories"] = _drop_repeats([db, index, node["log"]])

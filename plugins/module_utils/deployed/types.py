@@ -9,6 +9,9 @@ from __future__ import annotations
 
 import typing as t
 
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import InspectedMachine
+
 Looks = t.Mapping[str, t.Mapping[str, t.Any]]  # machine -> the result of es_preflight
 
 
@@ -50,4 +53,12 @@ def index_own_nodes(looks: Looks) -> dict[str, DeployedServer]:
     return nodes
 
 
-__all__ = ["DeployedServer", "Looks", "Record", "index_own_nodes"]
+def follow_configs(machine: InspectedMachine, record: Record) -> InspectedMachine:
+    """Return the machine with the deployed file of each node: its notes are there, whatever the plan says."""
+    deployed = {node["name"]: node["config"] for node in record["nodes"] if node["is_ours"]}
+    followed = machine.copy()
+    followed["nodes"] = [{**node, "config": deployed.get(node["name"], node["config"])} for node in machine["nodes"]]
+    return followed
+
+
+__all__ = ["DeployedServer", "Looks", "Record", "follow_configs", "index_own_nodes"]

@@ -72,6 +72,10 @@ class LastData(t.NamedTuple):
             return identity.ORIGINAL
         return self.mark.history
 
+    def facts(self) -> dict[str, t.Any]:
+        """Return what es_preflight says of a node that has data."""
+        return {"history": self.history, **({"is_exchanged": True} if self.is_exchanged else {})}
+
 
 def read(config: str, directory: str) -> LastData:
     """Read the record of a node that would start with the data in this directory."""

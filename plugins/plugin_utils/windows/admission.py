@@ -239,7 +239,7 @@ def _describe_data(config: str, db: Path, checkpoints: t.Mapping[str, str | None
             (db / name).write_bytes(answers.decode_content(content))
     found = database.find(str(db))
     known: dict[str, t.Any] = {"database": found.identity, "log_end": found.log_end} if found else {}
-    return {**known, "history": last_data.read(config, str(db)).history} if found and found.log_end else known
+    return {**known, **last_data.read(config, str(db)).facts()} if found and found.log_end else known
 
 
 __all__ = ["WindowsNodeFiles", "describe_nodes", "list_note_parts", "make_admission", "refuse_foreign_start"]

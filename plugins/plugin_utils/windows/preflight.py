@@ -23,7 +23,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.checks.prefligh
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, watchdog
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import EPOCH, TRUNCATE, WRITER
-from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.types import Record
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, HostError, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import ALLOWED_SKEW_S
@@ -37,7 +36,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types impo
     read_service_name,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, planned
-from ansible_collections.eventstore.cluster.plugins.module_utils.starting import unfinished
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import last_version
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import (
     acl,
@@ -59,7 +57,6 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import 
 )
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import read_file_text
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import FILE, WindowsHost
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import open_mirror
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.servers import (
     describe_holder,
     find_listeners,
@@ -124,7 +121,6 @@ def _inspect(host: WindowsHost, machine: InspectedMachine) -> dict[str, t.Any]:
     others = _find_replaced_services(host, machine, problems, runs=bool(running))
     if not problems and _has_data_without_service(machine, last_versions, checkpoints):
         problems += _check_stopped_services(host)
-    deployed = record.read_record(host, machine)
     return {
         "changed": False,
         **({"others": others} if others else {}),
@@ -142,11 +138,10 @@ def _inspect(host: WindowsHost, machine: InspectedMachine) -> dict[str, t.Any]:
                 "insecure": in_use.read_file_insecure(texts.get(node["config"])),
                 "has_data": checkpoints[node["name"]][WRITER] is not None,
                 "checkpoints": checkpoints[node["name"]],
-                **_read_former_operations(host, node, deployed),
             }
             for node in machine["nodes"]
         ],
-        "deployed": deployed,
+        "deployed": record.read_record(host, machine),
         "last_versions": last_versions,
         "full_stop_mark": mark,
         "full_stop_begun": host.kind_of(mark) == FILE,
@@ -169,19 +164,6 @@ def inspect_nodes(host: WindowsHost, machine: InspectedMachine) -> list[dict[str
         reason = {} if runs else {"reason": "has no running service, and no process listens on its ports"}
         seen.append({"name": node["name"], "running": runs, "is_down": not runs, "has_data": None, **reason})
     return seen
-
-
-def _read_former_operations(host: WindowsHost, node: NodePlan, deployed: Record) -> dict[str, t.Any]:
-    """Return the hold and the restore that are noted beside a node's file, if the plan has another place for that."""
-    planned_config = normalize_path(node["config"], windows=True)
-    for server in deployed["nodes"]:
-        is_own = server["is_ours"] and server["name"] == node["name"]
-        if is_own and normalize_path(server["config"], windows=True) != planned_config:
-            with open_mirror(host) as mirror:
-                config = str(mirror.mount_file(server["config"]))
-                mirror.pull(unfinished.locate_hold(config), unfinished.locate_restore(config))
-                return unfinished.read(config).facts()
-    return {}
 
 
 def _is_running(machine: InspectedMachine, node: NodePlan, running: t.Iterable[t.Mapping[str, t.Any]]) -> bool:

@@ -8,9 +8,11 @@ import ntpath
 import pathlib
 import typing as t
 import zipfile
+from unittest.mock import MagicMock
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.action import es_preflight
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import HostError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.rules_quorum import settle_unknown_quorum
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
@@ -203,10 +205,14 @@ def test_the_record_has_what_the_next_start_would_read(server: Server) -> None:
 def test_an_operation_counts_although_the_configuration_gets_another_directory(server: Server) -> None:
     config = "c:\\old\\database.yaml"
     install_node(server, "es-cluster1-database", config, "Db: c:\\es-data\n")
-    assert "restore" not in server.look("26.1.0", **ON_C)["nodes"][0]
+    action = es_preflight.ActionModule(*(MagicMock() for _argument in range(6)))
+    action.variables = {"inventory_hostname": "es1"}
+    action.read_arguments = lambda *_spec, **_rules: {"plan": server.plan("26.1.0", **ON_C), "certificates": False}
+    action._complete_problems = lambda result, _plan: result
+    assert "restore" not in action.on_windows(server.direct.host())["nodes"][0]
     unfinished.acquire(str(server.machine.path(config)), "restore", "another run")
     unfinished.note_restore(str(server.machine.path(config)), "backup-1")
-    (seen,) = server.look("26.1.0", **ON_C)["nodes"]
+    (seen,) = action.on_windows(server.direct.host())["nodes"]
     assert (seen["hold"]["operation"], seen["restore"]) == ("restore", "backup-1")
 
 

@@ -125,8 +125,8 @@ def test_an_archive_that_the_host_needs_is_looked_at_before_anything_is_made(
     checksum = "sha256:" + hashlib.sha256(archive.read_bytes()).hexdigest()
     software = {"archive": str(archive), "checksum": checksum, "executable": "eventstored", "home": "/opt/4.1.4"}
     software.update(wrong)
-    action = make_action({"plan": {"software": software, "nodes": []}}, windows=windows)
-    seen = {"problems": [], "software_installed": False, "nodes": []}
+    action = make_action({"plan": {"software": software, "nodes": [], "manager": None}}, windows=windows)
+    seen = {"problems": [], "software_installed": False, "nodes": [], "deployed": {"nodes": [], "managers": []}}
     monkeypatch.setattr(windows_preflight, "inspect", lambda *_args, **_named: copy.deepcopy(seen))
     action._execute_module.return_value = copy.deepcopy(seen)
 

@@ -200,7 +200,7 @@ def test_each_playbook_of_the_table_tells_the_checks_its_name(playbook):
 
 
 @pytest.mark.parametrize("version", [OLD, MODERN])
-@pytest.mark.parametrize("name", ["directory", "index", "log", "address", "port"])
+@pytest.mark.parametrize("name", ["directory", "index", "log", "config", "address", "port"])
 def test_start_and_stop_work_from_the_record(version, name):
     deployed, plan = change("nothing", version), change(name, version)
     hostvars = look_at(deployed, plan)
@@ -336,6 +336,19 @@ def test_site_does_not_change_the_directories_of_configuration_and_data_at_once(
     deployed, plan = change("nothing", version), plan_of(version, {"config_dir": "/etc/orders", "data_dir": "/data"})
     problems = check("site", plan, look_at(deployed, plan, stopped=HOSTS), gossip_of(deployed, plan, stopped=HOSTS))
     assert {problem["code"] for problem in problems} == {"pending-change"}
+
+
+@pytest.mark.parametrize("version", [OLD, MODERN])
+def test_exchanged_data_are_compared_before_the_configuration_leaves_its_notes_behind(version):
+    deployed, plan = change("nothing", version), change("config", version)
+    hostvars, gossip = look_at(deployed, plan, stopped=["es1"]), gossip_of(deployed, plan, stopped=["es1"])
+    seen = {"name": "database", "running": False, "cluster_size": deployed["cluster_size"], "is_exchanged": True}
+    hostvars["es1"]["preflight_look"]["nodes"] = [seen]
+    (problem,) = check("site", plan, hostvars, gossip)
+    assert (problem["code"], problem["where"]) == ("data-exchanged", "es1")
+    assert "eventstore.cluster.start`" in problem["hint"]
+    assert check("start", plan, hostvars, gossip) == []
+    assert check("site", deployed, hostvars, gossip) == []  # es_service sees these notes
 
 
 def check_roles(*, stopped=("es1", "es4"), leaders=("es2",), without="", plan=None) -> str:

@@ -18,7 +18,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.readin
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.services import build_service_entries
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import planned, process_tree, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data
 from ansible_collections.eventstore.cluster.plugins.modules import es_servers
+from tests.doubles.database import Database
 
 
 @pytest.fixture(autouse=True)
@@ -168,6 +170,14 @@ def test_the_notes_of_a_node_count_while_its_configuration_gets_another_director
     config = before["nodes"][0]["config"]
     Path(f"{config}.data").write_text(f"{tmp_path}/orders/data_dir\n")
     Path(f"{config}.hold").write_text(json.dumps({"operation": "restore", "owner": "ann", "since": "today"}))
-    look = preflight.inspect(plan_machine(tmp_path, config_dir=str(tmp_path / "new")))
+    moving = plan_machine(tmp_path, config_dir=str(tmp_path / "new"))
+    look = preflight.inspect(moving)
     assert "data-missing" in [problem["code"] for problem in look["problems"]]
     assert look["nodes"][0]["hold"]["operation"] == "restore"
+    assert look["nodes"][0]["has_data"] is None  # it is no new node
+
+    Database(tmp_path / "orders/data_dir").write(500)
+    last_data.record(config, f"{tmp_path}/orders/data_dir", last_data.make_mark("backup-1", "26.1.0"))
+    assert "is_exchanged" not in preflight.inspect(moving)["nodes"][0]
+    (tmp_path / "orders/data_dir/log-history").unlink()
+    assert preflight.inspect(moving)["nodes"][0]["is_exchanged"]
