@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import argparse
 import contextlib
+import ctypes
 import fcntl
 import ipaddress
 import os
@@ -52,6 +53,7 @@ table bridge lab {
   chain forward { type filter hook forward priority 0; iifname @cut drop; oifname @cut drop; }
 }
 """
+ISLAND = "br-island"  # the bridge of isolated machines, on which the controller has no address
 
 
 class LabError(Exception):
@@ -106,6 +108,16 @@ class Machine:
     def enter(self, *argv: str) -> subprocess.CompletedProcess[str]:
         argv = (str(self.directory / "enter"), *argv)
         return subprocess.run(argv, capture_output=True, text=True, check=False)
+
+    @contextlib.contextmanager
+    def use_network(self) -> t.Iterator[None]:
+        """Let this thread connect from the machine. Threads that it starts meanwhile do so until they end."""
+        with open("/proc/thread-self/ns/net", "rb") as own, open(f"/run/netns/{self.name}", "rb") as other:
+            enter_namespace(other)
+            try:
+                yield
+            finally:
+                enter_namespace(own)
 
     # Its life
 
@@ -193,6 +205,8 @@ class Machine:
             run("ip", "-n", self.name, "link", "set", interface, "up")
         run("ip", "-n", self.name, "link", "set", "lo", "up")
         run("ip", "-n", self.name, "route", "add", "default", "via", gateway(self.addresses()[0]))
+        if (self.directory / "isolated").exists():
+            self.isolate()
 
     def stop(self) -> None:
         """Shut down in order."""
@@ -253,6 +267,22 @@ class Machine:
             if ports:
                 run("nft", "delete", "element", "bridge", "lab", "cut", "{", ", ".join(ports), "}")
 
+    def isolate(self) -> None:
+        """Reach only other isolated machines, as in a site whose link is down. Ansible cannot log in either."""
+        (self.directory / "isolated").touch()
+        if not Path("/sys/class/net", ISLAND).exists():
+            run("ip", "link", "add", ISLAND, "up", "type", "bridge")
+        self._move_cables([ISLAND] * len(self.ports()))
+
+    def rejoin(self) -> None:
+        (self.directory / "isolated").unlink(missing_ok=True)
+        self._move_cables([bridge_of(address) for address in self.addresses()])
+
+    def _move_cables(self, bridges: t.Sequence[str]) -> None:
+        for port, bridge in zip(self.ports(), bridges):
+            if Path("/sys/class/net", port).exists():
+                run("ip", "link", "set", port, "master", bridge)
+
     def fill_disk(self) -> None:
         """Leave no byte on the data disk."""
         with (self.directory / "data/full").open("wb", buffering=0) as filler, contextlib.suppress(OSError):
@@ -276,6 +306,11 @@ class Machine:
         done = self.enter("sh", "-ec", script, "sh", " ".join(settings), "".join(f"{each}\n" for each in settings))
         if done.returncode:
             raise LabError(f"{self.name}: {done.stderr.strip()}")
+
+
+def enter_namespace(namespace: t.BinaryIO) -> None:
+    if ctypes.CDLL(None, use_errno=True).setns(namespace.fileno(), 0):  # os.setns needs Python 3.12
+        raise LabError(f"cannot enter {namespace.name}: {os.strerror(ctypes.get_errno())}")
 
 
 def bridge_of(address: ipaddress.IPv4Address) -> str:
@@ -347,6 +382,8 @@ def perform(options: argparse.Namespace) -> None:
         "thaw": lambda machine: machine.freeze(frozen=False),
         "cut": Machine.cut,
         "heal": Machine.heal,
+        "isolate": Machine.isolate,
+        "rejoin": Machine.rejoin,
         "clock": lambda machine: machine.clock(options.seconds),
         "full-disk": Machine.fill_disk,
         "free-disk": Machine.free_disk,
@@ -394,6 +431,8 @@ def main() -> int:
     command("thaw", "end of freeze")
     command("cut", "cut off from the other machines, not from the controller")
     command("heal", "end of cut")
+    command("isolate", "cut off from the controller and from all machines that are not isolated")
+    command("rejoin", "end of isolate")
     command("clock", "set the clock of what starts from now on", nargs=1).add_argument("seconds", type=int)
     command("full-disk", "fill the data disk, /var/lib/eventstore")
     command("free-disk", "end of full-disk")

@@ -248,6 +248,15 @@ def test_cut_leaves_the_controller_and_heal_mends(box: Box) -> None:
     until("a machine is found again that did not answer ARP", lambda: reaches(box, "three", "192.168.1.11"))
 
 
+def test_isolated_machines_reach_only_each_other(box: Box) -> None:
+    box(f"{MACHINE} isolate two three")
+    assert reaches(box, "three", "192.168.1.12")
+    assert not reaches(box, "one", "192.168.1.12")
+    assert not reaches(box, "two", "192.168.1.1")
+    box(f"{MACHINE} rejoin two three")
+    until("a machine is found again that did not answer ARP", lambda: reaches(box, "one", "192.168.1.12"))
+
+
 def test_dns_dies_and_comes_back(box: Box) -> None:
     ask = f"{MACHINE} exec one dig +tries=1 +time=1 +short cluster1.eventstore.local"
     box(f"{MACHINE} dns cluster1.eventstore.local=192.168.1.11,192.168.1.12")

@@ -39,6 +39,8 @@ class Connection(ConnectionBase):
 
     def _connect(self) -> Connection:
         if not self._connected:
+            if Path(self.get_option("directory"), "isolated").exists():
+                raise AnsibleConnectionFailure("no route to the machine")
             try:
                 done = subprocess.run([self._enter, *LOGIN], capture_output=True, timeout=CONNECT_TIMEOUT, check=False)
             except subprocess.TimeoutExpired:
