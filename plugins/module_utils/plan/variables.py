@@ -38,6 +38,7 @@ ANSIBLE_VARIABLES = ("ansible_host", "ansible_connection", "ansible_shell_type",
 
 PACKAGE = "package"  # as eventstore_archive: that of the version, from the repositories of each machine
 
+_NAME = f"{PREFIX}cluster_name"
 WINDOWS_LOG = "d:\\es-log"
 
 Check = t.Callable[[t.Any, bool], str]
@@ -64,6 +65,9 @@ class HostVariables:
 
 def _require_pattern(pattern: str, expected: str) -> Check:
     return lambda value, _windows: "" if re.fullmatch(pattern, value) else f"is {value!r}, not {expected}"
+
+
+_check_checksum = _require_pattern(r"sha256:[0-9a-fA-F]{64}", "sha256: followed by 64 hexadecimal digits")
 
 
 def _check_path(value: str, windows: bool) -> str:
@@ -185,10 +189,7 @@ _CHECKS: dict[str, Check] = {
     **dict.fromkeys(("backup_schedule", "scavenge_schedule", "certificates_schedule"), _check_schedule),
     "advertise_host": _check_advertised_host,
     "archive": _check_archive,
-    **dict.fromkeys(
-        ("archive_checksum", "windows_wrapper_checksum"),
-        _require_pattern(r"sha256:[0-9a-fA-F]{64}", "sha256: and 64 hexadecimal digits, as sha256sum prints them"),
-    ),
+    **dict.fromkeys(("archive_checksum", "windows_wrapper_checksum"), _check_checksum),
     **dict.fromkeys(("certificates", "windows_wrapper"), lambda value, _windows: "" if value.strip() else "is empty"),
     "firewall_clients": _check_clients,
     "cluster_dns": _require_pattern(rf"(?=.{{1,253}}$){DNS_NAME}", "a DNS name"),
@@ -247,6 +248,10 @@ def read_machine(host: str, variables: t.Mapping[str, t.Any], problems: list[Pro
     given = {name: value for name, value in variables.items() if name.startswith(PREFIX) and value is not None}
     given[versions.NAME] = versions.read(given.get(versions.NAME, versions.UNSAID))
     own_problems = [*_check_names("", given, VARIABLES)]
+    if variables.get(_NAME, "is not set") in (None, ""):
+        given.pop(_NAME, None)
+        hint = f"Write the cluster's name. One that was deployed without a name is called {VARIABLES[_NAME]['default']}"
+        own_problems.append(Problem("wrong-value", f"{_NAME} is empty", hint))
     values: dict[str, t.Any] = {name: spec.get("default") for name, spec in VARIABLES.items()}
     values |= _ON_WINDOWS if windows else {}
     values |= {
@@ -273,6 +278,7 @@ def read_machine(host: str, variables: t.Mapping[str, t.Any], problems: list[Pro
     problems += (replace(problem, where=host) for problem in own_problems)
     # Where a cluster of 5.x is brought to a later version, the plan of what runs needs them.
     notes = tuple(_describe_leftover(place, name) for place, name in others if _MANAGERS[name])
+    notes += tuple(_describe_empty_variables(variables, values))
     groups = tuple(variables.get("group_names") or ())
     return HostVariables(host, windows, connection == "local", values, groups, notes)
 
@@ -316,6 +322,15 @@ def _find_other_versions_variables(
     for node in values["eventstore_nodes"]:
         places += ((f"{name} of {node['name']} in eventstore_nodes", name) for name in node)
     return ((place, name) for place, name in places if _MANAGERS.get(name, has_managers) != has_managers)
+
+
+def _describe_empty_variables(variables: t.Mapping[str, t.Any], values: dict[str, t.Any]) -> t.Iterator[str]:
+    """Name the default that stands in for each variable without a value, which may be a line left unfinished."""
+    has_managers = server_traits.traits(values["eventstore_version"]).managers
+    for name, spec in VARIABLES.items():
+        has_effect = _MANAGERS.get(name.removeprefix(PREFIX), has_managers) == has_managers
+        if name in variables and variables[name] is None and spec.get("default") and has_effect:
+            yield f"{name} is empty, so its default {values[name]} applies"
 
 
 def _describe_leftover(place: str, name: str) -> str:
@@ -362,7 +377,7 @@ def _read(name: str, spec: Spec, value: t.Any, windows: bool, problems: list[Pro
     problem = _check_type(spec, value) or (check(value, windows) if check else "")
     if not problem:
         return value
-    problems.append(Problem("wrong-value", f"{place} {problem}", _advise(spec, value, is_path=check is _check_path)))
+    problems.append(Problem("wrong-value", f"{place} {problem}", _advise(spec, value, check)))
     return spec.get("default")
 
 
@@ -393,11 +408,16 @@ def _check_type(spec: Spec, value: t.Any) -> str:
     return ""
 
 
-def _advise(spec: Spec, value: t.Any, *, is_path: bool = False) -> str:
+def _advise(spec: Spec, value: t.Any, check: Check | None = None) -> str:
     if "choices" in spec:
         meant = find_nearest_variable(str(value), spec["choices"])
         return f"Write {meant or 'one of ' + ', '.join(spec['choices'])}"
-    if is_path and isinstance(value, str):
+    if check is _check_checksum:
+        digest = re.search(r"\b[0-9a-fA-F]{64}\b", str(value))
+        return (
+            f"Write sha256:{digest[0]}" if digest else "Write sha256: and then the 64 digits that sha256sum FILE prints"
+        )
+    if check is _check_path and isinstance(value, str):
         return "Write the absolute path, and on Windows without quotes or in single ones: 'd:\\es-data'"
     if spec.get("type", "str") == "str" and isinstance(value, (int, float)):
         return "Put the value in quotes"

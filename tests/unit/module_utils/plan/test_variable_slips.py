@@ -50,3 +50,44 @@ def test_a_schedule_for_cron_is_refused_on_the_controller(cron):
 @pytest.mark.parametrize("time", ["", "02:30", "Sun *-*-1..7 04:00 Europe/Berlin", "*-*-* *:0/5:00 UTC", "@1790000000"])
 def test_a_schedule_for_systemd_is_planned(time):
     assert planned("24.10.4", eventstore_backup_schedule=time)["problems"] == []
+
+
+@pytest.mark.parametrize("empty", [None, ""])
+def test_an_empty_cluster_name_is_refused_in_yaml_as_in_ini(empty):
+    problem = planned("26.0.4", eventstore_cluster_name=empty)["problems"][0]
+    assert (problem["code"], problem["text"]) == ("wrong-value", "eventstore_cluster_name is empty")
+    assert "cluster1" in problem["hint"]
+
+
+@pytest.mark.parametrize(
+    ("name", "default"),
+    [("data_dir", "/var/lib/eventstore"), ("backup_dir", "/var/backups/eventstore"), ("discovery", "dns")],
+)
+def test_the_default_of_another_empty_variable_is_named(name, default):
+    made = planned("26.0.4", **{f"eventstore_{name}": None})
+    assert made["problems"] == []
+    assert made["hosts"]["node1"]["notes"] == [f"eventstore_{name} is empty, so its default {default} applies"]
+
+
+@pytest.mark.parametrize("name", ["log_dir", "manager_log_dir", "database_options", "backup_schedule", "leaving"])
+def test_an_empty_variable_that_means_none_gets_no_note(name):
+    assert planned("26.0.4", **{f"eventstore_{name}": None})["hosts"]["node1"]["notes"] == []
+
+
+DIGEST = "5e88" * 16
+
+
+@pytest.mark.parametrize(
+    "typed",
+    [DIGEST, f"{DIGEST}  files/a.deb", f"sha256:{DIGEST} *a.deb", f"SHA256:{DIGEST}", f"sha256: {DIGEST}\n"],
+)
+def test_a_checksum_in_another_form_gets_the_value_to_write(typed):
+    problem = planned("26.0.4", eventstore_archive="a.deb", eventstore_archive_checksum=typed)["problems"][0]
+    assert problem["hint"] == f"Write sha256:{DIGEST}"
+    assert "as sha256sum prints" not in problem["text"]
+
+
+@pytest.mark.parametrize("typed", ["sha256:…", DIGEST * 2, f"md5:{DIGEST[:32]}", f"sha256:{DIGEST[1:]}"])
+def test_what_is_no_sha256_is_not_offered_as_one(typed):
+    problem = planned("26.0.4", eventstore_archive="a.deb", eventstore_archive_checksum=typed)["problems"][0]
+    assert problem["hint"] == "Write sha256: and then the 64 digits that sha256sum FILE prints"
