@@ -27,7 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.services i
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.software.archive import compute_checksum
 from ansible_collections.eventstore.cluster.plugins.modules.es_machine import ARGUMENTS
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import Action, Result
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import Action, Result, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.runs import find_hold_owner
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.zipapp import manager
 
@@ -38,6 +38,16 @@ if t.TYPE_CHECKING:
 QUEUED_MODULES = ("es_distribution", "es_config")
 # The exporter is a built-in manager, whose options are those of 5.x with any version of the nodes.
 EXPORTER_VERSION = "5.0.11"
+# A module -> what it changes; all others change the services.
+_CHANGES = {
+    **dict.fromkeys(("ansible.builtin.group", "ansible.builtin.user"), "the account"),
+    "es_distribution": "the software",
+    "es_certificates": "the certificates",
+    "es_config": "the configuration",
+    "es_firewall": "the firewall",
+    "es_timers": "the timers",
+    "es_patch": "the updates",
+}
 
 
 class ActionModule(Action):
@@ -46,6 +56,7 @@ class ActionModule(Action):
     def act(self) -> Result:
         result: Result = {}
         self._results: list[Result] = []  # of the modules that have run
+        self._changed_by: list[str] = []  # the names of those that have made a change
         self._machine: MachinePlan = self.plan["hosts"][self.host]
         _valid, params = self.validate_argument_spec(ARGUMENTS)
         self._queue: dict[str, Result] = {}  # module -> its arguments
@@ -65,8 +76,31 @@ class ActionModule(Action):
             for name in params["parts"]:
                 result.update(parts[name]() or {})
         except _PartFailed as error:
-            return {**result, **error.result}
+            return self._add_changes({**result, **error.result})
+        except TaskFailure as error:  # of an action that works on the controller, as for Windows
+            if not self._changed_by:
+                raise
+            known = {name: error.result[name] for name in ("codes", "remedies") if name in error.result}
+            return self._add_changes({**result, **known, "failed": True, "msg": error.message})
         return {**result, **_combine(self._results)}
+
+    def _add_changes(self, failure: Result) -> Result:
+        """Return the result of a failed module together with the changes that the task has made before."""
+        modules = [*self._changed_by, *failure.pop("changed_by", ())]
+        combined = _combine([*self._results, failure])
+        if modules and not self._task.check_mode:
+            changes = ", ".join(dict.fromkeys(_CHANGES.get(name, "the services") for name in modules))
+            combined["warnings"].append(
+                f"{self.host}: before the error, this task changed {changes}. That stays, although Ansible's recap "
+                "counts no change of a failed task"
+            )
+            combined["msg"] = str(failure.get("msg", "")).replace("Nothing was changed", "Nothing more was changed")
+        return {**failure, **combined, "changed": combined["changed"] or bool(modules)}
+
+    def _record(self, name: str, result: Result) -> None:
+        """Keep the result of a module that has succeeded."""
+        self._results.append(result)
+        self._changed_by += [name] if result.get("changed") else []
 
     def _can_merge(self, params: Result) -> bool:
         """Tell whether to queue calls: a service will be started, and probably no file has to be transferred."""
@@ -95,7 +129,7 @@ class ActionModule(Action):
         """Run one module now, and record its result; raise _PartFailed if it fails."""
         result = self.run_step(name, arguments)
         _require_success(result)
-        self._results.append(result)
+        self._record(name, result)
         return result
 
     def _run_merged(self, queued: dict[str, Result], arguments: Result) -> Result | None:
@@ -109,7 +143,8 @@ class ActionModule(Action):
             return None
         *queued_results, service_result = merged.pop("results")
         result = {**merged, **service_result}  # with the warnings of the process
-        self._results += [*queued_results, result]
+        for name, done in zip([*queued, "es_service"], [*queued_results, result]):
+            self._record(name, done)
         return result
 
     def _install_software(self, copy_of: str | None) -> None:
@@ -222,7 +257,8 @@ class ActionModule(Action):
         steps = {"holds": holds, "es_config": self.apply_defaults("eventstore.cluster.es_config", given)}
         result = self.run_module({"parts": ["files"], "steps": json.dumps(steps)})
         _require_success(result)
-        self._results += [*result.pop("results"), result]
+        for done in (*result.pop("results"), result):
+            self._record("es_config", done)
 
     def _start_services(self, cluster: Result | None, *, start_empty: bool) -> Result:
         """Start the services, reload what needs no restart, and set up the exporter and the timers."""
@@ -267,9 +303,10 @@ class ActionModule(Action):
             given = {**self._build_common_arguments(cluster), **service, **more, "state": state, "files": None}
             done = self.run_step("es_service", {name: value for name, value in given.items() if value is not None})
             results.append({**done, "item": service["name"]})
+            if not done.get("failed"):
+                self._record("es_service", done)
         for result in results:
             _require_success(result)
-        self._results += results
         return results
 
     def _install_updates(self, params: Result) -> Result:

@@ -112,8 +112,11 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
 }
 
 
-def run(module: DiscreetModule) -> dict[str, t.Any]:
-    """Run each module and return all results; only ``needs`` if es_distribution needs a file of the controller."""
+def run(module: DiscreetModule, changed_by: list[str]) -> dict[str, t.Any]:
+    """Run each module and return all results; only ``needs`` if es_distribution needs a file of the controller.
+
+    The name of each module that has made a change is appended to ``changed_by``.
+    """
     # Imported here, because the controller imports this file for ARGUMENTS only.
     from ansible_collections.eventstore.cluster.plugins.module_utils.files import task as files
     from ansible_collections.eventstore.cluster.plugins.module_utils.service import task as service
@@ -130,6 +133,7 @@ def run(module: DiscreetModule) -> dict[str, t.Any]:
             results.append(work.run(part))
             if results[-1].get("needs"):
                 return {"changed": False, "needs": results[-1]["needs"]}
+            changed_by += [name] if results[-1]["changed"] else []
             if not module._diff:
                 results[-1].pop("diff", None)
     shown = {"module_args": secret.mask_task_arguments(part.params)}
@@ -152,7 +156,8 @@ def main() -> None:
     module = DiscreetModule(argument_spec={**ARGUMENTS, "steps": steps}, supports_check_mode=True)
     require_yaml(module)
     compile_once()
-    finish(module, lambda: run(module))
+    changed_by: list[str] = []
+    finish(module, lambda: run(module, changed_by), changed_by=changed_by)
 
 
 if __name__ == "__main__":

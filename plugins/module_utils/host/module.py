@@ -48,14 +48,18 @@ class DiscreetModule(AnsibleModule):
         super()._return_formatted(secret.redact_secrets(kwargs, self.no_log_values))
 
 
-def finish(module: AnsibleModule, work: t.Callable[[], dict[str, t.Any]]) -> None:
-    """End the module with the result of ``work``, or with its error. The result may have a list ``warnings``."""
+def finish(module: AnsibleModule, work: t.Callable[[], dict[str, t.Any]], **progress: object) -> None:
+    """End the module with the result of ``work``, or with its error. The result may have a list ``warnings``.
+
+    ``progress``: containers that ``work`` fills, which are returned with an error.
+    """
     try:
         result = work()
     except EventStoreError as error:
-        module.fail_json(**error.facts())
+        module.fail_json(**error.facts(), **progress)
     except OSError as error:
-        module.fail_json(msg=": ".join(filter(None, (str(error.filename or ""), error.strerror or str(error)))))
+        text = ": ".join(filter(None, (str(error.filename or ""), error.strerror or str(error))))
+        module.fail_json(msg=text, **progress)
     for warning in result.pop("warnings", ()):  # as a part of the result they are deprecated
         module.warn(secret.redact_secrets(warning, module.no_log_values))
     module.exit_json(**result)

@@ -13,7 +13,11 @@ from ansible.plugins.action import ActionBase
 from ansible.plugins.shell import sh
 
 from ansible_collections.eventstore.cluster.plugins.action import es_machine
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import task as files_task
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import task as service_task
+from ansible_collections.eventstore.cluster.plugins.modules import es_machine as module
 
 Calls = list[tuple[str, dict[str, t.Any]]]
 ALL = ["software", "certificates", "files", "services"]
@@ -135,6 +139,38 @@ def test_nothing_is_done_after_a_failure(run):
     result, calls = run(ALL, {"es_config": {"failed": True, "msg": "no space"}})
     assert (result["failed"], result["msg"]) == (True, "no space")
     assert names(calls) == ["es_distribution", "es_config"]
+
+
+@pytest.mark.parametrize("failing", ["es_config", "es_service"])
+def test_a_failure_names_what_was_changed_before(run, failing):
+    refused = {"failed": True, "msg": "no space. Nothing was changed", "codes": ["disk-full"], "warnings": ["own"]}
+    result, _calls = run(ALL, {"es_distribution": {"changed": True, "warnings": ["earlier"]}, failing: refused})
+    assert (result["failed"], result["changed"], result["codes"]) == (True, True, ["disk-full"])
+    assert result["msg"] == "no space. Nothing more was changed"
+    assert result["warnings"][:2] == ["earlier", "own"]
+    assert result["warnings"][2].startswith("node1: before the error, this task changed the software. ")
+    untouched, _calls = run(ALL, {failing: refused})
+    assert (untouched["changed"], untouched["msg"], untouched["warnings"]) == (False, refused["msg"], ["own"])
+
+
+def test_a_failure_of_the_one_process_names_what_it_has_changed(run):
+    result, _calls = run(ALL, {TOGETHER: {"failed": True, "msg": "refused", "changed_by": ["es_config"]}}, THERE)
+    assert (result["changed"], "changed_by" in result) == (True, False)
+    assert "this task changed the configuration." in result["warnings"][0]
+
+
+def test_the_one_process_returns_which_modules_made_a_change_before_its_error(monkeypatch):
+    monkeypatch.setattr(module, "_copy_with_arguments", MagicMock())
+    monkeypatch.setattr(files_task, "run", lambda _part: {"changed": True})
+    monkeypatch.setattr(service_task, "run", MagicMock(side_effect=ServiceError("refused", codes=["held"])))
+    given = MagicMock(params={"steps": json.dumps({"es_config": {}, "es_service": {}})})
+    given.fail_json.side_effect = SystemExit
+    monkeypatch.setattr(module, "DiscreetModule", lambda **_spec: given)
+    monkeypatch.setattr(module, "compile_once", lambda: None)
+    with pytest.raises(SystemExit):
+        module.main()
+    failure = given.fail_json.call_args.kwargs
+    assert (failure["changed_by"], failure["codes"]) == (["es_config"], ["held"])
 
 
 def test_the_archive_of_an_address_is_checked_before_the_account_is_created(run):
