@@ -13,13 +13,18 @@ from pathlib import Path
 
 import jinja2
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits, space
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import group_problem_places
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import ALLOWED_SKEW_S
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import ADVICE
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.rules_reachability import (
+    ENDS_NOW_S,
+    ENDS_SOON_S,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts, MemberFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ALLOWED_LAG_BYTES
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.watch import Watched, describe_watched
+from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificate import ENDS_SOON_S, CertificateFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports import overview
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports.overview import BAD, DOUBTFUL, GOOD, PLAIN
@@ -27,7 +32,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns i
 
 View = dict[str, t.Any]
 Names = t.Mapping[str, str]  # a node's name -> its name in the page: the machine's where that is enough
+Cell = tuple[str, str]  # text and tone
 
+_EMPTY = ("", PLAIN)
+_IF_KNOWN = ("Free disk", "Certificate", "Manager")  # columns that are left out if they are empty
 BAR = 1000  # width of a bar's viewBox
 _AFTER, QUIET = "After the last restart", "nothing else happened"
 # The parts of a turn, as Watch marks them: name of the part, tone, and the mark with which it ends.
@@ -77,7 +85,8 @@ def view(
     rows = overview.build_overview_rows(gossip)
     names = {row.node["name"]: row.machine for row in rows if row.node}
     master = server_traits.traits(plan["version"]).master
-    heads = _choose_heads(plan)
+    cells = [_describe_cells(row, gossip, plan, asked) for row in rows]
+    heads = [name for name in next(iter(cells), ()) if name not in _IF_KNOWN or any(row[name][0] for row in cells)]
     return {
         "name": plan["cluster_name"],
         "verdict": overview.format_quorum_verdict(gossip).capitalize(),
@@ -90,8 +99,14 @@ def view(
         "keys": [{"name": name, "tone": tone} for name, tone, _mark in _PARTS],
         "turns": _lay_out_timeline(turns),
         "groups": _group_by_leader(gossip, names, master),
-        "heads": heads,
-        "rows": [_describe_row(row, gossip, heads) for row in rows],
+        "heads": ("Machine", *heads),
+        "rows": [
+            {
+                "machine": row.machine,
+                "cells": [{"name": name, "text": own[name][0], "tone": own[name][1]} for name in heads],
+            }
+            for row, own in zip(rows, cells)
+        ],
         "notes": list(notes),
         "backups": list(backups),
         "ends": overview.suggest_further_checks(gossip, plan),
@@ -99,23 +114,23 @@ def view(
     }
 
 
-def _choose_heads(plan: Plan) -> tuple[str, ...]:
-    if server_traits.traits(plan["version"]).one_http_port:
-        return ("Machine", "State", "Address", "In gossip", "Version", "Clock")
-    return ("Machine", "State", "External", "Internal", "Version", "Clock", "Manager")
-
-
 def _list_facts(gossip: ClusterFacts, names: Names, word: str) -> t.Iterator[tuple[str, str, str]]:
     """Yield (name, value, tone) for the strip under the verdict: leader, problems, versions, clocks."""
     master, problems = gossip["master"], gossip["problems"]
-    yield word.capitalize(), names[master["name"]] if master else "none", GOOD if master else BAD
+    is_hidden = overview.is_hidden(gossip)
+    yield (
+        word.capitalize(),
+        names[master["name"]] if master else "unknown" if is_hidden else "none",
+        GOOD if master else BAD,
+    )
     worst = BAD if any(problem["code"] not in ADVICE for problem in problems) else DOUBTFUL
     count = f"{len(problems)} problem{'s' if len(problems) != 1 else ''}"
     yield "To do", count if problems else "nothing", worst if problems else GOOD
     versions = sorted({node["es_version"] for node in gossip["members"] if node["es_version"]})
     yield "Version", ", ".join(versions) or "unknown", DOUBTFUL if len(versions) != 1 else PLAIN
     skew = gossip["clock_skew_s"]
-    yield "Clocks", f"{skew:.1f} s apart", DOUBTFUL if skew > ALLOWED_SKEW_S else PLAIN
+    if not is_hidden:
+        yield "Clocks", f"{skew:.1f} s apart", DOUBTFUL if skew > ALLOWED_SKEW_S else PLAIN
 
 
 def _describe_problems(gossip: ClusterFacts) -> list[View]:
@@ -151,7 +166,8 @@ def _group_by_leader(gossip: ClusterFacts, names: Names, word: str) -> list[View
         }
         for master in masters
     ]
-    return groups + ([{"name": f"No {word}", "state": "", "tone": BAD, "followers": alone}] if alone else [])
+    title = f"{word.capitalize()} unknown" if overview.is_hidden(gossip) else f"No {word}"
+    return groups + ([{"name": title, "state": "", "tone": BAD, "followers": alone}] if alone else [])
 
 
 def _describe_follower(name: str, node: MemberFacts, largest: int) -> View:
@@ -166,22 +182,43 @@ def _describe_follower(name: str, node: MemberFacts, largest: int) -> View:
     }
 
 
-def _describe_row(row: overview.Row, gossip: ClusterFacts, heads: t.Sequence[str]) -> View:
+def _describe_cells(row: overview.Row, gossip: ClusterFacts, plan: Plan, asked: datetime) -> dict[str, Cell]:
+    """Map the head of each column after the first to the cell of this row."""
     node, manager = row.node, row.manager
-    offsets = {view["name"]: view["clock_offset_s"] for view in gossip["views"]}
-    clock = offsets.get(node["name"]) if node else None
-    texts = [
-        (overview.describe_server_state(node), overview.rate_server(node)) if node else ("", PLAIN),
-        (node["address"] if node else "", PLAIN),
-        (node["internal"] if node else "", PLAIN),
-        (node["es_version"] if node else "", PLAIN),
-        ("" if clock is None else f"{round(clock, 1) or 0:+.1f} s", PLAIN),
-        (f"{overview.describe_server_state(manager)} {manager['address']}", overview.rate_server(manager))
-        if manager
-        else ("", PLAIN),
-    ]
-    cells = [{"name": name, "text": text, "tone": tone} for name, (text, tone) in zip(heads[1:], texts)]
-    return {"machine": row.machine, "cells": cells}
+    answer = next((view for view in gossip["views"] if node and view["name"] == node["name"]), None)
+    clock = answer["clock_offset_s"] if answer else None
+    is_modern = server_traits.traits(plan["version"]).one_http_port
+    cells = {
+        "State": (overview.describe_server_state(node), overview.rate_server(node)) if node else _EMPTY,
+        "Address" if is_modern else "External": (node["address"], PLAIN) if node else _EMPTY,
+        "In gossip" if is_modern else "Internal": (node["internal"], PLAIN) if node else _EMPTY,
+        "Version": (node["es_version"], PLAIN) if node else _EMPTY,
+        "Clock": _EMPTY if clock is None else (f"{round(clock, 1) or 0:+.1f} s", PLAIN),
+        "Free disk": _describe_free_space(node["free_bytes"] if node else None),
+        "Certificate": _describe_expiry(answer["certificate"] if answer else None, asked),
+        "Manager": _EMPTY,
+    }
+    if manager and not is_modern:
+        state = overview.describe_server_state(manager)
+        cells["Manager"] = (f"{state} {manager['address']}", overview.rate_server(manager))
+    return cells
+
+
+def _describe_free_space(free: int | None) -> Cell:
+    if free is None:
+        return _EMPTY
+    tight = space.check_free_space(free, "")
+    return overview.format_byte_size(free), PLAIN if not tight else BAD if tight.code == space.FULL else DOUBTFUL
+
+
+def _describe_expiry(certificate: CertificateFacts | None, asked: datetime) -> Cell:
+    if not certificate:
+        return _EMPTY
+    left = datetime.strptime(certificate["not_after"], _TIME).replace(tzinfo=timezone.utc) - asked
+    if left.days < 0:
+        return "expired", BAD
+    tone = BAD if left.total_seconds() < ENDS_NOW_S else DOUBTFUL if left.total_seconds() < ENDS_SOON_S else PLAIN
+    return f"{left.days} day{'s' if left.days != 1 else ''} left", tone
 
 
 def _lay_out_timeline(turns: t.Sequence[tuple[str, Watched]]) -> list[View]:

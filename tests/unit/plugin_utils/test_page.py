@@ -9,6 +9,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.page import render, view
 from tests.doubles import pages
+from tests.doubles.gossip.answers import AWAY, judge, node
 from tests.doubles.pages import ASKED, HOSTILE, healthy, nine, no_quorum, plan, roll
 
 
@@ -70,6 +71,28 @@ def test_from_20_on_it_has_the_words_of_those_versions():
     assert shown["facts"][0][0] == "Leader"
     assert shown["heads"] == ("Machine", "State", "Address", "In gossip", "Version", "Clock")
     assert all([cell["name"] for cell in row["cells"]] == list(shown["heads"][1:]) for row in shown["rows"])
+
+
+def test_the_table_has_free_space_and_days_of_certificates_where_they_are_known():
+    facts = healthy()
+    for member, free in zip(facts["members"], (40 * 2**30, 300 * 2**20, None)):
+        member["free_bytes"] = free
+    for answer, end in zip(facts["views"], ("2027-11-28T04:00:00Z", "2026-12-08T04:00:00Z", "2026-11-28T03:00:00Z")):
+        answer["certificate"] = {"not_after": end}
+    shown = view(facts, {**PLAN, "version": "26.0.4"}, asked=ASKED)
+    assert shown["heads"][-2:] == ("Free disk", "Certificate")
+    assert [[(cell["text"], cell["tone"]) for cell in row["cells"][-2:]] for row in shown["rows"]] == [
+        [("40.0 GiB", "plain"), ("365 days left", "plain")],
+        [("300.0 MiB", "doubtful"), ("10 days left", "doubtful")],
+        [("", "plain"), ("expired", "bad")],
+    ]
+
+
+def test_of_a_cluster_that_is_not_reached_the_leader_is_unknown():
+    shown = view(judge(*(node(number, AWAY) for number in (1, 2, 3)), size=3), PLAN, asked=ASKED)
+    assert (shown["verdict"], shown["facts"][0][1]) == ("Quorum unknown", "unknown")
+    assert [group["name"] for group in shown["groups"]] == ["Master unknown"]
+    assert "Clocks" not in [name for name, _value, _tone in shown["facts"]]
 
 
 def test_each_problem_has_its_code_and_what_to_do():

@@ -140,13 +140,14 @@ def beyond_gossip(cluster: view.ClusterView, asked: contacts.Contacts, timeout_s
 
 def judge(gossip: ClusterFacts) -> tuple[int, str]:
     """The status, and the text with the performance data."""
-    status = OK if gossip["healthy"] else WARNING if gossip["has_quorum"] else CRITICAL
+    is_hidden = overview.is_hidden(gossip)
+    status = OK if gossip["healthy"] else WARNING if gossip["has_quorum"] else UNKNOWN if is_hidden else CRITICAL
     parts = [f"{overview.format_quorum_verdict(gossip)}, {overview.format_node_counts(gossip)}"]
     parts += [
         f"{problem['code']}: {problem['text']}" for problem in gossip["problems"] if problem["code"] not in ADVICE
     ]
     text = make_printable("; ".join(parts).replace("|", "/"), MAX_TEXT)
-    in_sync = sum(node["in_sync"] for node in gossip["members"])
+    in_sync = "U" if is_hidden else sum(node["in_sync"] for node in gossip["members"])  # U: not determined
     lags = [node["lag_bytes"] for node in gossip["members"] if node["lag_bytes"] is not None]
     data = [
         f"in_sync={in_sync};;;0;{gossip['cluster_size']}",

@@ -9,6 +9,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.admin import no
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ClusterView
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports import overview
+from es_manager import check
 from tests.doubles.gossip.answers import AWAY, FROZEN, REFUSED, judge, node, problem
 
 
@@ -58,3 +59,11 @@ def test_a_change_is_refused_without_the_advice_to_restore_the_quorum(monkeypatc
 )
 def test_no_server_runs_only_if_each_refuses_or_was_looked_for(answer, running, is_new):
     assert overview.is_new(facts(answer, answer, answer), running) == is_new
+
+
+@pytest.mark.parametrize(
+    ("answer", "status", "in_sync"), [(AWAY, check.UNKNOWN, "in_sync=U;"), (REFUSED, check.CRITICAL, "in_sync=0;")]
+)
+def test_the_check_for_nagios_is_critical_only_if_the_quorum_is_known_to_be_lost(answer, status, in_sync):
+    found, text = check.judge(facts(answer, answer, answer))
+    assert (found, in_sync in text) == (status, True)
