@@ -398,7 +398,10 @@ class WindowsService:
         rans = self._started or self._change(self._build_start())
         if rans:
             reserved = "" if self._is_node else ", and that the URLs are reserved (es_urlacl)"
-            hint = f"Read its log and the event log. Check that its account can read {self._config}{reserved}"
+            hint = (
+                f"Read {_name_log(files.effective)} and the event log. Check that its account can read "
+                f"{self._config}{reserved}"
+            )
             paused = (services.PAUSED,) if launch.wrapper else ()  # the wait for an answer tells a crash loop
             self._await_one_of((services.RUNNING, *paused))
             # net.exe waits some seconds, in which a node can truncate its log and exit.
@@ -568,15 +571,16 @@ class WindowsService:
 
         waited = wait_until(ask, lambda seen: bool(ended) or not isinstance(seen, GossipError), timeout_s=timeout_s)
         if ended:
-            raise self._make_error(f"{ended}: it exited after its start", "Read its log")
+            raise self._make_error(f"{ended}: it exited after its start", f"Read {_name_log(effective)}")
         if isinstance(waited.last, GossipError):
             reserved = "" if self._is_node else " that the URL is reserved (es_urlacl), and"
             slow = f" {readiness.SLOW}." if self._is_node else ""
             raise self._make_error(
                 f"the service control manager reports RUNNING, but within {timeout_s:g} s it did not answer the "
                 f"controller as a {contact.kind}: {waited.last}",
-                f"It was left running.{slow} Read its log. Check{reserved} that the firewall lets the controller "
-                "reach it. To open the Windows firewall, set eventstore_firewall_clients, and run playbook site",
+                f"It was left running.{slow} Read {_name_log(effective)}. Check{reserved} that the firewall lets the "
+                "controller reach it. To open the Windows firewall, set eventstore_firewall_clients, and run playbook "
+                "site",
             )
         return waited.last
 
@@ -615,6 +619,12 @@ class WindowsService:
             for path, written in files.written.items()
             if written > started
         ]
+
+
+def _name_log(effective: Effective | None) -> str:
+    """Name the log of a server, with its directory if that is set: the defaults that are known are those of Linux."""
+    directory = str(effective.value("Log") or "") if effective else ""
+    return f"its log in {directory}" if PureWindowsPath(directory).is_absolute() else "its log"
 
 
 __all__ = ["WindowsService", "refuse_unsupported"]

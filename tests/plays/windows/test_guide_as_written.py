@@ -23,7 +23,7 @@ from tests.plays.windows.apart import Site, site_in
 GUIDE = (ROOT / "docs/docsite/rst/guide_windows.rst").read_text(encoding="utf-8")
 BLOCKS = [textwrap.dedent(text).strip() for text in re.findall(r"code-block:: \w+\n\n((?:    .*\n|\n)+)", GUIDE)]
 INVENTORY, COMMANDS, CURRENT_LINES, CURRENT_COMMANDS = BLOCKS[:4]
-QUORUM = "cluster1 has quorum, 3 of 3 nodes in sync"
+QUORUM = "has quorum, 3 of 3 nodes in sync"
 FRESH = {"user": "Administrator", "logged_in": False}
 
 
@@ -77,6 +77,6 @@ def test_a_current_version_on_servers_with_one_drive(tmp_path: pathlib.Path) -> 
         assert (done.returncode, QUORUM in done.stdout) == (0, True)
 
         play = "$ ansible-playbook eventstore.cluster.{} -i hosts.yml --ask-pass".format
-        assert follow(site, inventory, play("stop -e stop_cluster=cluster1")).returncode == 0
+        assert follow(site, inventory, play("stop -e stop_cluster=orders")).returncode == 0
         status = follow(site, inventory, play("status"))
-        assert (status.returncode, "cluster1 NO QUORUM" in status.stdout) == (2, True)  # although the ports are silent
+        assert (status.returncode, "orders NO QUORUM" in status.stdout) == (2, True)  # although the ports are silent

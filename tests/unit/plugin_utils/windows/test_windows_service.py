@@ -6,6 +6,7 @@ from __future__ import annotations
 import base64
 import struct
 import typing as t
+from unittest.mock import MagicMock
 
 import pytest
 
@@ -254,6 +255,17 @@ def test_a_start_that_comes_to_nothing_fails_with_what_the_host_said(
         bring(there, "started")
     assert (clock[0] >= 10) == waits
     assert answers == []
+
+
+@pytest.mark.parametrize("is_running", [False, True], ids=["error 1053", "exits later"])
+def test_a_node_that_does_not_start_has_its_log_named(monkeypatch: pytest.MonkeyPatch, is_running: bool) -> None:
+    monkeypatch.setattr(readiness, "ask", MagicMock(side_effect=GossipError("refused")))
+    file = content(DATABASE, "NodeIp: 192.168.1.11\nReplicationIp: 192.168.1.11\nInsecure: true\nLog: c:\\es-log\n")
+    first = [START, *look("RUNNING", pid=5)] if is_running else [START]
+    tries = [*look("STOPPED"), START, *look("STOPPED"), START, *look("STOPPED")]
+    with Scripted(*look("STOPPED"), file, *listening(), *first, *tries) as there, pytest.raises(ServiceError) as raised:
+        bring(there, "started", **NODE_SERVICE)
+    assert "Read its log in c:\\es-log" in str(raised.value)
 
 
 def test_a_manager_that_runs_and_does_not_answer_fails_and_is_left_running(monkeypatch: pytest.MonkeyPatch) -> None:
