@@ -11,6 +11,7 @@ from datetime import datetime, timezone
 from ansible import constants
 
 from ansible_collections.eventstore.cluster.plugins.action import es_drift
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import format_problem_lines
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import ADVICE
 from ansible_collections.eventstore.cluster.plugins.module_utils.identity import index_seen_nodes
@@ -20,6 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.reports.summary
     report_unfinished_scaling,
     summarise_play,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.support import check_vendor_support
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns import (
     REGISTERED,
     format_restart_table,
@@ -60,6 +62,8 @@ ARGUMENT_SPEC: Spec = {
         },
     },
 }
+
+SUPPORT_CODES = ("support-ends", "known-defect")
 
 # Names of ansible's settings, so that an operator's own colours hold; they are empty where NO_COLOR is set.
 _COLOURS = {overview.GOOD: "COLOR_OK", overview.BAD: "COLOR_ERROR", overview.DOUBTFUL: "COLOR_CHANGED"}
@@ -127,6 +131,9 @@ class ActionModule(ControllerAction):
             gossip["problems"] += [*self._find_drift(gossip, wait), *jobs["problems"], *wait["problems"]]
             looks = {host: known["hostvars"][host].get("status_services") or {} for host in plan["hosts"]}
             gossip["problems"] += (problem.facts() for problem in report_unfinished_scaling(index_seen_nodes(looks)))
+        elif wait["version"] and _has_changes(known) and not answer.get("not_met"):
+            advice = check_vendor_support([plan["version"]], datetime.now(timezone.utc).date())
+            gossip = {**gossip, "problems": [*gossip["problems"], *(problem.facts() for problem in advice)]}
         hosts, left = known["ansible_play_hosts_all"], wait["finished"]
         told = summarise_play(
             gossip,
@@ -166,7 +173,9 @@ class ActionModule(ControllerAction):
             and params["outcome"]
             and overview.is_new(params["gossip"], _find_running(self.variables))
         ):
-            return [overview.Line(f"{plan['cluster_name']}: no server runs yet")]
+            advice = [problem for problem in params["gossip"]["problems"] if problem["code"] in SUPPORT_CODES]
+            lines = (overview.Line(line, overview.DOUBTFUL) for line in format_problem_lines(advice))
+            return [overview.Line(f"{plan['cluster_name']}: no server runs yet"), *lines]
         is_status = bool(params["wait"]) and params["wait"]["status"]
         return overview.format_cluster_table(params["gossip"], plan, brief=is_status and params["gossip"]["healthy"])
 

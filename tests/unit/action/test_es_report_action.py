@@ -126,7 +126,7 @@ def ended(shown, monkeypatch):
             return {"changed": False, "not_met": not_met, "ansible_facts": {"es_gossip": gossip}, **problems}
 
         monkeypatch.setattr(es_report.ActionModule, "run_step", step)
-        planned = {**plan("host1", "host2", "host3"), "cluster": {}}
+        planned = {**plan("host1", "host2", "host3"), "cluster": {}, **wait.pop("planned", {})}
         for number, (host, machine) in enumerate(planned["hosts"].items(), 1):
             nodes = [{**machine["nodes"][0], "options": {"ExtIp": f"10.0.0.{number}", "ExtHttpPort": 2113}}]
             planned["hosts"][host] = {**machine, "leaving": False, "nodes": nodes}
@@ -138,7 +138,11 @@ def ended(shown, monkeypatch):
             "preflight_plan": planned,
             **wait.pop("known", {}),
         }
-        return run(hostvars=every, known=known, wait=wait), ran, [text for text, _colour in shown]
+        return (
+            run(hostvars=every, known=known, check=wait.pop("check", False), wait=wait),
+            ran,
+            [text for text, _colour in shown],
+        )
 
     return ended
 
@@ -166,6 +170,17 @@ def test_a_play_that_has_changed_something_ends_with_the_table(ended):
         "orders: deployed on host1, host2, host3",
         "Clients connect with: GossipSeeds=10.0.0.1:2113,10.0.0.2:2113,10.0.0.3:2113",
     ]
+
+
+@pytest.mark.parametrize("check", [False, True], ids=["deployed", "before the first deployment"])
+@pytest.mark.parametrize(("version", "code"), [("23.10.8", "support-ends"), ("26.0.3", "known-defect")])
+def test_a_play_that_brings_a_version_says_what_status_would_say_of_it(ended, version, code, check):
+    gossip = judge(*[node(number, REFUSED) for number in (1, 2, 3)]) if check else healthy()
+    gossip["members"] = [{**member, "es_version": version} for member in gossip["members"]]
+    given = {"done": "checked", "version": True, "planned": {"version": version}, "check": check}
+    assert code not in "".join(ended(gossip, **given)[2])
+    changed = {"host2": {REGISTERED: {"changed": True}}}
+    assert f"- {code}: {version[:4]}" in "".join(ended(gossip, changed, **given)[2])
 
 
 def test_without_show_only_a_failure_shows_the_cluster(ended):
