@@ -9,6 +9,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import mounts
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import format_byte_size
 from ansible_collections.eventstore.cluster.plugins.modules.es_backup import ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils import transfer
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import Result, TaskFailure
@@ -59,8 +60,8 @@ class ActionModule(ExclusiveAction):
 
     def describe(self, result: Result) -> t.Iterator[str]:
         if "copied" in result:
-            size, copied = (number / 2**20 for number in (result["size"], result["copied"]))
+            size, copied = (format_byte_size(number) for number in (result["size"], result["copied"]))
             yield (
-                f"backup up to position {result['position']}, {size:.1f} MiB, {copied:.1f} MiB of them new, in "
+                f"backup up to position {result['position']}, {size}, {copied} of them new, in "
                 f"{result['seconds']:.1f} s: {result['directory']}"
             )

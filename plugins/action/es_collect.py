@@ -40,6 +40,7 @@ class ActionModule(HostAction):
     """Adds the files of one machine to the archive, and for the first machine also the cluster's answers."""
 
     _supports_async = False
+    spec = ARGUMENTS
 
     def run_on_posix(self) -> Result:
         params, archive = self._begin()

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import format_byte_size
 from ansible_collections.eventstore.cluster.plugins.modules.es_scavenge import ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.stop_lock import ExclusiveAction
@@ -17,6 +18,7 @@ class ActionModule(ExclusiveAction):
     """Runs the module es_scavenge on a POSIX host, or on Windows does its work from here."""
 
     work = "scavenge"
+    spec = ARGUMENTS
 
     def on_windows(self, host: WindowsHost) -> Result:
         from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import scavenge
@@ -26,5 +28,5 @@ class ActionModule(ExclusiveAction):
     def describe(self, result: Result) -> list[str]:
         if "after" not in result:
             return [f"scavenge: {note}" for note in result["notes"]]
-        before, after = (size // 2**20 for size in (result["before"], result["after"]))
-        return [f"scavenge: {result['outcome']}, {before} MiB before, {after} MiB after", *result["notes"]]
+        before, after = (format_byte_size(size) for size in (result["before"], result["after"]))
+        return [f"scavenge: {result['outcome']}, {before} before, {after} after", *result["notes"]]

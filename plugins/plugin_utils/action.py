@@ -11,12 +11,14 @@ import typing as t
 
 from ansible import constants
 from ansible.errors import AnsibleActionFail, AnsibleError
+from ansible.utils.display import Display
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, HostError, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.payload import collect_garbage_rarely
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import tls
 from ansible_collections.eventstore.cluster.plugins.plugin_utils import internals
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.passwords import warn_of_undefined
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import router
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.task import Inventory, route_requests
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
@@ -56,12 +58,16 @@ class Action(internals.Base):
     """
 
     variables: Result
+    spec: t.ClassVar[Spec] = {}  # of the arguments, if the action works on the controller or logs in to a node
 
     def run(self, tmp: str | None = None, task_vars: Result | None = None) -> Result:
         collect_garbage_rarely()  # Ansible parses all that a module imports, in this worker
         self.variables = dict(task_vars or {})
         self._task.args = decrypt(self._task.args)
         result: Result = super().run(tmp, task_vars)
+        empty_options = [option for option in self.spec if not self._task.args.get(option)]
+        for warning in warn_of_undefined(empty_options, self.variables, self._templar):
+            Display().warning(warning)  # not in the result: it explains the error that may follow
         try:
             with route_requests(
                 Inventory(self.target, self.variables.get("hostvars", {}), self._list_endpoints), self.query_from
@@ -249,7 +255,6 @@ class ControllerAction(Action):
     """
 
     _requires_connection = False
-    spec: t.ClassVar[Spec]
     rules: t.ClassVar[Result] = {}
 
     def act(self) -> Result:

@@ -1,15 +1,24 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Refuses passwords that YAML has not read as strings, before Ansible converts them: 01234567 would become 342391."""
+"""Finds passwords and definitions that do not reach a task as they were typed: 01234567 would become 342391."""
 
 from __future__ import annotations
 
 import datetime
+import re
 import typing as t
+
+from ansible.errors import AnsibleError
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError
 
 VARIABLE = "eventstore_admin_password"
+# An option -> the variable from which the playbooks fill it. The plan reads none of them, so it checks none.
+_VARIABLES = {
+    "password": VARIABLE,
+    **{name: f"eventstore_{name}" for name in ("users", "default_acl", "projections", "subscriptions")},
+}
+_UNDEFINED = re.compile(r"'\w+' is undefined|has no attribute '\w+'")
 
 
 def require_typed_passwords(arguments: t.Mapping[str, t.Any], variables: t.Mapping[str, t.Any], templar: t.Any) -> None:
@@ -33,4 +42,24 @@ def require_typed_passwords(arguments: t.Mapping[str, t.Any], variables: t.Mappi
             )
 
 
-__all__ = ["require_typed_passwords"]
+def warn_of_undefined(
+    empty_options: t.Iterable[str], variables: t.Mapping[str, t.Any], templar: t.Any
+) -> t.Iterator[str]:
+    """Yield a warning for each option whose variable is set to an undefined template, which default(omit) swallows."""
+    for name in (_VARIABLES[option] for option in empty_options if _VARIABLES.get(option) in variables):
+        reason = _explain_unresolved(variables[name], templar)
+        if reason:
+            yield f"{name} counts as not set: {reason}"
+
+
+def _explain_unresolved(value: object, templar: t.Any) -> str:
+    try:
+        templar.template(value)
+    except AnsibleError as error:
+        # Only these words are shown: up to ansible-core 2.18 the error has the whole value, with its passwords.
+        found = _UNDEFINED.search(str(error))
+        return found[0] if found else "its template cannot be resolved"
+    return ""
+
+
+__all__ = ["require_typed_passwords", "warn_of_undefined"]

@@ -47,7 +47,7 @@ def scavenged(cluster: Site, host: str) -> object:
 def test_scavenge_takes_one_node_after_the_other_and_the_master_last(cluster: Site) -> None:
     before = [scavenged(cluster, host) for host in HOSTS]
     text = run(cluster, "scavenge", *ADMIN)
-    order = re.findall(r"^(node\d)/database: scavenge: success, \d+ MiB before", text, re.MULTILINE)
+    order = re.findall(r"^(node\d)/database: scavenge: success, [\d.]+ \w*B before", text, re.MULTILINE)
     assert sorted(order) == list(HOSTS)
     assert order[-1] == master(cluster)
     after = [scavenged(cluster, host) for host in HOSTS]
@@ -92,7 +92,7 @@ def test_a_backup_is_of_a_slave_and_the_next_one_copies_what_is_new(cluster: Sit
     assert not directory.exists()
     slave = min(host for host in HOSTS if host != master(cluster))
     assert append(cluster.nodes[0], str(uuid.uuid4())) == 201
-    line = rf"^{slave}/database: backup up to position (\d+), .* MiB of them new, in .* s: ({directory}/cluster1/\S+)$"
+    line = rf"^{slave}/database: backup up to position (\d+), .*B of them new, in .* s: ({directory}/cluster1/\S+)$"
     ((_number, path),) = re.findall(line, run(cluster, "backup", *where), re.MULTILINE)
     assert Path(path, "db/writer.chk").read_bytes() == (cluster.lab / slave / "data/writer.chk").read_bytes()
     chunk = "chunk-000000.000000"

@@ -13,7 +13,7 @@ from datetime import datetime
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import format_byte_size
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.watch import Rejoined, Watched, describe_watched
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.tables import WIDTH, align_columns, shorten_names
+from ansible_collections.eventstore.cluster.plugins.module_utils.tables import align_columns, strip_common_domain
 
 Facts = t.Mapping[str, t.Any]
 
@@ -22,7 +22,6 @@ REGISTERED = "services_results"
 HEAD = ("machine", "stop to caught up", "copied", "leader then", "what else happened")
 _NOTHING = "nothing"
 _UNMEASURED = "whether clients could write was not measured (eventstore_turn: {canary: true} does)"
-_LEADER_COLUMNS = 20  # columns for the name of a leader
 
 
 def plan_rolling_restart(plan: Plan, machines: t.Mapping[str, Facts], typed: str) -> dict[str, t.Any]:
@@ -99,19 +98,21 @@ def format_restart_table(machines: t.Mapping[str, Facts], after: Watched) -> lis
     restarts = list_watched_restarts(machines)
     if not restarts:
         return []
-    leaders = shorten_names([_name_leader(watched) for _host, watched in restarts], _LEADER_COLUMNS)
+    # No name is cut to make room for the last column, which a terminal can wrap.
+    names = [name for host, watched in restarts for name in (host, _name_leader(watched))]
+    short = dict(zip(names, strip_common_domain(names)))
     rows = [
         (
-            host,
+            short[host],
             _format_downtime(watched),
             format_byte_size(watched["copied_bytes"]),
-            leader,
+            short[_name_leader(watched)],
             _describe_events(watched) or _NOTHING,
         )
-        for (host, watched), leader in zip(restarts, leaders)
+        for host, watched in restarts
     ]
     last = f"after the last restart, {after['seconds']:.0f} s: {_describe_events(after) or _NOTHING}"
-    return [*align_columns([HEAD, *rows], WIDTH), last, _format_total(restarts, after)]
+    return [*align_columns([HEAD, *rows]), last, _format_total(restarts, after)]
 
 
 def list_watched_restarts(results: t.Mapping[str, Facts]) -> list[tuple[str, Rejoined]]:

@@ -8,9 +8,10 @@ import os
 from unittest.mock import MagicMock
 
 import pytest
-from ansible.errors import AnsibleActionFail, AnsibleFileNotFound
+from ansible.errors import AnsibleActionFail, AnsibleFileNotFound, AnsibleUndefinedVariable
 from ansible.parsing.dataloader import DataLoader
 from ansible.plugins.shell import powershell, sh
+from ansible.utils.display import Display
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ServiceError
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import TaskFailure
@@ -151,3 +152,46 @@ def test_a_warning_that_an_action_adds_does_not_reach_the_list_of_ansible(make_a
     result["warnings"].append("two leaders")
     assert result["warnings"] == [*of_ansible, "two leaders"]
     assert len(of_ansible) == 1
+
+
+@pytest.mark.parametrize(
+    ("name", "result", "said"),
+    [
+        (
+            "es_backup",
+            {"position": 1, "size": 16384, "copied": 700, "seconds": 1, "directory": "/b"},
+            "16.0 KiB, 700 B",
+        ),
+        (
+            "es_scavenge",
+            {"outcome": "success", "before": 3 * 2**40, "after": 9000, "notes": []},
+            "3.0 TiB before, 8.8 KiB",
+        ),
+    ],
+)
+def test_a_size_has_the_unit_that_fits_it(name, result, said):
+    (line,) = importlib.import_module(f"{PACKAGE}.{name}").ActionModule.describe(None, result)
+    assert said in line
+
+
+@pytest.mark.parametrize(
+    ("name", "variable"),
+    [
+        *((name, "eventstore_admin_password") for name in ("es_health", "es_drift", "es_scavenge", "es_collect")),
+        *(("es_definitions", f"eventstore_{name}") for name in ("users", "projections", "default_acl")),
+    ],
+)
+def test_a_variable_that_a_task_has_left_out_for_an_undefined_template_is_named(monkeypatch, name, variable):
+    """The playbooks write default(omit), which also swallows a misspelt variable of the vault."""
+    warnings = []
+    monkeypatch.setattr(Display(), "warning", warnings.append)
+    module = importlib.import_module(f"{PACKAGE}.{name}")
+    monkeypatch.setattr(module.ActionModule, "act", lambda _self: {})
+    templar = MagicMock()
+    templar.template.side_effect = AnsibleUndefinedVariable("[{'password': 'secret'}]: 'vault_pasword' is undefined")
+    task = MagicMock(args={}, async_val=0, check_mode=False)
+    action = module.ActionModule(task, MagicMock(), MagicMock(), MagicMock(), templar, MagicMock())
+    action.run(task_vars={"inventory_hostname": "node1"})
+    assert warnings == []
+    action.run(task_vars={"inventory_hostname": "node1", variable: "{{ vault_pasword }}"})
+    assert warnings == [f"{variable} counts as not set: 'vault_pasword' is undefined"]

@@ -3,6 +3,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns import (
     format_restart_line,
     format_restart_table,
@@ -102,3 +104,12 @@ def test_an_alarm_is_what_may_have_lost_writes():
         "node1/database and node2/database",
         "node1/database exited unexpectedly; see its log",
     ]
+
+
+@pytest.mark.parametrize("domain", [".example.test", ".eu-west-1.compute.internal"])
+@pytest.mark.parametrize("name", ["es{}", "prod-eventstore-{}"])
+def test_no_name_is_cut_however_much_has_happened(name, domain):
+    first, second = (name.format(number) for number in (1, 2))
+    torn = {**TORN, "masters": [f"{second}{domain}/database"]}
+    _head, row, _last, _whole = format_restart_table(machines(**{f"{first}{domain}": [torn]}), CALM)
+    assert (row.split()[0], row.split()[5]) == (first, f"{second}/database")
