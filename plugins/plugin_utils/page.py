@@ -17,10 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils import server_t
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import group_problem_places
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import ALLOWED_SKEW_S
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import ADVICE
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.rules_reachability import (
-    ENDS_NOW_S,
-    ENDS_SOON_S,
-)
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.rules_reachability import ENDS_NOW_S
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts, MemberFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ALLOWED_LAG_BYTES
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.watch import Watched, describe_watched
