@@ -1,17 +1,27 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Today's modules accept the arguments in the EXAMPLES of each release, and the plugins that these name exist."""
+"""What users have copied from each release fits today's plugins: EXAMPLES, examples/, playbooks and roles.
+
+The examples that only write files are run. Those that need a cluster: plays/test_promises.py.
+"""
 
 from __future__ import annotations
 
+import functools
 import importlib
+import inspect
+import json
 import re
 import typing as t
+from pathlib import Path
 
+import jinja2
 import pytest
 import yaml
 from ansible.module_utils import basic
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
+from es_manager.metrics import METRICS
 from tests import releases
 from tests.conftest import MODULES
 from tests.releases import ROOT
@@ -26,6 +36,26 @@ class SpecSeenError(Exception):
 def read_examples(release: str) -> t.Iterator[str]:
     for content in releases.read_files(release, "plugins").values():
         yield from re.findall(r'^EXAMPLES = r"""\n(.*?)^"""', content.decode(), re.MULTILINE | re.DOTALL)
+
+
+@functools.cache
+def load_documents(release: str) -> list[object]:
+    """Parse the EXAMPLES, and the plays and tasks."""
+    files = releases.read_files(release, "examples", "playbooks", "roles")
+    texts = [text.decode() for path, text in files.items() if re.search(r"(?<!vault)(?<!specs)\.yml$", path)]
+    return [found for text in (*read_examples(release), *texts) for found in yaml.load_all(text, yaml.CSafeLoader)]
+
+
+def find_filters(node: object, key: str = "") -> t.Iterator[jinja2.nodes.Filter]:
+    """Yield each call of a filter of the collection in the templates and conditions of a document."""
+    for child in node if isinstance(node, list) else ():
+        yield from find_filters(child, key)
+    for name, value in node.items() if isinstance(node, dict) else ():
+        yield from find_filters(value, str(name))
+    if isinstance(node, str) and PREFIX in node:
+        is_condition = key.endswith("when") or key in ("that", "until")
+        parsed = jinja2.Environment(autoescape=True).parse(f"{{{{ {node} }}}}" if is_condition else node)
+        yield from (call for call in parsed.find_all(jinja2.nodes.Filter) if call.name.startswith(PREFIX))
 
 
 def find_calls(node: object) -> t.Iterator[tuple[str, dict[str, t.Any]]]:
@@ -65,20 +95,67 @@ def accept_templates(spec: dict[str, t.Any], arguments: dict[str, t.Any]) -> dic
 @pytest.mark.parametrize("release", releases.COMMITS)
 def test_modules_accept_the_arguments_of_the_examples(release: str, monkeypatch: pytest.MonkeyPatch) -> None:
     errors, checked = [], 0
-    for example in read_examples(release):
-        for module, arguments in find_calls(list(yaml.safe_load_all(example))):
-            spec = read_spec(module, monkeypatch)
-            if spec:  # test_offered.py compares the documented options of the others
-                validator = ArgumentSpecValidator(accept_templates(spec.pop("argument_spec"), arguments), **spec)
-                errors += [f"{module}: {error}" for error in validator.validate(arguments).error_messages]
-                checked += 1
+    for module, arguments in find_calls(load_documents(release)):
+        spec = read_spec(module, monkeypatch)
+        if spec and isinstance(arguments, dict):  # test_offered.py compares the documented options of the others
+            validator = ArgumentSpecValidator(accept_templates(spec.pop("argument_spec"), arguments), **spec)
+            given = {name: value for name, value in arguments.items() if "omit" not in str(value)}
+            errors += [f"{module}: {error}" for error in validator.validate(given).error_messages]
+            checked += 1
     assert errors == []
     assert checked > 10
 
 
 @pytest.mark.parametrize("release", releases.COMMITS)
 def test_all_that_the_examples_name_exists(release: str) -> None:
-    named = set(re.findall(r"eventstore\.cluster\.(\w+)", "".join(read_examples(release))))
+    named = set(re.findall(r"eventstore\.cluster\.(\w+)", str(load_documents(release))))
     present = {path.stem for pattern in ("plugins/*/*.py", "playbooks/*.yml", "roles/*") for path in ROOT.glob(pattern)}
     assert "es_service" in named
     assert named - present - {"es"} == set()  # the action group
+
+
+@pytest.mark.parametrize("release", releases.COMMITS)
+def test_filters_accept_the_arguments_of_the_examples(release: str) -> None:
+    errors, calls = [], list(find_filters(load_documents(release)))
+    for call in calls:
+        name = call.name.removeprefix(PREFIX)
+        plugin = importlib.import_module(f"{MODULES.replace('modules', 'filter')}.{name}")
+        signature = inspect.signature(plugin.FilterModule().filters()[name])
+        try:
+            signature.bind(call.node, *call.args, **{keyword.key: keyword for keyword in call.kwargs})
+        except TypeError as error:
+            errors.append(f"{name}: {error}")
+    assert errors == []
+    assert len(calls) > 5
+
+
+@pytest.mark.parametrize("release", releases.COMMITS)
+def test_the_examples_that_write_files_do_so_once(release: str, tmp_path: Path, run_module) -> None:
+    ran = 0
+    for example in read_examples(release):
+        for module, arguments in find_calls(list(yaml.safe_load_all(example))):
+            given = json.dumps(arguments)
+            if module in ("es_config", "es_watchdog") and not re.search(r"\{\{|\\\\", given):  # nor for Windows
+                here = json.loads(re.sub(r"/etc/\w+", str(tmp_path), given))
+                first, second = run_module(module, here), run_module(module, here)
+                assert not first.get("failed"), first
+                assert not second["changed"], second
+                ran += first["changed"]
+    assert ran >= 3
+
+
+def test_the_production_example_of_release_2_2_is_planned() -> None:
+    sample = releases.read_files("2.2.0", "examples/production")
+    text = sample["examples/production/group_vars/eventstore/cluster.yml"].decode()
+    variables = yaml.safe_load(re.sub(r"\{\{.*?}}", "given", text))
+    made = plan({f"es{last}": {**variables, "eventstore_int_ip": f"192.0.2.{last}"} for last in (1, 2, 3)})
+    assert (made["problems"], made["cluster_size"]) == ([], 3)
+
+
+@pytest.mark.parametrize("release", list(releases.COMMITS)[1:])
+def test_the_metrics_of_the_alerts_and_the_dashboard_exist(release: str) -> None:
+    files = releases.read_files(release, "examples/prometheus/alerts.yml", "examples/grafana")
+    queries = re.findall(r'expr"?:(?: >-\n)?.*', b"".join(files.values()).decode())
+    named = set(re.findall(r"eventstore_\w+", " ".join(queries)))
+    assert "eventstore_cluster_has_quorum" in named
+    assert named - {metric.name for metric in METRICS} == set()
