@@ -4,5 +4,5 @@ minor_changes:
     transfer shows its rate and the time left, and goes on after an interruption.
 bugfixes:
   - Variables of the connection and of the plan may use ``hostvars``, such as a jump host that is a host of the inventory.
-  - Requests through a machine use the login from ``vars_files`` and from roles, wait as long as Ansible's ``timeout`` allows, and work under Mitogen.
+  - Requests through a machine use the login from ``vars_files`` and from roles, wait as long as Ansible's ``timeout`` allows, and work under Mitogen, where they use Ansible's own plugin for ssh.
   - A machine with ``ansible_ssh_host`` gets the address to which Ansible connects.

@@ -187,7 +187,11 @@ class Scope:
         return play.connection
 
     def load_connection(self, name: str) -> t.Any:
-        """Make a connection plugin with ``context``; None if there is none of this name."""
+        """Make a connection plugin with ``context``; None if there is none of this name.
+
+        Mitogen puts its own plugins in the place of short names, and those work only for the host of the task.
+        """
+        name = name if "." in name else f"ansible.legacy.{name.removeprefix('mitogen_')}"
         task = self._task._uuid if self._task else ""
         return connection_loader.get(name, self.context, None, task_uuid=task, ansible_playbook_pid=os.getppid())
 

@@ -13,9 +13,11 @@ from unittest.mock import MagicMock
 
 import pytest
 from ansible.playbook.play_context import PlayContext
+from ansible.plugins.loader import connection_loader
 
 from ansible_collections.eventstore.cluster.plugins.plugin_utils import internals
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import Action
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.logins import Login
 
 PLUGINS = Path(__file__).parents[3] / "plugins"
 FENCED = ("plugin_utils/internals.py", "module_utils/host/module.py")
@@ -108,3 +110,17 @@ def test_the_connection_does_not_log_the_output_of_a_quiet_command() -> None:
     action._low_level_execute_command = lambda _command, **_how: [context.no_log for context in contexts]
     assert action.run_command("cat chunk", quiet=True) == [True, True]
     assert not any(action.run_command("true"))
+
+
+@pytest.mark.parametrize("plugin", ["ssh", "mitogen_ssh"])
+def test_a_login_has_the_ssh_of_ansible_also_under_mitogen(plugin: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The loader is wrapped as Mitogen's strategy does it. The real one: integration/hosts/ssh_alone.py."""
+    load = connection_loader.get_with_context
+
+    def load_redirected(name: str, *given: object, **named: object) -> object:
+        return load("local" if name in ("ssh", "mitogen_ssh") else name, *given, **named)
+
+    monkeypatch.setattr(connection_loader, "get_with_context", load_redirected)
+    connection = Login("es1", {"es1": {"ansible_connection": plugin, "ansible_port": 2201}}).connection()
+    assert internals.is_openssh(connection)
+    assert connection.get_option("port") == 2201
