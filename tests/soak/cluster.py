@@ -32,6 +32,7 @@ VERSIONS = {
     "nodes": ("24.10.4", "24.10.14", "25.1.2", "26.1.0"),
     "tls": ("25.1.2", "25.1.4", "26.0.2", "26.0.3", "26.0.4", "26.1.0", "26.1.1", "26.1.2"),
 }
+OLDER = {"managers": "4.1.4", "nodes": "23.10.8", "tls": "24.10.14"}  # than each of those
 VARIABLES = {
     "ansible_connection": "lab_machine",
     "ansible_python_interpreter": "/usr/bin/python3",

@@ -4,12 +4,13 @@
 from __future__ import annotations
 
 import contextlib
+import posixpath
 import shutil
 import typing as t
 
 from tests.advice import Command, read_advice
 from tests.soak.checks import settle
-from tests.soak.cluster import DATA_DISK, NAME, VERSIONS, WORK, Cluster
+from tests.soak.cluster import DATA_DISK, NAME, OLDER, VERSIONS, WORK, Cluster
 from tests.soak.following import get_out
 from tests.soak.hosts import BACKUP_DISK, Host, install
 from tests.soak.invariants import Broken, Finding, Undecided
@@ -40,12 +41,24 @@ def _lose_data(cluster: Cluster, host: Host) -> None:
 
 
 def _lose_root_disk(cluster: Cluster, host: Host) -> None:
-    kept = WORK / f"disk-{next(cluster.numbers)}"
-    host.kill()
-    shutil.copytree(host.directory / "data", kept, symlinks=True)
-    _reinstall(cluster, [host])
-    shutil.copytree(kept, host.directory / "data", symlinks=True, dirs_exist_ok=True)
-    host.shell(f"find {DATA_DISK} -mindepth 1 -exec chown -h 4711:4711 {{}} +")  # the number of the former account
+    _reinstall_with_data(cluster, [host])
+    disk = _find_data_disk(cluster)
+    host.shell(f"find {disk} -mindepth 1 -exec chown -h 4711:4711 {{}} +")  # the number of the former account
+    get_out(cluster, Command("site"), _are_in_sync(cluster))
+
+
+def _lose_root_disks(cluster: Cluster, _host: Host) -> None:
+    """Reinstall all machines, with the account. A colleague, whose inventory has an older version, is the first."""
+    _reinstall_with_data(cluster, list(cluster.hosts.values()))
+    for host in cluster.hosts.values():
+        host.shell(f"useradd --system --create-home eventstore; chown -Rh eventstore: {_find_data_disk(cluster)}")
+    current, cluster.variables = cluster.variables, dict(cluster.variables)
+    cluster.use_version(OLDER[cluster.setup])
+    cluster.play("site", operator="second")
+    cluster.variables = current
+    if started := [machine for machine, host in cluster.hosts.items() if host.find_node()]:
+        text = f"{OLDER[cluster.setup]} runs with the data of {current['eventstore_version']} on {', '.join(started)}"
+        raise Broken("older-version", text)
     get_out(cluster, Command("site"), _are_in_sync(cluster))
 
 
@@ -134,6 +147,7 @@ def _return_after_a_restore(cluster: Cluster, host: Host) -> None:
 LOSSES: dict[str, t.Callable[[Cluster, Host], None]] = {
     "data": _lose_data,
     "root-disk": _lose_root_disk,
+    "root-disks": _lose_root_disks,
     "for-now": _lose_one_for_now,
     "in-upgrade": _lose_in_an_upgrade,
     "majority": _lose_majority,
@@ -215,6 +229,21 @@ def _reinstall(cluster: Cluster, hosts: t.Collection[Host]) -> None:
         cluster.backups = [backup for backup in cluster.backups if backup.machine != host.name]
         host.destroy()
     install(hosts)
+
+
+def _find_data_disk(cluster: Cluster) -> str:
+    directory = cluster.variables["eventstore_data_dir"]
+    return DATA_DISK if directory.startswith(DATA_DISK) else posixpath.dirname(directory)
+
+
+def _reinstall_with_data(cluster: Cluster, hosts: t.Collection[Host]) -> None:
+    disk, kept = _find_data_disk(cluster), WORK / f"disks-{next(cluster.numbers)}"
+    for host in hosts:
+        host.shell(f"systemctl stop {cluster.unit}")
+        shutil.copytree(host.locate(disk), kept / host.name, symlinks=True)
+    _reinstall(cluster, hosts)
+    for host in hosts:
+        shutil.copytree(kept / host.name, host.locate(disk), symlinks=True, dirs_exist_ok=True)
 
 
 def _bring_successor(cluster: Cluster, host: Host) -> None:

@@ -59,7 +59,9 @@ KINDS = {
     "reboot": Kind(1),
     "full-disk": Kind(1),
     "cut": Kind(1),
-    "lose": Kind(8, 0, ("data", "root-disk", "for-now", "in-upgrade", "majority", "all", "leaving", "returns")),
+    "lose": Kind(
+        8, 0, ("data", "root-disk", "root-disks", "for-now", "in-upgrade", "majority", "all", "leaving", "returns")
+    ),
     "hamper": Kind(2, 0, ("full", "read-only", "no-python")),
     "colleague": Kind(3, 0, ("site", "start", "rolling_restart")),
     "pending": Kind(3, 0, ("data", "log", "recover")),

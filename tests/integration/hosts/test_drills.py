@@ -17,6 +17,7 @@ DRILLS = {
     "The power of all machines": "power-cut how=all",
     "The data of one machine": "lose how=data",
     "The root disk of one machine, but not its data": "lose how=root-disk",
+    "The root disks of all machines, but not their data": "lose how=root-disks",
     "One machine, and a new one has its name": "replace",
     "One machine, with no new one yet, while the others are stopped": "lose how=for-now",
     "One machine, in the middle of a rolling upgrade": "lose how=in-upgrade",
