@@ -24,7 +24,7 @@ from tests.soak.troubles import restart_machines
 JOIN_S = 30  # after a playbook has ended with 0
 # The parts of the root disk to which playbooks and nodes write. The disks of all machines share one file system, so
 # these get a small one of their own.
-WRITTEN = "/etc/eventstore /etc/systemd/system /var/log/eventstore /root /tmp"
+WRITTEN = "/etc/eventstore /etc/systemd/system /var/log/eventstore /root /tmp /var/tmp"
 
 
 def lose(cluster: Cluster, step: Step) -> None:

@@ -74,12 +74,13 @@ def choose_setup(seed: int) -> str:
 
 def draw(seed: int, count: int) -> list[Step]:
     """Return the steps of a seed. A longer sequence begins with the shorter one."""
-    dice = random.Random(seed)
-    return [_draw_step(dice) for _ in range(count)]
+    return [_draw_step(f"{seed}/{number}") for number in range(count)]
 
 
-def _draw_step(dice: random.Random) -> Step:
-    (name,) = dice.choices(list(KINDS), [kind.weight for kind in KINDS.values()])
+def _draw_step(place: str) -> Step:
+    """Let the kinds race for a place, each with its own dice: a new kind changes only the steps that it wins."""
+    name = min(KINDS, key=lambda name: random.Random(f"{place}/{name}").expovariate(KINDS[name].weight))
+    dice = random.Random(place)
     kind, machine = KINDS[name], dice.choice((*MACHINES, "leader"))
     if kind.slips and dice.random() < 0.5:
         return Step(name, dice.choice(kind.slips), machine)

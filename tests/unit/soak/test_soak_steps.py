@@ -15,6 +15,12 @@ def test_a_seed_gives_one_sequence() -> None:
     assert steps.draw(7, 12) != steps.draw(8, 12)
 
 
+def test_a_new_kind_leaves_the_other_steps_of_a_seed_as_they_were(monkeypatch: pytest.MonkeyPatch) -> None:
+    before = steps.draw(7, 100)
+    monkeypatch.setitem(steps.KINDS, "new", steps.Kind(5))
+    assert {new.name for new, old in zip(steps.draw(7, 100), before) if new != old} == {"new"}
+
+
 def test_the_seeds_reach_every_step_trouble_and_setup() -> None:
     drawn = [step for seed in range(200) for step in steps.draw(seed, 12)]
     offered = {(name, how) for name, kind in steps.KINDS.items() for how in kind.hows + kind.slips}
