@@ -11,6 +11,7 @@ import typing as t
 from pathlib import Path
 
 from lab.archive import build
+from tests.advice import Command
 from tests.soak import logs
 from tests.soak.clients import Clients, find_address
 from tests.soak.hosts import BACKUP_DISK, STORE, Host, install
@@ -126,8 +127,8 @@ class Cluster:
         inventory = WORK / f"hosts-{number}.json"
         inventory.write_text(json.dumps({"eventstore": {"vars": self.variables, "hosts": hosts}}))
         (WORK / operator).mkdir(exist_ok=True)
-        command = ["-i", str(inventory), str(self.collection / f"playbooks/{playbook}.yml"), *arguments]
-        run = Run(self.output / f"{number:03}-{playbook}", self.collection, command, gate or Gate(), WORK / operator)
+        folder, command = self.output / f"{number:03}-{playbook}", Command(playbook, arguments)
+        run = Run(folder, self.collection, inventory, command, gate or Gate(), WORK / operator)
         self.runs.append(run)
         self.say(f"  {run.folder.name} {' '.join(arguments)}")
         return run

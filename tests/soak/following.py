@@ -9,14 +9,15 @@ import typing as t
 from tests.advice import Advice, Command, read_advice
 from tests.soak.cluster import Cluster
 from tests.soak.invariants import Broken
+from tests.soak.runs import Run
 
 MOST_COMMANDS = 3
 
 
-def choose_advice(output: str, tried: t.Container[Advice], *, may_discard: bool) -> Advice | None:
+def choose_advice(run: Run, tried: t.Container[Advice], *, may_discard: bool) -> Advice | None:
     """Return the first new remedy of the last error; of the whole output, if that error has none."""
-    last_error = re.split(r"(?m)^(?=\[ERROR\]|fatal:|failed:)", output)[-1]
-    offered = read_advice(last_error) or read_advice(output)
+    last_error = re.split(r"(?m)^(?=\[ERROR\]|fatal:|failed:)", run.output)[-1]
+    offered = read_advice(last_error, run.command) or read_advice(run.output, run.command)
     return next((advice for advice in offered if advice not in tried and (may_discard or not advice.discards)), None)
 
 
@@ -41,7 +42,7 @@ def get_out(cluster: Cluster, first: Command, is_well: t.Callable[[], bool], *, 
         if not code and not waiting and is_well():
             return
         if code or not waiting:
-            advice = choose_advice(cluster.runs[-1].output, tried, may_discard=may_discard)
+            advice = choose_advice(cluster.runs[-1], tried, may_discard=may_discard)
             tried += [advice] if advice else []
             waiting = list(advice.commands if advice else [first])
         code = run_command(cluster, waiting.pop(0))

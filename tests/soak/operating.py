@@ -39,7 +39,7 @@ def carry_out(cluster: Cluster, work: Work, step: Step | None = None) -> None:
         if attempt:  # for an election, a timer's job or the claim of a killed run
             watch(lambda: False, 10 * attempt)
         advised = find_lease(cluster.runs[-1].output) or advised
-        advice = choose_advice(cluster.runs[-1].output, tried, may_discard=False)
+        advice = choose_advice(cluster.runs[-1], tried, may_discard=False)
         tried += [advice] if advice else []
         for command in advice.commands if advice else ():
             code = run_command(cluster, command)
@@ -61,7 +61,7 @@ def check_success(work: Work) -> None:
 
 def find_lease(output: str) -> tuple[str, ...]:
     """Return the arguments with which an error says to release the lease of a killed run."""
-    named = re.search(r"""-e '?break_lease=("[^"]+"|[^\s']+?)[.,]?(?:['\s]|$)""", " ".join(output.split()))
+    named = re.search(r"""-e '?break_lease=("[^"]+"|[^\s'`]+?)[.,]?(?:['`\s]|$)""", " ".join(output.split()))
     return ("-e", f"break_lease={named[1]}") if named else ()
 
 

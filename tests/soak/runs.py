@@ -13,6 +13,7 @@ from pathlib import Path
 
 import psutil
 
+from tests.advice import Command
 from tests.soak.invariants import Undecided
 
 HERE = Path(__file__).resolve().parent
@@ -54,8 +55,10 @@ class Task(t.NamedTuple):
 class Run:
     """A run that has begun. Its ``folder`` gets the output."""
 
-    def __init__(self, folder: Path, collection: Path, arguments: t.Sequence[str], gate: Gate, home: Path) -> None:
-        self.folder = folder
+    def __init__(
+        self, folder: Path, collection: Path, inventory: Path, command: Command, gate: Gate, home: Path
+    ) -> None:
+        self.folder, self.command = folder, command
         folder.mkdir()
         (folder / "gate.json").write_text(json.dumps(gate._asdict()))
         environment = {
@@ -72,6 +75,7 @@ class Run:
             "ANSIBLE_PIPELINING": "1",
         }
         environment.pop("PYTHONDONTWRITEBYTECODE", None)  # compilation takes a third of a play
+        arguments = ["-i", str(inventory), str(collection / f"playbooks/{command.playbook}.yml"), *command.arguments]
         with (folder / "output").open("w") as output:
             self._process = subprocess.Popen(
                 ["ansible-playbook", *arguments],  # noqa: S607 -- that of .venv, which the box puts first

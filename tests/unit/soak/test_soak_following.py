@@ -21,10 +21,10 @@ class Talking:
         self.played: list[str] = []
         self.runs: list[t.Any] = []
 
-    def play(self, playbook: str, *_arguments: str) -> int:
+    def play(self, playbook: str, *arguments: str) -> int:
         code, output = self.answers[playbook]
         self.played.append(playbook)
-        self.runs.append(types.SimpleNamespace(output=output, folder=playbook))
+        self.runs.append(types.SimpleNamespace(output=output, folder=playbook, command=Command(playbook, arguments)))
         return code
 
 
@@ -41,6 +41,13 @@ def test_the_commands_of_the_last_error_are_run_in_their_order() -> None:
     cluster = Talking(site=(2, output), replace=(0, ""), start=(0, ""))
     follow(cluster)
     assert cluster.played == ["site", "replace", "start"]
+
+
+def test_the_same_command_is_the_one_that_was_refused() -> None:
+    cluster = Talking(site=(2, name("replace")), replace=(2, "To go on: the same command with `-e lost=es3`"))
+    with pytest.raises(Broken):
+        follow(cluster)
+    assert cluster.runs[2].command == Command("replace", ("-e", "lost=es3"))
 
 
 def test_advice_in_a_circle_is_a_dead_end() -> None:
