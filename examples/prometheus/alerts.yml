@@ -61,6 +61,26 @@ groups:
         annotations:
           summary: The node {{ $labels.node }} is {{ $value | humanize1024 }}B behind the leader, and the lag grows
           description: Check the disk and the network of its machine.
+      # Each machine gives an upper bound, so the smallest counts. No figure at all is no good news.
+      - alert: EventStoreStandbyBehind
+        expr: >-
+          min without (instance) (eventstore_cluster_standby_loss_seconds) > 60 or (-max without (instance)
+          (eventstore_cluster_replicas_answering) < 0 and max without (instance) (eventstore_cluster_has_quorum) == 1
+          unless min without (instance) (eventstore_cluster_standby_loss_seconds))
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            A loss of the voters would cost {{ if lt $value 0.0 }}an unknown amount{{ else }}{{ $value |
+            humanizeDuration }}{{ end }} of writes
+          description: Run the playbook eventstore.cluster.status, and check the network between the sites.
+      - alert: EventStoreNoReplicaAnswers
+        expr: max without (instance) (eventstore_cluster_replicas_answering) == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: No read-only replica answers, so no site could take over from the voters
+          description: Run the playbook eventstore.cluster.status.
       # From this difference on, servers log an error with each gossip.
       - alert: EventStoreClockSkew
         expr: max without (instance) (eventstore_cluster_clock_skew_seconds) > 60

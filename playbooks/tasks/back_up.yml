@@ -40,6 +40,7 @@
     keep: "{{ eventstore_backup_keep | default(omit) }}"
     fetch: "{{ eventstore_backup_fetch | default(omit) }}"
     event: "{{ backup_event.event }}"
+    current: true
     cluster: "{{ preflight_plan.cluster | combine({'break_lease': break_lease | default(none)}) }}"
   vars:
     backup_options: "{{ (preflight_plan.hosts[inventory_hostname].nodes | selectattr('name', 'eq', backup_node.split('/') | last) | first).options }}"

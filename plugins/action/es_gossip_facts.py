@@ -20,7 +20,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.facts im
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import Progress
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ClusterView
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.lost import list_lost
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
+    Plan,
+    list_voting_nodes,
+    map_node_roles,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import router
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
@@ -48,6 +52,7 @@ class ActionModule(HostAction):
                 params["tls"]["ca"] = self._find_needle("files", params["tls"]["ca"])
         if params["cluster"] and self.plan and self.plan.get("endpoints") == params["endpoints"]:
             params["options"] = _name_address_options(self.plan)
+            params["replicas"] = len(map_node_roles(self.plan)) - len(list_voting_nodes(self.plan))
         params["lost"] = list_lost(self.plan or {})
         progress = Progress()
 

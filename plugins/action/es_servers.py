@@ -10,7 +10,8 @@ from ansible.errors import AnsibleError
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.changes import report_other_addresses
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import HostError, Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import read_service_name
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import DATABASE
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import list_voting_nodes, read_service_name
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import planned
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import notes
@@ -55,10 +56,24 @@ class ActionModule(HostAction):
         services = {"manager": manager, "run_dir": machine["run_dir"], "provider": self.plan["provider"]}
         services |= {"software": {"home": machine["software"]["home"]}, "service_name": read_service_name(machine)}
         given = [{**_strip_secrets(node), **services} for node in nodes]
-        return self._inspect_nodes(lambda: self._run_with_notes(given))
+        replicas = self._ask_replicas() if any(node.get("role") == "voting" for node in nodes) else {}
+        return self._inspect_nodes(lambda: self._run_with_notes(given, replicas))
 
-    def _run_with_notes(self, nodes: list[Result]) -> Result:
-        found = self.run_module({"nodes": nodes})
+    def _ask_replicas(self) -> Result:
+        """Return where the log of each read-only replica ends. Only a voter's log tells how old a long lag is."""
+        cluster, voting = self.plan["cluster"], list_voting_nodes(self.plan)
+        endpoints = [each for each in cluster["endpoints"] if each["kind"] == DATABASE and each["name"] not in voting]
+        if not endpoints:
+            return {}
+        answer = self.run_step("es_gossip_facts", {"cluster": {**cluster, "endpoints": endpoints}})
+        ends = {}
+        for member in [] if answer.get("failed") else answer["ansible_facts"]["es_gossip"]["members"]:
+            if member["answers"] and member["is_replica"]:
+                ends[member["name"]] = {key: member[key] for key in ("epoch_id", "writer_checkpoint")}
+        return ends
+
+    def _run_with_notes(self, nodes: list[Result], replicas: Result) -> Result:
+        found = self.run_module({"nodes": nodes, **({"replicas": replicas} if replicas else {})})
         if "deployed" in found:
             moved = report_other_addresses(self.plan["hosts"][self.host], found["deployed"], self.plan["version"])
             found["problems"] += (problem.facts() for problem in moved)
@@ -84,6 +99,9 @@ class ActionModule(HostAction):
             "nodes": found.get("nodes", []),
             "lost_logs": found.get("lost_logs", []),
             "noted": found.get("noted", {}),
+            "roles": {
+                node["name"]: node["role"] for node in found.get("deployed", {}).get("nodes", ()) if node["is_ours"]
+            },
         }
 
     def _inspect(self, look: t.Callable[[], Result]) -> Result:

@@ -23,7 +23,7 @@ extends_documentation_fragment:
   - eventstore.cluster.nodes.exclusive
 attributes:
   platform: {platforms: "linux, windows"}
-  check_mode: {details: Makes all checks and copies nothing.}
+  check_mode: {details: "Makes all checks but that of O(current), and copies nothing."}
   diff_mode: {support: none}
 options:
   index:
@@ -47,6 +47,13 @@ options:
       M(eventstore.cluster.es_backup_proof) verifies that the backup has it.
     type: str
     default: ""
+  current:
+    description: For a read-only replica, whether to wait until it has all that the leader has now, and to fail if it
+      does not within 60 seconds. The playbooks and the timers set this. Without it, the replica is copied as it is,
+      also if it has no leader.
+    type: bool
+    default: false
+    version_added: 2.3.0
 """
 
 EXAMPLES = r"""
@@ -108,6 +115,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "keep": {"type": "int", "default": 7},
     "fetch": {"type": "str"},  # read by the action plugin
     "event": {"type": "str", "default": ""},
+    "current": {"type": "bool", "default": False},
 }
 
 

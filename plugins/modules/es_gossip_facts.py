@@ -239,6 +239,8 @@ ansible_facts:
             - C(asked) says whether the node is one of O(endpoints), C(answers) whether it answers, and C(is_alive)
               whether any server lists it as alive. C(lag_bytes) is null if it is unknown, and C(free_bytes) until
               M(eventstore.cluster.es_health) has asked for it.
+            - From 2.3.0 on, C(is_replica) says whether it is a read-only replica, and is null if no gossip lists the
+              node. C(lag_s) is to a replica what C(loss_s) is to RV(ansible_facts.es_gossip.standby).
           type: list
           elements: dict
           sample:
@@ -246,7 +248,8 @@ ansible_facts:
                state: Master, is_alive: true, asked: true, answers: true, in_sync: true, lag_bytes: 0,
                es_version: 3.4.0.0, instance_id: c0c063f9-481d-41e2-aee3-309a9b61c87f,
                time_stamp: "2026-11-22T22:46:08.7874Z", last_commit_position: 1591, writer_checkpoint: 17102,
-               chaser_checkpoint: 17102, epoch_number: 1, node_priority: 0, free_bytes: null}
+               chaser_checkpoint: 17102, epoch_number: 1, epoch_id: 1d1ebd7c-12dc-412a-a5b2-aa387e00598c,
+               node_priority: 0, free_bytes: null, is_replica: false, lag_s: null}
         managers:
           description: All managers in O(endpoints) or in gossip.
           type: list
@@ -254,6 +257,17 @@ ansible_facts:
           sample:
             - {name: node1/manager, host: node1, address: "192.168.1.11:30778", internal: "192.168.1.11:30777",
                is_alive: true, asked: true, answers: true}
+        standby:
+          description:
+            - The read-only replicas, or null if there are none. C(replicas) is their number, and C(answering) the
+              number of those that answer.
+            - C(loss_s) is what a loss of all voters would cost now. The oldest write that the replica C(best) lacks is
+              at most so many seconds old; 0 means that it lacks none.
+            - Both are null if that is unknown. That is so without one leader, if no replica answers, and if none has
+              what the leader had at the first sweep. The module waits up to 2 seconds for that, or for O(watch).
+          type: dict
+          sample: {replicas: 3, answering: 3, best: node4/database, loss_s: 0.05}
+          version_added: 2.3.0
         unresolved_seeds:
           description: Seeds that a server lists and no server has reached yet.
           type: list

@@ -40,6 +40,12 @@ options:
     type: list
     elements: dict
     version_added: 2.1.0
+  replicas:
+    description: With O(nodes), the C(epoch_id) and C(writer_checkpoint) of each read-only replica, by its name. Each
+      voter in RV(nodes) then has C(replicated_until), the Unix time before which each replica has all its events.
+      The action plugin asks the replicas of the plan for this.
+    type: dict
+    version_added: 2.3.0
 """
 
 EXAMPLES = r"""
@@ -62,6 +68,11 @@ lost_logs:
   returned: with O(nodes)
   type: list
   elements: dict
+  version_added: 2.3.0
+roles:
+  description: The role with which each node of the cluster is deployed on a Linux machine; null if it is unknown.
+  returned: with O(nodes)
+  type: dict
   version_added: 2.3.0
 elsewhere:
   description: If RV(servers) is empty, the addresses of the servers that run on the machine; an empty string for a
@@ -123,6 +134,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.checks.dotnet i
 from ansible_collections.eventstore.cluster.plugins.module_utils.checks.preflight import inspect_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.reading import read_record
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish, require_yaml
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.lacking import date_replicas
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import lost_log
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.planned import find_second_services
 from ansible_collections.eventstore.cluster.plugins.module_utils.take_over.find_servers import (
@@ -138,12 +150,19 @@ def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
         found = search_servers(params["ip"], search=params["search"])
         return {"changed": False, **found, "stopped": report_stopped_services()}
     machine: t.Any = {"nodes": nodes, **nodes[0]} if nodes else {}
+    inspected: list[dict[str, t.Any]] = [dict(node) for node in inspect_nodes(machine)] if nodes else []
+    voters = {
+        node["name"]: node["options"]["Db"] for node in nodes if params.get("replicas") and node["role"] == "voting"
+    }
+    for node in inspected:
+        if node["name"] in voters:
+            node["replicated_until"] = date_replicas(voters[node["name"]], params["replicas"])
     return {
         **({"deployed": read_record(machine, get_planned_version(machine), {})} if "software" in machine else {}),
         "changed": False,
         "problems": [problem.facts() for problem in find_second_services(nodes)],
         "lost_logs": [lost._asdict() for node in nodes for lost in lost_log.find_of_node(node["config"])],
-        "nodes": [*inspect_nodes(machine)] if nodes else [],
+        "nodes": inspected,
     }
 
 
@@ -153,6 +172,7 @@ def main() -> None:
             "ip": {"type": "str"},
             "search": {"type": "bool", "default": False},
             "nodes": {"type": "list", "elements": "dict"},
+            "replicas": {"type": "dict"},
         },
         required_one_of=[("ip", "nodes")],
         supports_check_mode=True,

@@ -7,6 +7,7 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, Problem, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import REPLICA
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.rules_quorum import QUORUM_UNKNOWN
 
 if t.TYPE_CHECKING:
@@ -19,12 +20,13 @@ ARCHIVE_SWITCH = "Archive.Enabled"
 
 
 def rank(gossip: ClusterFacts, hosts: t.Collection[str]) -> list[MemberFacts]:
-    """Return the nodes in sync on these machines, the leader last; GossipError if there is none, or no quorum.
+    """Return the nodes on these machines that can be backed up; GossipError if there is none, or no quorum.
 
+    Followers are first, then the leader, then the read-only replicas that follow it, those with an unknown lag last.
     The order is by name: each night the same node is first, so that its backup is linked to the last one.
     """
     master = gossip["master"]["name"] if gossip["master"] else ""
-    there = [member for member in gossip["members"] if member["in_sync"] and member["host"] in hosts]
+    there = [member for member in gossip["members"] if member["host"] in hosts and _follows(member)]
     # A leader that was just cut off takes itself for in sync, and lacks what the others have acknowledged since.
     if not there or not gossip["has_quorum"]:
         states = ", ".join(f"{member['name']} {member['state'] or 'silent'}" for member in gossip["members"])
@@ -37,7 +39,16 @@ def rank(gossip: ClusterFacts, hosts: t.Collection[str]) -> list[MemberFacts]:
             hint="Run playbook eventstore.cluster.status, and fix the problems that it shows",
             codes=codes,
         )
-    return sorted(there, key=lambda member: (member["name"] == master, member["name"]))
+
+    def place(member: MemberFacts) -> tuple[bool, bool, str]:
+        is_later = member["name"] == master if member["in_sync"] else member.get("lag_s") is None
+        return not member["in_sync"], is_later, member["name"]
+
+    return sorted(there, key=place)
+
+
+def _follows(member: MemberFacts) -> bool:
+    return member["in_sync"] or (member["state"] == REPLICA and member["answers"])
 
 
 def choose(gossip: ClusterFacts, hosts: t.Collection[str]) -> MemberFacts:

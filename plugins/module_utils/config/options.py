@@ -210,6 +210,8 @@ _MANAGER = (
     Option("Nameservers", "string[]", (), builtin=True),
     # Addresses and networks that may use the lease, next to the cluster's machines.
     Option("LeaseClients", "string[]", (), builtin=True),
+    # For the exporter: the number of read-only replicas in the inventory, as gossip forgets the dead.
+    Option("Replicas", "int", 0, builtin=True),
     # After how many days it removes the logs of its nodes; 0: never.
     Option("LogDays", "int", 0, builtin=True),
     # After how many seconds without an answer it kills a node that has answered before, and starts it again; 0: never.

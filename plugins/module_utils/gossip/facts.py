@@ -9,7 +9,13 @@ import typing as t
 from dataclasses import replace
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, format_problem_lines
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import default_password, election, query, view
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import (
+    default_password,
+    election,
+    query,
+    standby,
+    view,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.findings import CONFIRM_AFTER_S, Doubts
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import Advance
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import is_whole_without, report
@@ -81,7 +87,8 @@ def gather(params: t.Mapping[str, t.Any], tell: Tell = lambda _cluster: None) ->
     """Ask all endpoints, again and again until the condition holds; ConditionNotMet if it does not in time.
 
     ``tell`` gets the cluster whenever the wait is extended for a node that makes progress. ``params`` may have
-    ``options``: name of an endpoint -> ``Target.options``; and ``lost``: machines that are not waited for.
+    ``options``: name of an endpoint -> ``Target.options``; ``lost``: machines that are not waited for; and
+    ``replicas``: their number in the inventory.
     """
     options = params.get("options") or {}
     listed = query.read_endpoints(params["endpoints"], names=True)
@@ -187,6 +194,7 @@ class _Observer:
         self.cluster = view.ClusterView((), 1)
         self.advance = Advance()
         self._doubts = Doubts()
+        self._meter = standby.Meter()
         self.election_s = election.LONGEST_S if params["await_election"] else 0.0
 
     def __call__(self) -> GossipFacts:
@@ -195,13 +203,15 @@ class _Observer:
         now = time.monotonic()
         self._watch.add(cluster, now)
         self.advance.add(cluster, now)
-        return {**report(cluster, self._doubts, now), "watched": self._watch.facts()}
+        facts = report(cluster, self._doubts, now, self._meter, self._params.get("replicas") or 0)
+        return {**facts, "watched": self._watch.facts()}
 
     def is_over(self, facts: GossipFacts) -> bool:
         """Tell whether the cluster was watched for long enough, and no problem is left that may be over in a moment."""
         seconds = facts["watched"]["seconds"]
         elects = seconds < self.election_s and election.is_open(self.cluster)
-        return seconds >= self._params["watch"] and not elects and not self._doubts.open
+        measures = seconds < standby.WAIT_S and self._meter.is_open(self.cluster)
+        return seconds >= self._params["watch"] and not elects and not measures and not self._doubts.open
 
 
 __all__ = ["ARGUMENT_SPEC", "DEFAULTS", "ConditionNotMet", "build_not_met_result", "gather"]

@@ -14,6 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import (
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.advice_generated import ADVICE
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.findings import Doubts, Findings
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import REPLICA
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.standby import Meter, summarise_replicas
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import (
     ClusterFacts,
     MasterFacts,
@@ -57,11 +58,17 @@ RULES: tuple[t.Callable[[ClusterView], Findings], ...] = (
 )
 
 
-def report(cluster: ClusterView, doubts: Doubts | None = None, now: float = 0.0) -> ClusterFacts:
+def report(
+    cluster: ClusterView, doubts: Doubts | None = None, now: float = 0.0, meter: Meter | None = None, replicas: int = 0
+) -> ClusterFacts:
     """Apply all rules to one sweep, and return the facts of the cluster.
 
     ``doubts`` remembers the findings of earlier sweeps that count only if they last. Without it, none is confirmed.
+    ``meter`` remembers the leader's positions, and gets this sweep. ``replicas``: their number in the inventory.
     """
+    meter = meter or Meter()
+    meter.add(cluster, now)
+    nodes = [_describe_member(cluster, node, meter) for node in cluster.nodes]
     problems = (doubts or Doubts()).settle([finding for rule in RULES for finding in rule(cluster)], now)
     return {
         "cluster_size": cluster.cluster_size,
@@ -71,8 +78,9 @@ def report(cluster: ClusterView, doubts: Doubts | None = None, now: float = 0.0)
         "agreed": cluster.agreed,
         "healthy": cluster.has_quorum and cluster.agreed and all(problem.code in ADVICE for problem in problems),
         "master": _describe_node(cluster.master) if cluster.master else None,
-        "members": [_describe_member(cluster, node) for node in cluster.nodes],
+        "members": nodes,
         "managers": [_describe_server(node) for node in cluster.managers],
+        "standby": summarise_replicas(nodes, replicas),
         "unresolved_seeds": [str(seed) for seed in cluster.seeds],
         "nodes_by_state": group_by_statement((_get_shown_state(node), node.name) for node in cluster.nodes),
         "clock_skew_s": round(cluster.clock_skew_s, 3),
@@ -112,13 +120,15 @@ def _describe_server(node: ServerView) -> ServerFacts:
     }
 
 
-def _describe_member(cluster: ClusterView, node: ServerView) -> MemberFacts:
+def _describe_member(cluster: ClusterView, node: ServerView, meter: Meter) -> MemberFacts:
     member = node.member
     return {
         **_describe_server(node),
         "state": node.state,
         "in_sync": node in cluster.in_sync,
+        "is_replica": not member.is_voting if member else None,
         "lag_bytes": cluster.lag_bytes(node),
+        "lag_s": meter.measure_lag(node),
         "es_version": node.view.es_version if node.view else "",
         "instance_id": member.instance_id if member else None,
         "time_stamp": member.time_stamp if member else None,
@@ -126,6 +136,7 @@ def _describe_member(cluster: ClusterView, node: ServerView) -> MemberFacts:
         "writer_checkpoint": member.writer_checkpoint if member else None,
         "chaser_checkpoint": member.chaser_checkpoint if member else None,
         "epoch_number": member.epoch_number if member else None,
+        "epoch_id": member.epoch_id if member else None,
         "node_priority": member.node_priority if member else None,
         "free_bytes": None,
     }

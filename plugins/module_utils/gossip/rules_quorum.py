@@ -51,9 +51,10 @@ def _report_untrusted_majority(cluster: ClusterView) -> Problem | None:
 
 
 def _report_unreached_majority(cluster: ClusterView) -> Problem | None:
-    """Report an unknown quorum if no server answers with gossip and a majority cannot be reached at all."""
+    """Report an unknown quorum if a majority cannot be reached at all, and at most replicas with a leader answer."""
     unreached = [node for node in cluster.asked if node.view and node.view.answer.is_unreached]
-    if len(unreached) < cluster.quorum_size or any(view.gossip for view in cluster.views):
+    has_gossip = any(view.gossip for view in cluster.views) and not _are_voters_hidden(cluster)
+    if len(unreached) < cluster.quorum_size or has_gossip:
         return None
     detours = dict.fromkeys(node.view.answer.detour for node in unreached if node.view and node.view.answer.detour)
     return Problem(
@@ -64,6 +65,12 @@ def _report_unreached_majority(cluster: ClusterView) -> Problem | None:
         "reaches the HTTP port of the nodes or logs in to a machine (ansible -m ping). eventstore_query_from "
         "chooses between these ways",
     )
+
+
+def _are_voters_hidden(cluster: ClusterView) -> bool:
+    """Tell whether only read-only replicas answer, and one of them still follows a leader."""
+    answering = [node.own for node in cluster.nodes if node.own]
+    return not any(own.is_voting for own in answering) and any(own.state == members.REPLICA for own in answering)
 
 
 def settle_unknown_quorum(gossip: ClusterFacts, down: t.Sequence[str]) -> ClusterFacts:
@@ -160,8 +167,9 @@ def _list_followers(cluster: ClusterView, master: ServerView) -> list[str]:
 def check_has_leader(cluster: ClusterView) -> Findings:
     answering = [node for node in cluster.asked if node.own]
     states = join_names(f"{node.name} is {node.state}" for node in answering)
+    voters = [node for node in answering if _may_vote(node)]
     # Checked even if there is a leader: nodes of a former cluster can elect one although their managers list no node.
-    if cluster.never_formed:
+    if cluster.never_formed and voters:
         yield Problem(
             "never-formed",
             f"the nodes do not know each other: {states}, and each lists only itself",
@@ -169,21 +177,31 @@ def check_has_leader(cluster: ClusterView) -> Findings:
             f"DiscoverViaDns, ClusterDns and ClusterGossipPort, on {join_names(node.place for node in answering)}",
         )
         return
-    if cluster.claimants or not answering:
+    if cluster.claimants or not answering or _are_voters_hidden(cluster):
         return
-    missing = cluster.quorum_size - len(answering)
-    silent = join_names(node.label for node in cluster.asked if not node.answers)
-    resigning = join_names(node.name for node in answering if node.state == members.RESIGNING)
+    text = f"no node reports itself as leader: {states}"
+    yield Problem("no-master", text, _advise_on_election(cluster, voters, len(answering) - len(voters)))
+
+
+def _may_vote(node: ServerView) -> bool:
+    return node.member is None or node.member.is_voting
+
+
+def _advise_on_election(cluster: ClusterView, voters: t.Sequence[ServerView], replicas: int) -> str:
+    """Say what an election lacks. ``voters``: those that answer; ``replicas``: the number of the other answers."""
+    missing = cluster.quorum_size - len(voters)
+    silent = join_names(node.label for node in cluster.asked if not node.answers and _may_vote(node))
+    resigning = join_names(node.name for node in voters if node.state == members.RESIGNING)
     if resigning:
-        hint = f"{resigning} is resigning: the others elect another leader within seconds. {ASK_AGAIN}"
-    elif missing > 0:
-        hint = f"An election needs {cluster.quorum_size} nodes: start {missing} more of {silent or 'them'}"
-    else:
-        hint = (
-            "An election takes up to 15 s, and after a power cut up to 67 s on 5.0: check again. If it persists, check "
-            "the network between internal addresses"
-        )
-    yield Problem("no-master", f"no node reports itself as leader: {states}", hint)
+        return f"{resigning} is resigning: the others elect another leader within seconds. {ASK_AGAIN}"
+    if missing > 0:
+        but = ", and read-only replicas do not count" if replicas else ""
+        which = silent or ("the voters" if replicas else "them")
+        return f"An election needs {cluster.quorum_size} nodes{but}: start {missing} more of {which}"
+    return (
+        "An election takes up to 15 s, and after a power cut up to 67 s on 5.0: check again. If it persists, check "
+        "the network between internal addresses"
+    )
 
 
 def check_nodes_in_sync(cluster: ClusterView) -> Findings:

@@ -35,7 +35,9 @@ class MemberFacts(ServerFacts):
 
     state: str
     in_sync: bool
+    is_replica: bool | None
     lag_bytes: int | None
+    lag_s: float | None  # of a read-only replica only
     es_version: str
     instance_id: str | None
     time_stamp: str | None
@@ -43,6 +45,7 @@ class MemberFacts(ServerFacts):
     writer_checkpoint: int | None
     chaser_checkpoint: int | None
     epoch_number: int | None
+    epoch_id: str | None
     node_priority: int | None
     free_bytes: int | None
 
@@ -65,6 +68,15 @@ class ViewFacts(t.TypedDict):
     certificate: CertificateFacts | None
 
 
+class StandbyFacts(t.TypedDict):
+    """The read-only replicas. ``loss_s``: the seconds of writes, at most, that the ``best`` lacks; None if unknown."""
+
+    replicas: int
+    answering: int
+    best: str | None
+    loss_s: float | None
+
+
 class HealthFacts(t.TypedDict, total=False):
     """The key that es_health adds: ``needs_user`` is true if it skipped checks because it had no user."""
 
@@ -83,6 +95,7 @@ class ClusterFacts(HealthFacts):
     master: MasterFacts | None
     members: list[MemberFacts]
     managers: list[ServerFacts]
+    standby: StandbyFacts | None
     unresolved_seeds: list[str]
     nodes_by_state: dict[str, list[str]]
     clock_skew_s: float
@@ -102,5 +115,6 @@ __all__ = [
     "MasterFacts",
     "MemberFacts",
     "ServerFacts",
+    "StandbyFacts",
     "ViewFacts",
 ]

@@ -142,6 +142,8 @@ def run(
     if check:
         copying.require_space(backups.path, needed, disk)
         return {"changed": True, "directory": directory, "size": needed}
+    if params.get("current"):
+        stops.require_current(node)
     with stops.held(node) as renew:
 
         def keep() -> None:

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import itertools
+import math
 import typing as t
 from dataclasses import dataclass
 from datetime import datetime, timezone
@@ -12,10 +13,11 @@ from datetime import datetime, timezone
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import format_problem_lines
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import REPLICA
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import MASTERS, REPLICA
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import format_byte_size
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import ADVICE
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.rules_quorum import QUORUM_UNKNOWN
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.standby import ALLOWED_LOSS_S
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import (
     ClusterFacts,
     MemberFacts,
@@ -23,6 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types im
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep, tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan, map_node_roles
+from ansible_collections.eventstore.cluster.plugins.module_utils.reports.sites import OLD_SITE
 from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import group_by_statement
 from ansible_collections.eventstore.cluster.plugins.module_utils.tables import (
     WIDTH,
@@ -83,19 +86,54 @@ def is_hidden(gossip: ClusterFacts) -> bool:
     return QUORUM_UNKNOWN in (problem["code"] for problem in gossip.get("problems", ()))
 
 
+def _has_two_sites(gossip: ClusterFacts) -> bool:
+    """Tell whether the valid site and the old one both have a leader, so that each can have its own quorum."""
+    is_apart = OLD_SITE in (problem["code"] for problem in gossip.get("problems", ()))
+    return is_apart and sum(member["answers"] and member["state"] in MASTERS for member in gossip["members"]) > 1
+
+
 def format_quorum_verdict(gossip: ClusterFacts) -> str:
+    if _has_two_sites(gossip):
+        return "SPLIT BRAIN"
     return "has quorum" if gossip["has_quorum"] else "QUORUM UNKNOWN" if is_hidden(gossip) else "NO QUORUM"
 
 
 def format_node_counts(gossip: ClusterFacts) -> str:
     """Describe how many nodes are in sync, how many are needed and how many may be lost."""
+    if _has_two_sites(gossip):
+        return "each of its two sites has a leader"
     if is_hidden(gossip):
+        if any(member["answers"] and member.get("is_replica") for member in gossip.get("members", ())):
+            return "only read-only replicas are reached"
         is_unreached = any(sweep.is_unreached(view["error"], view["text"]) for view in gossip.get("views", ()))
         is_mistrusted = any(view["error"] in tls.MISTRUSTED for view in gossip.get("views", ()))
         return "no node is reached" if is_unreached and not is_mistrusted else "no certificate of its nodes is trusted"
     in_sync = sum(1 for member in gossip["members"] if member["in_sync"])
     spare = f", can lose {gossip['can_lose']}" if gossip["has_quorum"] else ""
     return f"{in_sync} of {gossip['cluster_size']} nodes in sync, {gossip['quorum_size']} needed{spare}"
+
+
+def describe_standby(gossip: ClusterFacts) -> Line | None:
+    """Say what a loss of the voters would cost now, in a few words; None without replicas, or without a quorum."""
+    standby = gossip.get("standby")
+    if not standby or not gossip["has_quorum"]:
+        return None
+    loss_s = standby["loss_s"]
+    if loss_s is None:
+        return Line("unknown" if standby["answering"] else "unknown, no replica answers", DOUBTFUL)
+    # Rounded up, so that a loss is never shown as none.
+    seconds = f"{math.ceil(loss_s * 10) / 10:.1f}" if loss_s < 10 else f"{math.ceil(loss_s):,}"
+    return Line(
+        f"at most {seconds} s of writes" if loss_s else "no write", DOUBTFUL if loss_s > ALLOWED_LOSS_S else GOOD
+    )
+
+
+def _format_standby(gossip: ClusterFacts) -> list[Line]:
+    cost, standby = describe_standby(gossip), gossip.get("standby")
+    if not cost or not standby:
+        return []
+    best = f" (best replica: {standby['best']})" if standby["best"] else ""
+    return [Line(f"a loss of the voters would now cost: {cost.text}{best}", cost.tone)]
 
 
 def build_overview_rows(gossip: ClusterFacts) -> list[Row]:
@@ -134,6 +172,7 @@ def format_cluster_table(gossip: ClusterFacts, plan: Plan, *, brief: bool = Fals
     return [
         first,
         *map(Line, texts, tones),
+        *_format_standby(gossip),
         *_format_problems(gossip),
         *map(Line, suggest_further_checks(gossip, plan, brief=brief)),
     ]
@@ -259,6 +298,7 @@ __all__ = [
     "Row",
     "build_overview_rows",
     "describe_server_state",
+    "describe_standby",
     "format_byte_size",
     "format_certificate_table",
     "format_cluster_sentence",

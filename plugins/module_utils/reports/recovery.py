@@ -20,6 +20,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import READ_ONLY
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.promote_advice import (
+    PUT_LOST_BACK,
+    advise_promotion,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
     Plan,
     list_voting_nodes,
@@ -63,6 +67,10 @@ class Survey:
     @property
     def with_data(self) -> list[Position]:
         return [position for position in self.ranked if position.has_data]
+
+    @property
+    def voters_word(self) -> str:
+        return "voting nodes" if self.replicas else "nodes"
 
     @property
     def empty(self) -> list[Position]:
@@ -109,13 +117,14 @@ def plan_recovery(
     ]
     promoted = [each.name for each in survey.ranked if each.name in replicas or states.get(each.name) in READ_ONLY]
     if promoted:
-        return {**answer, "lines": lines, "problems": [_report_replicas(promoted).facts()]}
+        return {**answer, "lines": lines, "problems": [_report_replicas(plan, promoted, checkpoints).facts()]}
     if len(full) < needed:
         return {**answer, "lines": lines, "problems": [_report_writes_at_risk(plan, survey, size).facts()]}
     hosts = _list_hosts(full)
     last = _list_hosts([*survey.empty, *survey.replicas])  # replicas have no part in the quorum
     lines.append(
-        f"{len(full)} nodes have data, so one of them has every acknowledged write. Order: {', '.join(hosts)}"
+        f"{len(full)} {survey.voters_word} have data, so one of them has every acknowledged write. "
+        f"Order: {', '.join(hosts)}"
         + (f"; with quorum: {', '.join(last)}" if last else "")
     )
     running = [position for position in full if position.name in states]
@@ -146,23 +155,28 @@ def _list_hosts(positions: t.Iterable[Position]) -> list[str]:
     return list(dict.fromkeys(position.host for position in positions))
 
 
-def _report_replicas(names: t.Sequence[str]) -> Problem:
+def _report_replicas(plan: Plan, names: t.Sequence[str], reached: t.Container[str]) -> Problem:
+    lost = [host for host in plan["hosts"] if host not in reached]
+    hint = "If the voters can run again, give all machines their former roles in the inventory, and recover the cluster"
+    if not lost and len(list_voting_nodes(plan)) == len(map_node_roles(plan)):
+        hint += f". {PUT_LOST_BACK}"
     return Problem(
         "writes-at-risk",
         f"nothing was started: the inventory gives a vote to {', '.join(names)}, which ran as read-only replicas. No "
         "write has waited for a replica, so each of them can lack acknowledged writes",
-        "Put the voting machines and the roles back into the inventory. If they never return, restore a backup",
+        hint,
+        remedies=[advise_promotion(plan, lost)] if lost else [],
     )
 
 
 def _report_writes_at_risk(plan: Plan, survey: Survey, size: int) -> Problem:
     others = [f"{name} (machine unreachable)" for name in survey.missing]
     others += [f"{position.name} (no data)" for position in survey.empty]
-    hint, remedies = _advise(plan, survey, size)
+    hint, remedies = _advise_on_replicas(plan, survey) or _advise(plan, survey, size)
     return Problem(
         "writes-at-risk",
-        f"nothing was started: {len(survey.with_data)} of {size} nodes have data, but a majority is needed, because "
-        f"the other nodes alone may have acknowledged a write: {', '.join(others)}",
+        f"nothing was started: {len(survey.with_data)} of {size} {survey.voters_word} have data, but a majority is "
+        f"needed, because the other nodes alone may have acknowledged a write: {', '.join(others)}",
         hint,
         remedies=remedies,
     )
@@ -192,12 +206,28 @@ def _describe_position(position: Position, states: t.Mapping[str, str], first: P
     return f"{position.name}: {state}, epoch at {position.epoch}, log up to {position.writer}{behind}"
 
 
+def _advise_on_replicas(plan: Plan, survey: Survey) -> tuple[str, list[Remedy]] | None:
+    """Return the hint and the remedy if a replica has more than every voter that is left; else None."""
+    best = max(survey.replicas, key=lambda position: (position.epoch, position.writer), default=None)
+    left = [(position.epoch, position.writer) for position in survey.with_data]
+    if best is None or not best.has_data or (left and max(left) >= (best.epoch, best.writer)):
+        return None
+    kept = _list_hosts(survey.replicas)
+    hint = (
+        f"{'Start these machines' if survey.missing else 'Mount their disks'}. Of the nodes that are left, the replica "
+    )
+    hint += f"{best.name} has the longest log"
+    if survey.ranked:
+        hint += f". Before a promotion, stop the nodes on {', '.join(_list_hosts(survey.ranked))}"
+    return hint, [advise_promotion(plan, [host for host in plan["hosts"] if host not in kept])]
+
+
 def _advise(plan: Plan, survey: Survey, size: int) -> tuple[str, list[Remedy]]:
     """Return the hint and the remedies for too few nodes with data. If some have data, none is a new cluster."""
     full, name = survey.with_data, plan["cluster_name"]
     back = f"{'Start these machines' if survey.missing else 'Mount their disks'}, or restore a backup on all machines"
     if not full:
-        if survey.missing or any(replica.has_data for replica in survey.replicas):
+        if survey.missing:
             return back, []
         hint = f"{Playbook('backups')} lists the backups. A restore needs a cluster, which can be a new one"
         return hint, [Remedy("To start a new cluster", Playbook("site"), discards="all events that no backup has")]

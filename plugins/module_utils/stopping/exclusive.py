@@ -12,8 +12,16 @@ import time
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, Problem, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    GossipError,
+    Playbook,
+    Problem,
+    Remedy,
+    ServiceError,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election, query, view
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import READ_ONLY, REPLICA
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.standby import Meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import conditions
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.claim import Claim
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.exclusion import (
@@ -24,9 +32,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.exclus
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.lease import LEASE_S, LeaseClient, LeaseHeld
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.peers import Peers
+from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
 # The claim of a machine that has lost power is in the kernels for up to 70 s.
 CLAIM_WAIT_S = 75.0
+CATCH_UP_S = 60.0  # for a read-only replica to get what the leader has now
 
 # The options of the modules that do such work with a node.
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
@@ -60,6 +70,39 @@ class Exclusive:
         if not answer.es_version:
             raise GossipError(f"{self._refused}: the node does not answer: {answer.text}", where=target.label)
         return answer.es_version
+
+    def require_current(self, target: view.Target) -> None:
+        """Wait until a read-only replica has all that the leader has now; ServiceError if it does not get there.
+
+        A replica without a leader, or with another history, serves its old log and looks healthy. Voters pass at once.
+        """
+        meter, unknown = Meter(), view.ServerView(target.address, target)
+
+        def observe() -> tuple[view.ClusterView, view.ServerView]:
+            cluster = self._peers.sweep()
+            if cluster.has_quorum:
+                meter.add(cluster, time.monotonic())
+            return cluster, next((node for node in cluster.asked if node.target == target), unknown)
+
+        def is_current(sweep: tuple[view.ClusterView, view.ServerView]) -> bool:
+            _cluster, node = sweep
+            is_voter = conditions.votes(node) and node.state not in READ_ONLY
+            return is_voter or meter.measure_lag(node) is not None
+
+        waited = wait_until(observe, is_current, timeout_s=CATCH_UP_S, longest_pause_s=1.0)
+        if waited.ok:
+            return
+        cluster, node = waited.last
+        if not cluster.has_quorum:
+            code, why = "no-quorum", "the cluster has no quorum"
+        elif node.own and node.own.state == REPLICA:
+            code, why = "replica-lagging", f"it is {cluster.lag_bytes(node)} bytes behind, or has another epoch"
+        else:
+            code, why = "replica-leaderless", f"it is {node.state if node.answers else 'silent'}"
+        text = f"{self._refused}: within {CATCH_UP_S:g} s this read-only replica did not get the leader's log: {why}"
+        remedies = [Remedy("To see why", Playbook("status"))]
+        remedies += [Remedy("To back up a voter meanwhile", Playbook("backup"))] if cluster.has_quorum else []
+        raise ServiceError.of(Problem(code, text, "", target.name, remedies))
 
     def require_spare(self, target: view.Target) -> None:
         """Raise ServiceError unless the cluster would keep its quorum if this node failed now."""

@@ -27,7 +27,8 @@ def time_stamp(skew_s: float = 0.0) -> str:
 
 def member(ip: str, words: str, *, skew_s: float = 0.0) -> Member:
     """A member from a state and any of ``dead``, ``port=2112``, ``at=17102`` (position), ``epoch=1``, ``start=1`` (how
-    often its process was started), ``priority=0``, ``seed`` (not reached), and ``manager`` (whatever its state).
+    often its process was started), ``id=new`` (of the epoch), ``priority=0``, ``seed`` (not reached), and ``manager``
+    (whatever its state).
     """
     state, *rest = words.split()
     options = dict(word.partition("=")[::2] for word in rest)
@@ -55,7 +56,7 @@ def member(ip: str, words: str, *, skew_s: float = 0.0) -> Member:
         chaser_checkpoint=position,
         epoch_position=0,
         epoch_number=int(options.get("epoch", 1)),
-        epoch_id=EPOCH_ID,
+        epoch_id=options.get("id", EPOCH_ID),
         node_priority=int(options.get("priority", 0)),
     )
 

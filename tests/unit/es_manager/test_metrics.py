@@ -242,6 +242,8 @@ HEALTHY = {
     "eventstore_cluster_masters{": "1",
     "eventstore_cluster_in_sync_nodes{": "3",
     "eventstore_cluster_clock_skew_seconds{": "0.1",
+    "eventstore_cluster_replicas_answering{": "3",
+    "eventstore_cluster_standby_loss_seconds{": "0.2",
     'eventstore_cluster_node_alive{node="n1"': "1",
     'eventstore_cluster_node_lag_bytes{node="n1"': "1000",
     'eventstore_cluster_node_epoch_number{node="n1"': "7",
@@ -275,6 +277,8 @@ WRONG = {
     "EventStoreNodeDead": {"node_alive": "0"},
     "EventStoreNodeMissing": {"in_sync_nodes": "2"},
     "EventStoreNodeFallsBehind": {"lag_bytes": "300000000+1000000x90"},
+    "EventStoreStandbyBehind": {"standby_loss": "61"},
+    "EventStoreNoReplicaAnswers": {"replicas_answering": "0"},
     "EventStoreClockSkew": {"clock_skew": "70"},
     "EventStoreDiskNearlyFull": {"free_bytes": "9e8"},
     "EventStoreDiskFull": {"free_bytes": "5e8", "size_bytes": "1e9"},
@@ -332,6 +336,19 @@ def test_what_has_never_happened_is_an_alert_too(tmp_path: Path) -> None:
     (tmp_path / "later.yml").write_text(rules)
     cases = [("EventStoreBackupOld", runs), ("", made), ("EventStoreBackupNotSent", {**made, **sends})]
     require_alerts(tmp_path, cases, tmp_path / "later.yml")
+
+
+@pytest.mark.skipif(not PROMTOOL, reason="promtool is not installed (Debian's package prometheus)")
+def test_an_unknown_loss_is_an_alert_unless_another_one_says_why(tmp_path: Path) -> None:
+    quorum, answering = "eventstore_cluster_has_quorum{", "eventstore_cluster_replicas_answering{"
+    cases = [
+        ("EventStoreStandbyBehind", {quorum: "1", answering: "2"}),
+        ("", {quorum: "1", answering: "2", "eventstore_cluster_standby_loss_seconds{": "0"}),
+        ("", {quorum: "1"}),
+        ("EventStoreNoReplicaAnswers", {quorum: "1", answering: "0"}),
+        ("EventStoreNoQuorum", {quorum: "0", answering: "2"}),
+    ]
+    require_alerts(tmp_path, cases)
 
 
 def require_alerts(folder: Path, cases: list[tuple[str, dict[str, str]]], rules: Path = RULES) -> None:

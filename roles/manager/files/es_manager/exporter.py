@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import time
 import typing as t
 import uuid
 from pathlib import Path
@@ -15,12 +16,16 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import view
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import Member
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import standby, view
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import REPLICA, Member
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.membership import utc_now
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import report
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import MemberFacts, StandbyFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificate import read
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.lacking import LogEnd, date_replicas
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, process_tree
+from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 from es_manager import check, contacts, options, output
 from es_manager.background_tasks import lasting, signalled, until_stopped
 from es_manager.metrics import Metrics
@@ -35,15 +40,17 @@ TIMEOUT_S = 2.0
 
 
 class Watched:
-    """The cluster and the nodes of this machine, as they were seen last."""
+    """The cluster and the nodes of this machine, as they were seen last. ``replicas``: their planned number."""
 
-    def __init__(self, config: str, nodes: t.Sequence[Node]) -> None:
+    def __init__(self, config: str, nodes: t.Sequence[Node], replicas: int = 0) -> None:
+        self._replicas, self._meter = replicas, standby.Meter()
         self._config = config
         self._last: dict[str, Running] = {}
         self._told = ""
         self.nodes = nodes  # who starts none has no exit codes, and holds none
         self.members: list[Member] = []
         self.clock_skew_s = 0.0
+        self.standby: StandbyFacts | None = None
 
     def look(self) -> None:
         """Look for the processes of the nodes, and ask all servers."""
@@ -56,18 +63,46 @@ class Watched:
         problem = ""
         try:
             asked = contacts.read(self._config, TIMEOUT_S)
-            seen = check.look(asked, TIMEOUT_S)
+            seen, described = self._sweep(asked)
         except EventStoreError as error:
-            problem, self.members = str(error), []
+            problem, self.members, described = str(error), [], []
             for node in self.nodes:
                 node.stats = {}
         else:
             self._ask(asked)
             self.members = [node.member for node in seen.nodes if node.member]
             self.clock_skew_s = seen.clock_skew_s
+        self.standby = standby.summarise_replicas(self._add_logged_lags(described), self._replicas)
         if problem and problem != self._told:
             log.error("the cluster cannot be asked: %s", problem)
         self._told = problem
+
+    def _sweep(self, asked: contacts.Contacts) -> tuple[view.ClusterView, list[MemberFacts]]:
+        """Ask all servers. Replicas are a little behind under load, so ask again until they have what was seen."""
+        began = time.monotonic()
+
+        def observe() -> tuple[view.ClusterView, list[MemberFacts]]:
+            seen = check.look(asked, TIMEOUT_S)
+            return seen, report(seen, now=time.monotonic(), meter=self._meter)["members"]
+
+        def is_measured(sweep: tuple[view.ClusterView, list[MemberFacts]]) -> bool:
+            lags = [member["lag_s"] for member in sweep[1] if member["answers"] and member["state"] == REPLICA]
+            is_recent = any(lag is not None and lag <= time.monotonic() - began for lag in lags)
+            return is_recent or not lags or sweep[0].master is None
+
+        return wait_until(observe, is_measured, timeout_s=standby.WAIT_S, longest_pause_s=standby.WAIT_S / 4).last
+
+    def _add_logged_lags(self, members: list[MemberFacts]) -> list[MemberFacts]:
+        """Fill in the lags that are older than this program, from the log of a voter of this machine."""
+        ends: dict[str, LogEnd] = {}
+        for member in members:
+            if member["answers"] and member["is_replica"] and member["lag_s"] is None:
+                ends[member["name"]] = t.cast("LogEnd", member)
+        in_sync = {member["address"] for member in members if member["in_sync"]}
+        voters = [node for node in self.nodes if node.data and str(node.endpoint) in in_sync]
+        times = date_replicas(voters[0].data[0], ends) if ends and voters else {}
+        lags = {name: round(max(0.0, time.time() - until), 3) for name, until in times.items()}
+        return [{**member, "lag_s": lags.get(member["name"], member["lag_s"])} for member in members]
 
     def _ask(self, known: contacts.Contacts) -> None:
         """Read each node's statistics and certificate. From 23.10 on statistics need a user, and stay empty here."""
@@ -87,10 +122,12 @@ async def run(effective: Effective) -> None:
     stopped = signalled()
     _internal, endpoint = options.endpoints(effective)
     nodes = [own_node(entry.config or "", entry.arguments) for entry in contacts.listed(effective)]
-    watched, metrics = Watched(effective.value("Config"), nodes), Metrics(nodes)
+    watched, metrics = Watched(effective.value("Config"), nodes, effective.value("Replicas")), Metrics(nodes)
     # By its gossip, in which there is no one else, es_service knows a manager.
     alone = Trust(Member.manager(str(uuid.uuid4()), utc_now(), endpoint, endpoint))
-    server = GossipServer(alone, None, endpoint, lambda: metrics.text(watched.members, watched.clock_skew_s))
+    server = GossipServer(
+        alone, None, endpoint, lambda: metrics.text(watched.members, watched.clock_skew_s, watched.standby)
+    )
 
     async def look() -> None:
         while True:

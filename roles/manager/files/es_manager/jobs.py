@@ -149,6 +149,7 @@ def back_up(settings: Settings) -> str:
             **settings,
             **own,
             "event": _write_event(settings),
+            "current": True,
             "cluster": _build_cluster_option(settings, "backup"),
         }
         made = backup.run(task, check=False, alive=beacon.working)

@@ -27,6 +27,7 @@ from es_manager.disks import Disk, Disks
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import Member
+    from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import StandbyFacts
     from es_manager.process import Node
 
 CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8"
@@ -41,6 +42,7 @@ class Facts:
     members: t.Sequence[Member]
     clock_skew_s: float
     own_nodes: t.Sequence[Node]
+    standby: StandbyFacts | None = None
 
     @property
     def cluster_size(self) -> int | None:
@@ -179,6 +181,22 @@ METRICS = (
         "eventstore_cluster_clock_skew_seconds",
         "Largest difference between the clocks of two servers that are alive.",
         lambda facts: facts.clock_skew_s,
+    ),
+    _one(
+        "eventstore_cluster_replicas",
+        "Read-only replicas in the inventory or in gossip. Missing if there are none.",
+        lambda facts: facts.standby["replicas"] if facts.standby else None,
+    ),
+    _one(
+        "eventstore_cluster_replicas_answering",
+        "Read-only replicas that answer this machine.",
+        lambda facts: facts.standby["answering"] if facts.standby else None,
+    ),
+    _one(
+        "eventstore_cluster_standby_loss_seconds",
+        "Seconds of writes, at most, that a loss of all voters would cost now: the age of the oldest write that the"
+        " best read-only replica lacks. Missing if it is unknown.",
+        lambda facts: facts.standby["loss_s"] if facts.standby else None,
     ),
     Metric(
         "eventstore_cluster_node_state",
@@ -347,12 +365,12 @@ class Metrics:
         self._own_nodes = own_nodes
         self._disks = Disks(directory for own in own_nodes for directory in own.data)
 
-    def text(self, members: t.Iterable[Member], clock_skew_s: float) -> str:
+    def text(self, members: t.Iterable[Member], clock_skew_s: float, standby: StandbyFacts | None = None) -> str:
         found = self._disks.read()
         for own in self._own_nodes:
             disks = [found[directory] for directory in own.data if directory in found]
             own.disks = sorted(disks, key=lambda disk: disk.free / disk.size)
-        return render(Facts(tuple(members), clock_skew_s, self._own_nodes))
+        return render(Facts(tuple(members), clock_skew_s, self._own_nodes, standby))
 
 
 def render(facts: Facts) -> str:

@@ -120,6 +120,7 @@ def test_manager_defaults():
         "LogDays",
         "NodeExecutable",
         "Nameservers",
+        "Replicas",
         "WatchdogSilenceLimit",
     }
 

@@ -116,6 +116,27 @@ def test_no_new_cluster_is_advised_beside_a_replica_with_data():
     assert "new cluster" not in answer["problems"][0]["hint"]
 
 
+@pytest.mark.parametrize("voters", [{}, {"a": None, "b": None, "c": None}, {"a": (10, 500)}])
+def test_a_replica_that_has_more_than_the_voters_left_is_promoted_and_no_backup_restored(voters):
+    plan = {**PLAN, "hosts": {**PLAN["hosts"], "r": {"nodes": [{"name": "database", "role": "read_only"}]}}}
+    (problem,) = plan_recovery(gossip(), plan, checkpoints(**voters, r=(10, 900)))["problems"]
+    assert "promote -e lost=a,b,c -e stop_cluster=cluster1" in problem["hint"]
+    assert "first exchange the roles in the inventory, so that eventstore_role is voting on r" in problem["hint"]
+    assert "backup" not in problem["hint"]
+    assert "promote" not in str(
+        plan_recovery(gossip(), {**plan, "quorum_size": 2}, checkpoints(a=(10, 900), r=(10, 900)))
+    )
+
+
+def test_replicas_that_the_inventory_makes_voters_are_promoted_without_the_silent_machines():
+    files, replicas = checkpoints(a=(10, 500), b=(10, 700), c=(10, 700)), [f"{host}/database" for host in HOSTS]
+    plan = {**PLAN, "hosts": {**PLAN["hosts"], "old": {"nodes": [{"name": "database", "role": "read_only"}]}}}
+    (problem,) = plan_recovery(gossip(), plan, files, replicas)["problems"]
+    assert problem["remedies"][0]["commands"][0]["variables"] == {"lost": "old", "stop_cluster": "cluster1"}
+    assert "exchange" not in problem["hint"]
+    assert "put their machines back" in plan_recovery(gossip(), PLAN, files, replicas)["problems"][0]["hint"]
+
+
 def test_it_explains():
     answer = plan_recovery(gossip("a"), PLAN, checkpoints(a=(10, 500), b=(10, 700)))
     assert "2 of 3 nodes must be in sync" in text(answer)

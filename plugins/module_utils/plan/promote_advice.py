@@ -1,0 +1,35 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""The advice to run playbook promote, for the messages of other playbooks."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan, list_voting_nodes
+
+FINISH_MOVE = Remedy("To give the nodes the roles of the inventory", Playbook("promote"))
+PUT_LOST_BACK = (
+    "If the voters never return, put their machines back into the inventory, with eventstore_role: read_only. "
+    "A promotion needs their names, and this message then has its command"
+)
+
+
+def advise_promotion(plan: Plan, lost: t.Sequence[str]) -> Remedy:
+    """Return the way to make voters of the replicas, after the loss of these machines."""
+    voting = {name.partition("/")[0] for name in list_voting_nodes(plan)}
+    successors = [host for host, machine in plan["hosts"].items() if host not in lost and machine["nodes"]]
+    purpose = f"If {', '.join(lost)} never return{'s' if len(lost) == 1 else ''}, "
+    if voting.isdisjoint(lost) and voting.issuperset(successors):
+        purpose += "promote the replicas"
+    else:
+        purpose += (
+            f"first exchange the roles in the inventory, so that eventstore_role is voting on {', '.join(successors)} "
+            "and read_only on the lost machines. Then promote the replicas"
+        )
+    command = Playbook("promote", {"lost": ",".join(lost), "stop_cluster": plan["cluster_name"]})
+    return Remedy(purpose, command, discards="the writes that no replica has received")
+
+
+__all__ = ["FINISH_MOVE", "PUT_LOST_BACK", "advise_promotion"]
