@@ -1374,6 +1374,25 @@ codes:
     remedy: >-
       If you have removed that machine, do nothing: gossip drops a dead member after 30 minutes.
 
+  old-site-runs:
+    severity: [unhealthy]
+    meaning: >-
+      After a promotion, machines of the old site are back, and their nodes still vote. With a majority they have their
+      own leader, and acknowledge writes that the new site never gets. The message names the valid site: that with the
+      newest history, or, if the machines cannot be read, the one that votes by the inventory.
+    remedy: >-
+      Point all clients to the valid site, and leave the fence as it is. With an inventory in which the valid site
+      votes, run playbook `promote` with `stop_cluster`. It puts the data of the old site aside, and makes replicas of
+      its nodes.
+  only-replicas:
+    severity: [unhealthy]
+    meaning: >-
+      No voter answers, and the read-only replicas that do have no leader. They serve reads and elect no leader. No
+      write has waited for them, so each can lack the last acknowledged writes.
+    remedy: >-
+      If the voters can run again, start them with playbook `start`; then nothing is lost. If they never return,
+      exchange the roles in the inventory, and run playbook `promote` with `lost` and `stop_cluster`, as the message
+      shows.
   options-unknown:
     severity: [warning]
     meaning: >-
@@ -1614,13 +1633,13 @@ codes:
       Look for errors with `dmesg`. Repair the disk, and mount it read-write again.
 
   replica-lagging:
-    severity: [warning]
+    severity: [warning, refusal]
     meaning: >-
       A read-only replica is more than 16 MiB behind the leader's log, so its clients read stale data. The quorum does
-      not depend on it.
+      not depend on it. A backup of a replica is refused with this code if the replica does not get, within a minute,
+      what the leader had when the backup began.
     remedy: >-
-      Check the disk and the network of that machine.
-
+      Check the disk and the network of that machine. Meanwhile, back up a voter.
   replica-leaderless:
     severity: [unhealthy]
     meaning: >-
@@ -1677,6 +1696,14 @@ codes:
       voters than ClusterSize.
     remedy: >-
       Under one leader, stop one voter and one replica, exchange their roles, and run playbook site.
+  role-differs:
+    severity: [warning]
+    meaning: >-
+      The cluster has quorum, but a node votes that the inventory has as a read-only replica, or the other way round. A
+      move to the other site has not begun or not finished, or the inventory is from before the move.
+    remedy: >-
+      Run playbook `promote` to give the nodes the roles of the inventory. If a colleague has moved the cluster, use the
+      inventory of that move.
   scale-unfinished:
     severity: [warning]
     meaning: >-

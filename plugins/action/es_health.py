@@ -13,6 +13,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import G
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query, rules_quorum
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import requested_version
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.reports.sites import review_sites
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports.summary import report_two_databases
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import lost_log, start_failures
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import unfinished
@@ -53,13 +54,22 @@ class ActionModule(ControllerAction):
         elif params["support"]:
             running = (member["es_version"] for member in gossip["members"])
             health.problems += support.check_vendor_support(running, datetime.now(timezone.utc).date())
+        gossip = health.added_to(gossip)
+        if not missing:
+            gossip = review_sites(gossip, plan, _collect_looks(self.variables, plan))
         return {
             "changed": bool(health.enabled),
             "running": health.running,
             "enabled": health.enabled,
-            "problems": [problem.facts() for problem in health.problems],
-            "ansible_facts": {"es_gossip": health.added_to(gossip)},
+            "problems": [problem.facts() for problem in health.problems if problem.facts() in gossip["problems"]],
+            "ansible_facts": {"es_gossip": gossip},
         }
+
+
+def _collect_looks(task_vars: t.Mapping[str, t.Any], plan: Plan) -> dict[str, Result]:
+    """Map each machine to what status or preflight has seen there; empty if it was not reached."""
+    machines = {host: task_vars["hostvars"][host] for host in plan["hosts"]}
+    return {host: seen.get("status_services") or seen.get("preflight_look") or {} for host, seen in machines.items()}
 
 
 def _list_in_sync(gossip: Result) -> list[str]:

@@ -20,6 +20,7 @@ ADVICE = frozenset(
         "projections-enabled",
         "projections-unknown",
         "replica-lagging",
+        "role-differs",
         "scale-unfinished",
         "support-ends",
         "unreached-seed",

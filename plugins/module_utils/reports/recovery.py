@@ -124,8 +124,7 @@ def plan_recovery(
     last = _list_hosts([*survey.empty, *survey.replicas])  # replicas have no part in the quorum
     lines.append(
         f"{len(full)} {survey.voters_word} have data, so one of them has every acknowledged write. "
-        f"Order: {', '.join(hosts)}"
-        + (f"; with quorum: {', '.join(last)}" if last else "")
+        f"Order: {', '.join(hosts)}" + (f"; with quorum: {', '.join(last)}" if last else "")
     )
     running = [position for position in full if position.name in states]
     if len(running) >= needed:
