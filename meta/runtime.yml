@@ -19,6 +19,7 @@ action_groups:
     - es_definitions
     - es_distribution
     - es_drift
+    - es_fence
     - es_firewall
     - es_gossip_facts
     - es_health

@@ -629,6 +629,24 @@ codes:
     remedy: >-
       Add or remove one voting node.
 
+  fence-closed:
+    severity: [preflight]
+    meaning: >-
+      Firewall rules still keep out a machine that returns after a promotion. Its node is kept stopped.
+    remedy: >-
+      Remove the rules, and run playbook promote again.
+  fence-lost:
+    severity: [preflight]
+    meaning: >-
+      The inventory or the certificates have a port or a common name that would take away the fence of a promotion.
+    remedy: >-
+      Use the port or the name that the message gives.
+  fence-unreadable:
+    severity: [preflight]
+    meaning: >-
+      The file fence.json of a machine is damaged, or cannot be read.
+    remedy: >-
+      Copy it from another machine of the cluster.
   few-files:
     severity: [preflight]
     meaning: >-
@@ -996,6 +1014,13 @@ codes:
       Set `eventstore_root` to a directory on another file system, or mount this one without `noexec`. For fapolicyd,
       add the rule that the message names; for SELinux, run its commands. Replace a program for another kind of machine
       by the right build.
+  no-fence:
+    severity: [preflight]
+    meaning: >-
+      Nothing would keep the nodes of a lost site from joining the promoted ones, or a machine lacks the firewall rules
+      that do so.
+    remedy: >-
+      Give the nodes another common name or another port, or set up a firewall. The message has the commands.
   no-home:
     severity: [preflight]
     meaning: >-
@@ -1470,6 +1495,13 @@ codes:
     remedy: >-
       Bring the other node back, wait until playbook `status` shows all nodes in sync, and run the playbook again.
 
+  outside-fence:
+    severity: [preflight]
+    meaning: >-
+      A machine has a node from before a promotion, or could have one. With new files or certificates, that node would
+      join the two sites.
+    remedy: >-
+      Take the machine back with playbook promote, or leave it out with --limit.
   own-seed:
     severity: [inventory]
     meaning: >-

@@ -6,17 +6,21 @@ from __future__ import annotations
 import os
 import typing as t
 
-from ansible.errors import AnsibleError
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.certificates import checks, sets
 from ansible_collections.eventstore.cluster.plugins.module_utils.certificates.sets import Certificates
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    Again,
     ConfigError,
     EventStoreError,
     Problem,
+    Remedy,
     format_problem_lines,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.fence import record
+from ansible_collections.eventstore.cluster.plugins.module_utils.fence.keeping import OUTSIDE
+from ansible_collections.eventstore.cluster.plugins.module_utils.fence.record import Fence
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep, tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificate import (
@@ -25,9 +29,15 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificat
     parse_pem_blocks,
     read,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import map_node_roles
 from ansible_collections.eventstore.cluster.plugins.modules.es_certificates import ARGUMENTS, RULES, run
+from ansible_collections.eventstore.cluster.plugins.plugin_utils import fence as fences
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result, TaskFailure
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.certificate_folder import Folder, make_authority
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.certificate_folder import (
+    Folder,
+    find_folder,
+    make_authority,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.certificates import ENDINGS, require_cryptography
 
 if t.TYPE_CHECKING:
@@ -60,31 +70,50 @@ class ActionModule(HostAction):
         if params["state"] == "tried" and plan["tls"] and not plan["hosts"][host]["certificates"]:
             return {"changed": False, "certificate": served(plan, host), "fault": "", "refused_by": {}}
         if params["state"] == "tried":
-            return self._run_with({"state": "tried", **_make_arguments(plan, host)})
+            untried = self._list_untried(fences.find_fence(self))
+            return self._run_with({"state": "tried", **_make_arguments(plan, host, untried)})
         if params["state"] == "authority":
             source = self._find_folder(plan)
             refuse_second_authority(os.path.join(source, sets.FOLDER), plan)
             return make_authority(source, plan["cluster_name"], check_mode=self._task.check_mode)
-        folder = Folder(self._find_folder(plan), plan, self.read_file)
+        if params["state"] == "checked":
+            fence = fences.find_fence(self)
+        else:
+            fence = fences.require_fence(self, check_mode=bool(self._task.check_mode))
+        folder = Folder(self._find_folder(plan), plan, self.read_file, fence)
         advice = _require_valid(folder.problems())
         if params["state"] == "checked":
             return {"changed": False, "warnings": advice, "keyless": folder.keyless}
-        arguments = {"part": params["part"], **_make_arguments(plan, host)}
-        return self._replace(folder, arguments, params["renew_days"])
+        arguments = {"part": params["part"], **_make_arguments(plan, host, self._list_untried(fence))}
+        return self._replace(folder, arguments, params["renew_days"], fence)
 
     def _find_folder(self, plan: Plan) -> str:
         """Return the path of the folder eventstore_certificates, which may not exist yet."""
         require_cryptography()
-        # The variable is the same for all machines, and those without it have other certificates.
-        source = next(
-            (machine["certificates"]["source"] for machine in plan["hosts"].values() if machine["certificates"]), ""
-        )
-        try:
-            return self._find_needle("files", source)
-        except AnsibleError:
-            return os.path.abspath(os.path.expanduser(source))
+        return find_folder(plan, self._find_needle)
 
-    def _replace(self, folder: Folder, arguments: Result, days: int) -> Result:
+    def _list_untried(self, fence: Fence | None) -> t.Collection[str]:
+        """List the machines whose opinion of a new certificate does not count, as they are meant to refuse it."""
+        looks = fences.collect_looks(self)
+        if record.is_outside(looks.get(self.host, {}), fence) and self._task.check_mode:
+            return list(self.plan["hosts"])  # its present peers will be stopped first
+        return [*(fence["against"] if fence else ()), *record.list_outside(looks, fence)]
+
+    def _require_all_seen(self, wanted: Certificates) -> None:
+        """Refuse another common name while unseen machines could be a promoted site: with their name, it would join."""
+        looks = fences.collect_looks(self)
+        present = looks.get(self.host, {}).get("deployed", {}).get("common_name")
+        name, unseen = sets.read_leaf_name(wanted.bundle), [host for host in self.plan["hosts"] if host not in looks]
+        if present and name != present and unseen and set(map_node_roles(self.plan).values()) != {"voting"}:
+            text = (
+                f"its common name would change from {present} to {name}, and {', '.join(unseen)} were not checked. If "
+                "a site was promoted with that name, the two would join, and one would delete its latest events"
+            )
+            remedy = Remedy("When all machines answer", Again(without_limit=True))
+            hint = "Nothing was changed. Take machines that never return out of the inventory"
+            fences.refuse([Problem(OUTSIDE, text, hint, self.host, [remedy])])
+
+    def _replace(self, folder: Folder, arguments: Result, days: int, fence: Fence | None) -> Result:
         host = self.host
         wanted, key = folder.certificates(host), folder.key(host)
         if folder.signs_for(host):
@@ -99,6 +128,8 @@ class ActionModule(HostAction):
             wanted = folder.certificates(host, own)
             if is_kept and sets.compute_next_set(present, wanted, arguments["part"]) == present:
                 return found
+        if not fence and not fences.get_decision(self):
+            self._require_all_seen(wanted)
         given = {"authorities": wanted.authorities, "certificate": wanted.bundle, "key": key}
         return self._run_with({**arguments, **given})
 
@@ -145,7 +176,7 @@ def served(plan: Plan, host: str) -> CertificateFacts | None:
     return next((certificate.facts() for _target, certificate in found if certificate), None)
 
 
-def _make_arguments(plan: Plan, host: str) -> Result:
+def _make_arguments(plan: Plan, host: str, untried: t.Container[str] = ()) -> Result:
     """Return the arguments of the module that the plan has for a machine."""
     machine = plan["hosts"][host]
     if not machine["certificates"]:
@@ -161,7 +192,7 @@ def _make_arguments(plan: Plan, host: str) -> Result:
         "peers": [
             {"name": endpoint["name"], "address": endpoint["address"], "server_name": tls.join_server_names(endpoint)}
             for endpoint in plan["endpoints"]
-            if endpoint["host"] != host
+            if endpoint["host"] != host and endpoint["host"] not in untried
         ],
     }
 

@@ -19,6 +19,8 @@ import typing as t
 from ansible.plugins.filter.core import to_nice_yaml
 
 from ansible_collections.eventstore.cluster.plugins.action import es_patch, es_service
+from ansible_collections.eventstore.cluster.plugins.module_utils.fence.keeping import apply_to_machine
+from ansible_collections.eventstore.cluster.plugins.module_utils.fence.record import has_record
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.in_use import STAGED_SUFFIX
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.services import (
@@ -28,6 +30,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.services i
 from ansible_collections.eventstore.cluster.plugins.module_utils.software.archive import compute_checksum
 from ansible_collections.eventstore.cluster.plugins.modules.es_machine import ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import Action, Result, TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.fence import require_fence
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.runs import find_hold_owner
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.zipapp import manager
 
@@ -71,6 +74,8 @@ class ActionModule(Action):
             "rejoin": lambda: self._rejoin(params["cluster"], start_empty=params["start_empty"]),
         }
         try:
+            if not {"certificates", "files", "staged"}.isdisjoint(params["parts"]):
+                self._follow_fence()
             if "certificates" in params["parts"] and not params["suffix"]:  # no node starts with staged files
                 self._require_trust()
             for name in params["parts"]:
@@ -204,7 +209,21 @@ class ActionModule(Action):
         given = {name: self.variables[name] for name in settings.SCHEDULES.values() if name in self.variables}
         return t.cast("Result", self._templar.template(given))
 
+    def _follow_fence(self) -> None:
+        """Take the common name of the cluster's fence, and note whether the machine lacks its record."""
+        fence = require_fence(self, check_mode=bool(self._task.check_mode))
+        self._machine = apply_to_machine(self._machine, fence)
+        look = self.variables.get("preflight_look")
+        self._lacks_record = bool(look and fence and not has_record(look, fence, self._machine["config_dir"]))
+
+    def _record_fence(self) -> None:
+        """Write the record before any file that follows it, and after the part that creates its directory."""
+        if self._lacks_record:
+            self._lacks_record = False
+            self._call("es_fence", {})
+
     def _install_certificates(self) -> None:
+        self._record_fence()
         if self._machine["certificates"]:
             self._call("es_certificates", {})
 
@@ -236,6 +255,8 @@ class ActionModule(Action):
 
     def _write_files(self, suffix: str) -> None:
         if build_service_entries(self._machine):
+            if not suffix:
+                self._record_fence()
             given = {
                 "version": self.plan["version"],
                 "files": build_config_entries(self._machine, suffix),

@@ -12,6 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deployed import
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.checks import check_record
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.following import is_half_upgraded
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ProblemFacts
+from ansible_collections.eventstore.cluster.plugins.module_utils.fence.keeping import check_fence
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_use, scaling
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.requested_version import check_new_deployment
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
@@ -97,6 +98,9 @@ def es_machine_problems(
 ) -> list[ProblemFacts]:
     """Return the problems that forbid a change of the machines."""
     looks = collect_preflight_results(hosts, hostvars)
+    fenced = check_fence(playbook, plan, looks)
+    if fenced:  # the advice for other problems, such as a closed port, could join two sites
+        return [problem.facts() for problem in fenced]
     refused = check_new_deployment(plan, gossip, looks, accepted)
     if refused:  # the other problems were found for another version
         return [refused.facts()]

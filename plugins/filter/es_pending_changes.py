@@ -8,6 +8,7 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import collect_preflight_results
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.changes import check_pending_changes
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ProblemFacts
+from ansible_collections.eventstore.cluster.plugins.module_utils.fence.keeping import check_fence
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 
 HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
@@ -45,7 +46,10 @@ _value:
 def es_pending_changes(plan: Plan, playbook: str, hosts: t.Sequence[str], hostvars: HostVars) -> list[ProblemFacts]:
     """Return the problems of the changes that are pending on these hosts, and that the playbook refuses."""
     looks = collect_preflight_results(hosts, hostvars)
-    return [problem.facts() for problem in check_pending_changes(playbook, plan, looks)]
+    return [
+        problem.facts()
+        for problem in check_fence(playbook, plan, looks) or check_pending_changes(playbook, plan, looks)
+    ]
 
 
 class FilterModule:

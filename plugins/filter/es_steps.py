@@ -10,6 +10,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.checks import a
 from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import collect_preflight_results
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.changes import check_pending_changes
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.fence.keeping import check_fence
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import GossipFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import scaling
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
@@ -68,6 +69,9 @@ def es_steps(
 ) -> dict[str, t.Any]:
     """Plan the next step of a cluster that grows or shrinks."""
     looks = collect_preflight_results(hosts, hostvars)
+    fenced = check_fence("scale", plan, looks)
+    if fenced:
+        return {"problems": [problem.facts() for problem in fenced], "way": []}
     nodes = identity.index_seen_nodes(looks)
     problems = [
         problem.facts() for problem in scaling.check_scaling(plan, gossip, nodes, lost=lost, confirmed=stop_cluster)

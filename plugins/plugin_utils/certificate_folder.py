@@ -15,6 +15,8 @@ import time
 import typing as t
 from dataclasses import replace
 
+from ansible.errors import AnsibleError
+
 from ansible_collections.eventstore.cluster.plugins.module_utils.certificates import checks
 from ansible_collections.eventstore.cluster.plugins.module_utils.certificates.sets import (
     BUNDLE,
@@ -22,11 +24,15 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.certificates.se
     KEY,
     Certificates,
     extract_intermediates,
+    is_accepted,
     join_certificates,
+    read_leaf_name,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import build_settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import is_name
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.fence.keeping import LOST, apply_to_machine
+from ansible_collections.eventstore.cluster.plugins.module_utils.fence.record import NAME_PREFIX, Fence
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.server_traits import RELEASES
 from ansible_collections.eventstore.cluster.plugins.plugin_utils import certificates
@@ -41,18 +47,35 @@ AUTHORITY, AUTHORITY_KEY = "ca.crt", "ca.key"
 
 
 class Folder:
-    """The certificates and keys in the folder. ``read(path)`` returns the bytes of a file, decrypted."""
+    """The certificates and keys in the folder. ``read(path)`` returns the bytes of a file, decrypted.
 
-    def __init__(self, root: str, plan: Plan, read: t.Callable[[str], bytes]) -> None:
+    With a ``fence``, the machines that it is against are left out, and the CA signs anew for those whose certificates
+    here are from before it.
+    """
+
+    def __init__(self, root: str, plan: Plan, read: t.Callable[[str], bytes], fence: Fence | None = None) -> None:
         self._root = root
         self._version = plan["version"]
-        self._machines = {host: machine for host, machine in plan["hosts"].items() if machine["certificates"]}
+        self._fence_name = fence["name"] if fence else ""
+        self._machines = {
+            host: apply_to_machine(machine, fence)
+            for host, machine in plan["hosts"].items()
+            if machine["certificates"] and not (fence and host in fence["against"])
+        }
         self._cluster_dns = {endpoint["host"]: endpoint.get("cluster_dns", "") for endpoint in plan["endpoints"]}
         self._read = read
         files = self._list_files(FOLDER)
         self._authority_key = files.pop(AUTHORITY_KEY, "")
         self._authorities = {path: read(path) for name, path in files.items() if name.endswith(certificates.ENDINGS)}
         self._nodes = {host: given for host in self._machines for given in self._read_node_files(host)}
+        self._unfenced = [host for host, given in self._nodes.items() if not self._fits_fence(given)]
+        if self._authority_key:
+            self._nodes = {host: given for host, given in self._nodes.items() if host not in self._unfenced}
+
+    def _fits_fence(self, given: Given) -> bool:
+        if not self._fence_name or not certificates.certificates(given.certificate):  # the checks say what is wrong
+            return True
+        return is_accepted(certificates.common_name(given.certificate), self._fence_name)
 
     def _list_files(self, folder: str) -> dict[str, str]:
         path = os.path.join(self._root, folder)
@@ -91,6 +114,16 @@ class Folder:
                 "of your CA, to have them signed. The playbook eventstore.cluster.certificates can create a CA"
             )
             return [Problem("certificate-missing", text, hint, self._root)]
+        if self._unfenced and not self._authority_key:
+            text = (
+                f"the certificates of {', '.join(self._unfenced)} do not have the common name {self._fence_name}, "
+                "which keeps the nodes of a lost site out"
+            )
+            hint = (
+                f"Put certificates of the same CA with that name there; or {FOLDER}/{AUTHORITY_KEY}, the key of the "
+                "CA, to have them signed"
+            )
+            return [Problem(LOST, text, hint, self._root)]
         return checks.find_certificate_problems(self._describe_cluster())
 
     def certificates(self, host: str, own: str = "") -> Certificates:
@@ -127,7 +160,8 @@ class Folder:
     def is_current(self, host: str, present: Certificates, days: int) -> bool:
         """Tell whether a machine can keep its certificate: this CA signed it, it is valid, and does not expire soon."""
         leaf = present.leaf
-        if leaf is None:
+        name, reserved = read_leaf_name(present.bundle), self._describe_node(host, host).reserved_name
+        if leaf is None or (name.startswith(NAME_PREFIX) and name != reserved):  # that of a fence which is given up
             return False
         cluster = self._describe_cluster(host, present.bundle)
         authority = certificates.parse_certificate(self._signer)
@@ -178,6 +212,22 @@ class Folder:
         )
 
 
+def find_folder(plan: Plan, find_needle: t.Callable[[str, str], str]) -> str:
+    """Return the path of the folder eventstore_certificates, which may not exist yet."""
+    # The variable is the same for all machines, and those without it have other certificates.
+    source = next(
+        (machine["certificates"]["source"] for machine in plan["hosts"].values() if machine["certificates"]), ""
+    )
+    try:
+        return find_needle("files", source)
+    except AnsibleError:
+        return os.path.abspath(os.path.expanduser(source))
+
+
+def has_authority_key(root: str) -> bool:
+    return os.path.isfile(os.path.join(root, FOLDER, AUTHORITY_KEY))
+
+
 def make_authority(root: str, cluster: str, *, check_mode: bool) -> dict[str, t.Any]:
     """Create a CA in the folder unless it has one with its key, and return the result of the task."""
     folder = os.path.join(os.path.abspath(root), FOLDER)
@@ -201,4 +251,4 @@ def make_authority(root: str, cluster: str, *, check_mode: bool) -> dict[str, t.
     }
 
 
-__all__ = ["Folder", "make_authority"]
+__all__ = ["Folder", "find_folder", "has_authority_key", "make_authority"]

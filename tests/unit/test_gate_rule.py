@@ -18,6 +18,7 @@ ALLOWED = {
     f"{UTILS}/backup/store.py": (1, "a note"),
     f"{UTILS}/backup/disk.py": (1, "notes, and the mark of a complete copy"),
     f"{UTILS}/certificates/installed.py": (5, "certificates"),
+    f"{UTILS}/fence/record.py": (1, "the record of a fence"),
     f"{UTILS}/service/daemon.py": (1, "a pid file"),
     f"{UTILS}/service/replacement.py": (1, "a drop-in"),
     f"{UTILS}/service/restarter.py": (2, "a pid file and its lock"),

@@ -9,6 +9,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import values
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.fence import record
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable
 
 if t.TYPE_CHECKING:
@@ -39,6 +40,8 @@ def find_drift(planned: Effective, running: t.Sequence[t.Mapping[str, t.Any]], w
         name, text = str(reported.get("name")), str(reported.get("value") or "")
         setting = planned.get(name)
         if setting is None or name in _SKIPPED or setting.option.secret or _is_same(planned, setting, text):
+            continue
+        if name == record.OPTION and text.startswith(record.NAME_PREFIX):  # playbook promote has chosen it
             continue
         shown = (
             f"runs with {name} {make_printable(text) or 'unset'}, planned is {make_printable(setting.raw) or 'unset'}"

@@ -13,6 +13,7 @@ import typing as t
 from dataclasses import dataclass, replace
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.certificates.sets import is_accepted
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import is_ip
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
@@ -234,11 +235,8 @@ def _find_chain(cluster: Cluster, node: Node) -> list[Seen]:
 
 def _is_named(cluster: Cluster, common_name: str, reserved: str) -> bool:
     """Tell whether a node with this reserved name accepts a certificate with ``common_name`` as that of a node."""
-    has_wildcard = reserved.startswith("*.") and reserved.count(".") >= 2
-    if common_name == reserved or not has_wildcard or server_traits.traits(cluster.version).shared_name:
-        return common_name == reserved
-    label, _dot, rest = common_name.partition(".")
-    return rest == reserved[2:] and "*" not in label
+    is_literal = server_traits.traits(cluster.version).shared_name
+    return common_name == reserved if is_literal else is_accepted(common_name, reserved)
 
 
 def _check_unused_cas(cluster: Cluster) -> t.Iterator[Problem]:

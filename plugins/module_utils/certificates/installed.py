@@ -16,9 +16,14 @@ import tempfile
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.certificates import loading
-from ansible_collections.eventstore.cluster.plugins.module_utils.certificates.sets import BUNDLE, FOLDER, KEY
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError
+from ansible_collections.eventstore.cluster.plugins.module_utils.certificates import loading, pkcs12
+from ansible_collections.eventstore.cluster.plugins.module_utils.certificates.sets import (
+    BUNDLE,
+    FOLDER,
+    KEY,
+    read_leaf_name,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.files.links import refuse_planted_links
 
@@ -28,6 +33,14 @@ def read(directory: str) -> dict[str, str]:
     root = Path(directory)
     found = [*sorted((root / FOLDER).glob("*")), root / BUNDLE, root / KEY]
     return {str(path.relative_to(root)): path.read_text("ascii", "replace") for path in found if path.is_file()}
+
+
+def read_common_name(path: str, password: str | None = None) -> str:
+    """Return the common name of a node's certificate in PEM form, or with a password in PKCS #12; empty if unknown."""
+    opened = contextlib.nullcontext(path) if password is None else pkcs12.open_as_pem(path, password)
+    with contextlib.suppress(OSError, EventStoreError), opened as pem:
+        return read_leaf_name(Path(pem).read_text("ascii", "replace"))
+    return ""
 
 
 def find_installed_fault(directory: str, password: str | None) -> str:
@@ -97,4 +110,13 @@ def require_replaceable(directory: str) -> None:
         )
 
 
-__all__ = ["clear", "find_installed_fault", "is_private", "read", "require_replaceable", "stage_certificates", "use"]
+__all__ = [
+    "clear",
+    "find_installed_fault",
+    "is_private",
+    "read",
+    "read_common_name",
+    "require_replaceable",
+    "stage_certificates",
+    "use",
+]

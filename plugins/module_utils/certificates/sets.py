@@ -50,6 +50,19 @@ class Certificates(t.NamedTuple):
         return "".join(f"{path}: {certificate}\n" for path, certificate in found)
 
 
+def read_leaf_name(bundle: str) -> str:
+    """Return the common name of the first certificate in a text; empty if there is none."""
+    leaf = Certificates({}, bundle).leaf
+    return next((part[3:] for part in (leaf.subject if leaf else "").split(", ") if part.startswith("CN=")), "")
+
+
+def is_accepted(common_name: str, reserved: str) -> bool:
+    """Tell whether a common name is the reserved one, or matches it: a wildcard with three labels stands for one."""
+    label, _dot, rest = common_name.partition(".")
+    has_wildcard = reserved.startswith("*.") and reserved.count(".") >= 2
+    return common_name == reserved or (has_wildcard and rest == reserved[2:] and "*" not in label)
+
+
 def join_certificates(*texts: str) -> str:
     """Concatenate the certificates in the texts, in their order and without duplicates."""
     found: dict[str, str] = {}
@@ -96,5 +109,7 @@ __all__ = [
     "Certificates",
     "compute_next_set",
     "extract_intermediates",
+    "is_accepted",
     "join_certificates",
+    "read_leaf_name",
 ]

@@ -13,6 +13,7 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.fence.record import Fence, list_blocked
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.discovery import compare_records, resolve
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs, programs
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import names
@@ -108,8 +109,13 @@ def _is_ours(machine: InspectedMachine, pid: int) -> bool:
     return any(word.startswith(root) for word in command) and not planned.find_service_of_other_cluster(machine, pid)
 
 
-def check_cluster_dns(machine: InspectedMachine, resolve: t.Callable[..., t.Sequence[str]]) -> t.Iterator[Problem]:
-    """Compare the records of the cluster's DNS name with the plan. ``resolve`` returns the addresses of a name."""
+def check_cluster_dns(
+    machine: InspectedMachine, resolve: t.Callable[..., t.Sequence[str]], fence: Fence | None = None
+) -> t.Iterator[Problem]:
+    """Compare the records of the cluster's DNS name with the plan. ``resolve`` returns the addresses of a name.
+
+    The machines that a ``fence`` keeps out need no record.
+    """
     dns = machine["dns"]
     if not dns:
         return
@@ -122,7 +128,7 @@ def check_cluster_dns(machine: InspectedMachine, resolve: t.Callable[..., t.Sequ
         return
     own = {Endpoint.parse(text).host for service in list_machine_servers(machine) for text in service["listen"]}
     missing, extra = compare_records(found, expected)
-    for ip in missing:
+    for ip in [ip for ip in missing if ip in own or not fence or ip not in list_blocked(fence)]:
         whose = "this machine" if ip in own else "a machine of the plan"
         yield Problem("dns-missing", f"DNS name {name} has no record for {ip}, {whose}", f"Add: {name} A {ip}")
     for ip in extra:

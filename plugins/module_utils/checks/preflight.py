@@ -108,7 +108,7 @@ def inspect(machine: InspectedMachine, *, controller_time: float | None = None) 
         *_check_indexes(machine),
         *_find_lost_logs(record),
         *certificate_files.check_certificate_files(machine),
-        *peers.check_cluster_dns(machine, peers.resolve),
+        *peers.check_cluster_dns(machine, peers.resolve, record.get("fence")),
         *peers.check_peer_names(machine, resolved),
         *_check_last_version(machine, last_versions),
         *([] if machine.get("start_empty") else [*_check_data(as_deployed), *planned.find_service_conflicts(machine)]),

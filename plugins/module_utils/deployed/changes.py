@@ -23,6 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.types 
     index_own_nodes,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.fence.keeping import FENCE_OPTIONS, apply_to_machine
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import normalize_path
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.in_use import list_cluster_wide_options
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import MachinePlan, Plan, list_machine_units
@@ -84,6 +85,7 @@ def find_changes(plan: Plan, looks: Looks) -> list[Change]:
 
 def compare_machine(host: str, machine: MachinePlan, record: Record, version: str) -> t.Iterator[Change]:
     """Yield the pending changes of one machine. ``version``: the planned one."""
+    machine = apply_to_machine(machine, record.get("fence"))
     deployed = {node["name"]: node for node in record["nodes"] if node["is_ours"]}
     new = [node["name"] for node in machine["nodes"] if node["name"] not in deployed]
     for node in machine["nodes"]:
@@ -179,7 +181,7 @@ def check_pending_changes(playbook: str, plan: Plan, looks: Looks) -> t.Iterator
     is_upgrade = any(node["version"] not in (None, plan["version"]) for node in index_own_nodes(looks).values())
     are_several = is_upgrade + sum(not kinds.isdisjoint(group) for group in _ONE_AT_A_TIME) > 1
     for change in changes:
-        if change.kind not in REFUSED.get(playbook, ()):
+        if change.kind not in REFUSED.get(playbook, ()) or (playbook == "promote" and change.option in FENCE_OPTIONS):
             continue
         text = f"{change.server} {change.text}"
         if change.kind == UNKNOWN:

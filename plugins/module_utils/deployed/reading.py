@@ -12,6 +12,7 @@ import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.certificates.installed import read_common_name
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import settings, watchdog
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.describe import (
     Installed,
@@ -20,6 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.descri
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.types import DeployedServer, Record
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
+from ansible_collections.eventstore.cluster.plugins.module_utils.fence.record import read_fence
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
     InspectedMachine,
@@ -76,7 +78,23 @@ def read_record(machine: InspectedMachine, version: str, last_versions: t.Mappin
         record["managers" if start.kind == "manager" else "nodes"].append(server)
     if systemd.runs(machine["provider"]):  # without it, machines can share a computer, as in the lab
         record["nodes"] += _describe_foreign_nodes({os.path.realpath(start.config) for start in starts}, version)
+    _add_fence(record, [os.path.dirname(node["config"]) for node in planned])
     return record
+
+
+def _add_fence(record: Record, planned_directories: t.Sequence[str]) -> None:
+    """Add the fence of the machine, and the common name of its nodes, where it has them."""
+    own = [node for node in record["nodes"] if node["is_ours"]]
+    names = (read_common_name(str((node["options"] or {}).get("CertificateFile", ""))) for node in own)
+    if name := next(filter(None, names), ""):
+        record["common_name"] = name
+    try:  # the configuration can be about to get another directory
+        fences = list(map(read_fence, {*planned_directories, *(os.path.dirname(node["config"]) for node in own)}))
+    except EventStoreError:
+        record["fence"] = None
+    else:
+        if any(fences):
+            record["fence"] = max(filter(None, fences), key=lambda fence: fence["number"])
 
 
 def _list_installed(machine: InspectedMachine) -> t.Iterator[_Start]:

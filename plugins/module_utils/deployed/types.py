@@ -10,6 +10,7 @@ from __future__ import annotations
 import typing as t
 
 if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.fence.record import Fence
     from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import InspectedMachine
 
 Looks = t.Mapping[str, t.Mapping[str, t.Any]]  # machine -> the result of es_preflight
@@ -36,7 +37,12 @@ class DeployedServer(t.TypedDict):
     archive: bool | None  # whether an archive is on, by file, environment or JSON files
 
 
-class Record(t.TypedDict):
+class _IfAny(t.TypedDict, total=False):
+    fence: Fence | None  # that playbook promote has set
+    common_name: str  # in the certificate of the nodes, if that is a PEM file
+
+
+class Record(_IfAny):
     """All servers of a machine: of this cluster, also if the machine leaves, and of other clusters."""
 
     nodes: list[DeployedServer]

@@ -10,9 +10,16 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.certificates import loading, pkcs12, sets, trial
+from ansible_collections.eventstore.cluster.plugins.module_utils.certificates import (
+    installed,
+    loading,
+    pkcs12,
+    sets,
+    trial,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.fence.record import Fence
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep, tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificate import (
     Certificate,
@@ -36,8 +43,14 @@ class Files(t.TypedDict):
     password: str | None
 
 
-def load(name: str, files: Files, endpoints: t.Sequence[t.Any], reload: t.Callable[[], None]) -> str:
+def load(
+    name: str, files: Files, endpoints: t.Sequence[t.Any], reload: t.Callable[[], None], fence: Fence | None = None
+) -> str:
     """Reload the node if it serves another certificate than its file has; ServiceError if that would harm it."""
+    if fence:
+        _require_name(files, fence)
+        # The nodes of a lost site refuse each certificate of this one.
+        endpoints = [endpoint for endpoint in endpoints if endpoint["name"].partition("/")[0] not in fence["against"]]
     if files["key"]:
         return _load(name, files, files, endpoints, reload)
     with pkcs12.open_as_pem(files["certificate"], files["password"] or "") as pem:
@@ -45,6 +58,17 @@ def load(name: str, files: Files, endpoints: t.Sequence[t.Any], reload: t.Callab
             hint = "Nothing was loaded. Install openssl, and check the file with openssl pkcs12 -info"
             raise ServiceError("cannot be read as PKCS #12", where=files["certificate"], hint=hint)
         return _load(name, files, {**files, "certificate": pem, "key": pem}, endpoints, reload)
+
+
+def _require_name(files: Files, fence: Fence) -> None:
+    """Raise ServiceError for a certificate without the name of the fence, also if no other node is there to tell."""
+    found = installed.read_common_name(files["certificate"], None if files["key"] else files["password"] or "")
+    if found and fence["name"] and not sets.is_accepted(found, fence["name"]):
+        raise ServiceError(
+            f"has the common name {found}, expected {fence['name']}, which keeps the nodes of a lost site out",
+            where=files["certificate"],
+            hint="Nothing was loaded. Let the program that renews it ask for that name, before the node restarts",
+        )
 
 
 def _load(name: str, files: Files, as_pem: Files, endpoints: t.Sequence[t.Any], reload: t.Callable[[], None]) -> str:

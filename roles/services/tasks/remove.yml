@@ -33,6 +33,11 @@
     state: absent
   loop: "{{ __services_configs | difference(services_kept) + preflight_look.staged_files | default([]) }}"
 
+- name: Remove the record of a fence
+  eventstore.cluster.es_fence:
+    state: absent
+  when: "'fence' in preflight_look.deployed | default(['fence'] if __services_host.platform == 'linux' else [])"
+
 - name: Remove the manager's list of database nodes
   eventstore.cluster.es_watchdog:
     path: "{{ __services_host.manager.watchdog.path }}"

@@ -15,6 +15,7 @@ import yaml
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, listing, mounts, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.fence.record import read_fence
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import moving, results
@@ -235,6 +236,12 @@ def open_nssm_values(path: Path) -> None:
     )
 
 
+def open_fence(path: Path) -> None:
+    fence = read_fence(str(path.parent))
+    assert fence
+    assert (fence["kind"], fence["name"], list(fence["against"])) == ("name", fence["value"], ["es1", "es2", "es3"])
+
+
 # The end of a path -> what opens it. The other files are read together with one of these.
 OPENED: dict[str, t.Callable[[Path], None]] = {
     ".service": open_unit,
@@ -260,6 +267,7 @@ OPENED: dict[str, t.Callable[[Path], None]] = {
     ".full-stop": open_full_stop_mark,
     "truncate.chk": open_interrupted_removal,
     ".yaml.staged": open_staged_file,
+    "fence.json": open_fence,
     "nssm.json": open_nssm_values,
     **dict.fromkeys((".due", ".verified", ".sent", ".failed"), open_backup_notes),
 }

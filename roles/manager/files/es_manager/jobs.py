@@ -25,6 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup import c
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import LAST_SCAVENGE
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.fence.record import read_fence
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import facts
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import (
@@ -63,7 +64,7 @@ def main(arguments: t.Sequence[str]) -> int:
     parser.add_argument("job", choices=(*units.JOBS, units.RESUME))
     parser.add_argument("--config", metavar="FILE", required=True, help="as playbook eventstore.cluster.site writes it")
     options = parser.parse_args(arguments)
-    settings = parse_json(Path(options.config).read_bytes())
+    settings = {**parse_json(Path(options.config).read_bytes()), "config_dir": str(Path(options.config).parent)}
     if options.job == units.RESUME:
         resume(settings)
         return 0
@@ -244,10 +245,11 @@ def load_certificates(settings: Settings) -> str:
             hint="Set CertificateFile, or remove eventstore_certificates_schedule; then run playbook "
             "eventstore.cluster.site",
         )
-    done = []
+    done, fence = [], read_fence(settings["config_dir"]) if "config_dir" in settings else None
     for node in filter(lambda node: node["certificate"], settings["nodes"]):
         reload = functools.partial(_systemctl, "reload", f"{node['service']}.service")
-        done.append(f"{node['name']}: {certificates.load(node['name'], node['certificate'], endpoints, reload)}")
+        outcome = certificates.load(node["name"], node["certificate"], endpoints, reload, fence)
+        done.append(f"{node['name']}: {outcome}")
     return "; ".join(done)
 
 
