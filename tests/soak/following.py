@@ -45,7 +45,9 @@ def get_out(cluster: Cluster, first: Command, is_well: t.Callable[[], bool], *, 
             advice = choose_advice(cluster.runs[-1], tried, may_discard=may_discard)
             tried += [advice] if advice else []
             waiting = list(advice.commands if advice else [first])
+            if not waiting[-1].playbook:  # who has mended a machine repeats what was refused
+                waiting.append(cluster.runs[-1].command)
         code = run_command(cluster, waiting.pop(0))
-    if code or not is_well():
+    if code or waiting or not is_well():
         text = f"{MOST_COMMANDS} advised commands after {first.playbook} do not lead out: {cluster.runs[-1].folder}"
         raise Broken("dead-end", text)

@@ -35,7 +35,7 @@ echo 0 >{{cgroup}}/cgroup.procs || exit 255
 exec nsenter --target $pid --mount --uts --ipc --net --pid --cgroup -- \\
   setpriv --bounding-set={NOT_OURS} -- \\
   env -i HOME=/root USER=root LANG=C.UTF-8 PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \\
-  sh -c 'set -a; . /etc/environment; exec "$@"' sh "$@"
+  sh -c 'set -a; . /etc/environment; cd; exec "$@"' sh "$@"
 """
 # The kernel ends a first process that reboots with SIGHUP, and one that switches off with SIGINT (reboot(2)).
 RUN = """

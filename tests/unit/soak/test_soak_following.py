@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import types
 import typing as t
+from subprocess import CompletedProcess
 
 import pytest
 
@@ -48,6 +49,15 @@ def test_the_same_command_is_the_one_that_was_refused() -> None:
     with pytest.raises(Broken):
         follow(cluster)
     assert cluster.runs[2].command == Command("replace", ("-e", "lost=es3"))
+
+
+def test_the_refused_command_follows_a_shell_command_and_not_the_next_remedy() -> None:
+    cluster: t.Any = Talking(site=(2, f"To go on: on es2 `chown -R es: /data`. Or else: {name('start')}"))
+    mend = cluster.answers.update
+    cluster.hosts = {"es2": types.SimpleNamespace(enter=lambda *_: mend(site=(0, "")) or CompletedProcess("", 0))}
+    cluster.say = print
+    get_out(cluster, Command("site"), lambda: len(cluster.played) > 1)
+    assert cluster.played == ["site", "site"]
 
 
 def test_advice_in_a_circle_is_a_dead_end() -> None:
