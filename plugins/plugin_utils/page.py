@@ -112,7 +112,7 @@ def view(
 
 
 def _list_facts(gossip: ClusterFacts, names: Names, word: str) -> t.Iterator[tuple[str, str, str]]:
-    """Yield (name, value, tone) for the strip under the verdict: leader, problems, versions, clocks."""
+    """Yield (name, value, tone) for the strip under the verdict: leader, problems, standby, versions, clocks."""
     master, problems = gossip["master"], gossip["problems"]
     is_hidden = overview.is_hidden(gossip)
     yield (
@@ -123,6 +123,9 @@ def _list_facts(gossip: ClusterFacts, names: Names, word: str) -> t.Iterator[tup
     worst = BAD if any(problem["code"] not in ADVICE for problem in problems) else DOUBTFUL
     count = f"{len(problems)} problem{'s' if len(problems) != 1 else ''}"
     yield "To do", count if problems else "nothing", worst if problems else GOOD
+    cost = overview.describe_standby(gossip)
+    if cost:
+        yield "A loss of the voters would cost", cost.text, cost.tone
     versions = sorted({node["es_version"] for node in gossip["members"] if node["es_version"]})
     yield "Version", ", ".join(versions) or "unknown", DOUBTFUL if len(versions) != 1 else PLAIN
     skew = gossip["clock_skew_s"]

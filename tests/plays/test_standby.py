@@ -1,0 +1,79 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A read-only replica is watched, backed up and read; after the loss of the voters, the playbooks name promote."""
+
+from __future__ import annotations
+
+import json
+import typing as t
+import uuid
+
+import pytest
+
+from tests.lab_site import HOSTS, Site, append, curl, has_full_cluster, lose_power, stored, wait_for
+from tests.plays.test_going_back import export_times
+from tests.plays.test_pending_changes import set_host
+
+NET = "127.0.215"
+PROMOTE = "promote -e lost=node1,node2,node3 -e stop_cluster=cluster1"
+# The decisions: test_standby.py, test_sites.py and test_replica_backup.py in tests/unit/module_utils.
+pytestmark = pytest.mark.slow
+
+
+@pytest.fixture(scope="module")
+def site(tmp_path_factory: pytest.TempPathFactory) -> t.Iterator[Site]:
+    folder = tmp_path_factory.mktemp("standby")
+    made = Site(
+        folder,
+        NET,
+        eventstore_version="24.10.4",
+        eventstore_tls="insecure",
+        eventstore_discovery="seeds",
+        eventstore_database_options={"EnableAtomPubOverHttp": True},
+        eventstore_backup_dir=f"{folder}/backups/{{{{ inventory_hostname }}}}",
+    )
+    set_host(made, "node4", eventstore_role="read_only", eventstore_exporter_port=9400)
+    try:
+        made.deploy()
+        yield made
+    finally:
+        made.remove()
+
+
+def write(site: Site) -> str:
+    event = str(uuid.uuid4())
+    assert append(site.master(), event) == 201
+    return event
+
+
+def test_status_and_the_exporter_say_what_a_loss_would_cost(site: Site) -> None:
+    event = write(site)
+    wait_for(lambda: event in stored(f"{NET}.14:2113"))
+    said = site.done("playbooks/status.yml", "-v")
+    assert "a loss of the voters would now cost: no write (best replica: node4/database)" in said
+    assert said.count('"replicated_until": {"node4/database": ') + said.count("replicated_until: node4/database") >= 3
+    wait_for(lambda: "\neventstore_cluster_standby_loss_seconds 0.0\n" in curl(f"http://{NET}.14:9400/metrics")[1], 60)
+
+
+def test_the_backup_of_a_replica_takes_the_voters_back_to_a_time(site: Site) -> None:
+    events = [write(site), write(site)]
+    assert "node4/database: backup up to position" in site.done("playbooks/backup.yml", "--limit", "node4")
+    time = export_times(site, "--limit", "node4")[events[1]]
+    site.done("playbooks/restore.yml", "-e", f"restore_until={time}", "-e", "stop_cluster=cluster1")
+    wait_for(lambda: has_full_cluster(NET))
+    events.append(write(site))
+    wait_for(lambda: events[2] in stored(f"{NET}.14:2113"))
+    for address in (site.master(), f"{NET}.14:2113"):
+        assert [event in stored(address) for event in events] == [True, False, True]
+
+
+def test_after_the_loss_of_the_voters_each_playbook_names_promote(site: Site) -> None:
+    lose_power(site, *HOSTS)
+    wait_for(lambda: "readonlyleaderless" in curl(f"http://{NET}.14:2113/info")[1].lower())
+    closed = {"ansible_connection": "ssh", "ansible_host": f"{NET}.11", "ansible_port": 9}
+    away = site.folder / "away.yml"
+    away.write_text(json.dumps({"all": {"hosts": dict.fromkeys(HOSTS, closed)}}))
+    names = ("status", "recover", "start", "rolling_restart", "scale")
+    plays = {name: site.start(f"playbooks/{name}.yml", "-i", str(away)) for name in names}
+    said = {name: " ".join(play.communicate(timeout=600)[0].split()) for name, play in plays.items()}
+    assert all(play.returncode for play in plays.values())
+    assert {name: text for name, text in said.items() if PROMOTE not in text or "restore a backup" in text} == {}
