@@ -32,4 +32,16 @@ def advise_promotion(plan: Plan, lost: t.Sequence[str]) -> Remedy:
     return Remedy(purpose, command, discards="the writes that no replica has received")
 
 
-__all__ = ["FINISH_MOVE", "PUT_LOST_BACK", "advise_promotion"]
+def advise_return(plan: Plan, valid: t.Sequence[str], old: t.Sequence[str]) -> Remedy:
+    """Return the way to take back the machines that have missed a promotion. ``valid``: those that have not."""
+    voting = {name.partition("/")[0] for name in list_voting_nodes(plan)}
+    purpose = f"To put the data of {', '.join(old)} aside, and let these machines copy those of the valid site"
+    if voting.isdisjoint(valid):
+        purpose = (
+            "This inventory is from before the promotion: first exchange the roles in it, so that eventstore_role is "
+            f"voting on {', '.join(valid)} and read_only on {', '.join(old)}. Then, to take the old site back"
+        )
+    return Remedy(purpose, Playbook("promote", {"stop_cluster": plan["cluster_name"]}))
+
+
+__all__ = ["FINISH_MOVE", "PUT_LOST_BACK", "advise_promotion", "advise_return"]

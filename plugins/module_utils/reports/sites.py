@@ -20,6 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.promote_ad
     FINISH_MOVE,
     PUT_LOST_BACK,
     advise_promotion,
+    advise_return,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan, list_voting_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import join_names
@@ -162,18 +163,11 @@ def _describe_old_site(plan: Plan, valid: t.Sequence[_Node], old: t.Sequence[_No
         f"the valid site is {_join_hosts(valid)}, which {reason}. The old site, {_join_hosts(old)}, still has voters. "
         f"{danger} can acknowledge writes that the valid site never gets"
     )
-    purpose = "To put the data of the old site aside, and make replicas of its nodes"
-    if old[0].is_planned_voter:
-        purpose = (
-            "This inventory is from before the promotion: first exchange the roles in it, so that eventstore_role is "
-            f"voting on {_join_hosts(valid)} and read_only on {_join_hosts(old)}. Then, to take the old site back"
-        )
     hint = (
         f"Point all clients to {_join_hosts(valid)}. Leave the fence between the sites, and change no node by hand: "
         "if the sites join, either can delete its events"
     )
-    command = Playbook("promote", {"stop_cluster": plan["cluster_name"]})
-    return Problem(OLD_SITE, text, hint, remedies=[Remedy(purpose, command)])
+    return Problem(OLD_SITE, text, hint, remedies=[advise_return(plan, _list_hosts(valid), _list_hosts(old))])
 
 
 def _report_only_replicas(nodes: t.Sequence[_Node], plan: Plan, looks: Looks) -> Problem | None:
@@ -213,8 +207,12 @@ def _report_other_roles(nodes: t.Sequence[_Node], gossip: ClusterFacts) -> Probl
     )
 
 
+def _list_hosts(nodes: t.Iterable[_Node]) -> list[str]:
+    return list(dict.fromkeys(node.host for node in nodes))
+
+
 def _join_hosts(nodes: t.Iterable[_Node]) -> str:
-    return join_names(dict.fromkeys(node.host for node in nodes))
+    return join_names(_list_hosts(nodes))
 
 
 __all__ = ["OLD_SITE", "review_sites"]

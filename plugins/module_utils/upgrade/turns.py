@@ -12,6 +12,7 @@ from datetime import datetime
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import format_byte_size
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.watch import Rejoined, Watched, describe_watched
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.promote_advice import FINISH_MOVE
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.tables import align_columns, strip_common_domain
 
@@ -73,6 +74,10 @@ def _find_refusal(plan: Plan, machines: t.Mapping[str, Facts], typed: str) -> st
     wide = dict.fromkeys(name for result in results for name in result.get("stop_all_needed", []))
     if not wide:
         return ""
+    if "ReadOnlyReplica" in wide:  # after a stop of all nodes, a replica that lacks writes could be elected
+        return (
+            f"Not restarted: a node would change between voter and replica. No running node was stopped. {FINISH_MOVE}."
+        )
     return (
         f"Not restarted: {', '.join(wide)} must change on all nodes together; a node that was restarted alone could not"
         " join the others. No running node was stopped. Run playbook eventstore.cluster.stop with -e"

@@ -12,6 +12,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import P
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.lease import LeaseHeld
 from es_manager import jobs
 from tests.doubles.database import back_up
+from tests.doubles.gossip import two_sites
+from tests.doubles.gossip.answers import judge
 from tests.doubles.logs import Writer
 
 
@@ -84,6 +86,20 @@ def test_an_empty_cluster_that_waits_for_its_restore_makes_no_backup(
         back_up(make_log(tmp_path / "former", *former), tmp_path / "backups", "1")
     jobs.back_up({**settings, "list": listed})
     assert settings["done"] == ["backup"] * is_made
+
+
+@pytest.mark.parametrize(("peers", "is_made"), [(["es4", "es5"], True), (["es1", "es4"], False)])
+def test_a_replica_is_backed_up_when_it_is_current_if_no_voter_has_its_schedule(
+    tmp_path: Path, settings, monkeypatch: pytest.MonkeyPatch, peers: list[str], is_made: bool
+) -> None:
+    tasks: list[t.Any] = []
+    made = {"directory": "made", "position": 1, "seconds": 1}
+    monkeypatch.setattr(jobs, "_look", lambda _settings: judge(*two_sites.sweep(two_sites.HEALTHY).views))
+    monkeypatch.setattr(jobs.backup, "run", lambda task, **_how: tasks.append(task) or made)
+    monkeypatch.setattr(jobs.signals, "await_backup", lambda *_arguments: "es1")
+    nodes = [{"name": "es4/database", "data": str(make_log(tmp_path / "data", b"order-1"))}]
+    jobs.back_up({**settings, "nodes": nodes, "peers": peers})
+    assert [(task["name"], task["current"]) for task in tasks] == [("es4/database", True)] * is_made
 
 
 def test_one_backup_comes_before_all_attempts_at_a_scavenge(tmp_path: Path, settings) -> None:

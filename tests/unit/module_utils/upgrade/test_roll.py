@@ -70,6 +70,12 @@ def test_another_clusters_name_and_an_option_of_the_whole_cluster_are_refused():
     assert "-e stop_cluster=cluster1" in said
 
 
+def test_a_change_of_role_is_left_to_promote_and_not_to_a_stop_and_a_start():
+    said = plan(IDLE, [service(pending=["changed"], wide=["GossipPort", "ReadOnlyReplica"])])["refusal"]
+    assert "eventstore.cluster.promote" in said
+    assert "eventstore.cluster.stop" not in said
+
+
 def test_a_machine_that_was_not_reached_has_nothing_to_restart():
     hostvars = {"node1": {"ansible_facts": {}}, "node2": {"services_results": {"skipped": True}, "ansible_facts": {}}}
     assert es_roll(PLAN, ["node1", "node2"], hostvars)["wanted"] == {"node1": [], "node2": []}
