@@ -31,6 +31,7 @@ action_groups:
     - es_patch
     - es_preflight
     - es_projection
+    - es_promotion
     - es_report
     - es_restore
     - es_scavenge

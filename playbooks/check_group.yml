@@ -13,12 +13,12 @@
     check_group: "{{ ansible_play_name.split() | last }}"
     check_problems: "{{ groups | eventstore.cluster.es_group_problems(check_group, ansible_play_hosts_all) }}"
     check_lost: "{{ [lost | default('', true)] | flatten | join(',') | split(',') | map('trim') | select | list }}"
-    check_needs_all: "{{ check_playbook | default('') in ['restore', 'scale', 'replace'] }}"
+    check_needs_all: "{{ check_playbook | default('') in ['restore', 'scale', 'replace', 'promote'] }}"
   tasks:
     - name: Plan the cluster
       ansible.builtin.set_fact:
         preflight_plan: "{{ {'problems': check_problems} if check_problems else groups[check_group] | eventstore.cluster.es_plan(hostvars)
-          | eventstore.cluster.es_plan_for(check_playbook | default(''), ansible_play_hosts_all) }}"
+          | eventstore.cluster.es_plan_for(check_playbook | default(''), ansible_play_hosts_all, check_lost) }}"
       when: check_plan or check_problems | length > 0
       run_once: true
       no_log: true # the plan holds every option, secret ones too

@@ -4,9 +4,10 @@
 # log; choose another machine with --limit. Changes nothing there, and needs no running server.
 #   -e since=<point> -e until=<point>  only this span; a point is a time with a zone, as 2026-12-18T14:05Z, or a position
 #   -e backup_name=<name>              a backup in place of a node's log, or latest
+#   -e aside=before-restore-<time>     data that promote or restore has put aside, in place of a node's log
 #   -e show=deletions, -e show=sizes   one part in full
 #   -e stream=<name>                   only this stream
-#   -e export=<file>                   with stream: writes its events, with their data, to a new file on the controller, as JSON lines
+#   -e export=<file>                   with stream or since: writes the events, with their data, to a new file on the controller, as JSON lines
 #   eventstore_report                  file on the controller for an HTML report, with a drawing of the writes over time
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
@@ -23,6 +24,7 @@
           data: "{{ preflight_plan.hosts[inventory_hostname].nodes | map(attribute='options.Db') }}"
           path: "{{ eventstore_backup_dir | default(omit) }}"
           backup: "{{ backup_name | default(omit) }}"
+          aside: "{{ aside | default(omit) }}"
           since: "{{ since | string if since is defined else omit }}"
           until: "{{ until | string if until is defined else omit }}"
           stream: "{{ stream | string if stream is defined else omit }}"

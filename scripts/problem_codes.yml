@@ -1638,6 +1638,62 @@ codes:
     remedy: >-
       Run playbook `status` again after a minute. If it persists, run playbook `move_leader`.
 
+  promote-better-log:
+    severity: [refusal]
+    meaning: >-
+      A node that is not to vote has a better log than each planned voter, and would delete the difference.
+    remedy: >-
+      Give it a vote in place of another node, or give up its data with `start_empty`.
+  promote-leader-alive:
+    severity: [refusal]
+    meaning: >-
+      A leader is alive beside the nodes that would take over, or a voter that may return would be replaced.
+    remedy: >-
+      Move while all voters answer, which loses nothing. Or stop the voters that are left, and name the others in
+      `lost`.
+  promote-limited:
+    severity: [refusal]
+    meaning: >-
+      `--limit` keeps playbook `promote` from seeing a node, which may vote or have the best log.
+    remedy: >-
+      Run it without `--limit`, and name the machines that do not answer in `lost`.
+  promote-no-leader:
+    severity: [refusal]
+    meaning: >-
+      The cluster has no leader, but its voters are there, or the inventory gives no replica a vote.
+    remedy: >-
+      Start the voters. If they are lost, exchange the roles in the inventory, and name their machines in `lost`.
+  promote-no-log:
+    severity: [refusal]
+    meaning: >-
+      No node that answers has a log from which the cluster could go on.
+    remedy: >-
+      Mount the disks of the replicas. If the data are lost, deploy a new cluster and restore a backup.
+  promote-old-site:
+    severity: [refusal]
+    meaning: >-
+      The inventory gives votes to nodes that lack the log of the cluster, as an inventory from before a promotion does.
+    remedy: >-
+      Let these machines return as replicas first. `start_empty` gives up the data of the other site instead.
+  promote-unconfirmed:
+    severity: [refusal]
+    meaning: >-
+      Playbook `promote` would stop nodes without the check of their quorum, and the name of the cluster was not typed,
+      or is wrong.
+    remedy: >-
+      Read the logs and the steps that it has printed, and add `-e stop_cluster=<name>`.
+  promote-unsupported:
+    severity: [refusal]
+    meaning: >-
+      Playbook `promote` needs servers from 20.6 on, and one node on each machine.
+    remedy: >-
+      Upgrade, or keep backups in the second site.
+  promote-voters-unknown:
+    severity: [refusal]
+    meaning: >-
+      The inventory lacks voters of the cluster, so no fence would be set against them.
+    remedy: >-
+      Put their machines back with `eventstore_role: read_only`, and name them in `lost`.
   python-old:
     severity: [preflight]
     meaning: >-
@@ -1727,7 +1783,7 @@ codes:
       A voter would become a read-only replica, or a replica a voter, without exactly one leader or with more possible
       voters than ClusterSize.
     remedy: >-
-      Under one leader, stop one voter and one replica, exchange their roles, and run playbook site.
+      Playbook `promote` changes roles in a safe order.
   role-differs:
     severity: [warning]
     meaning: >-

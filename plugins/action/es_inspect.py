@@ -35,6 +35,10 @@ class ActionModule(HostAction):
     def run_on_posix(self) -> Result:
         params = self.read_arguments(ARGUMENTS, **RULES)
         inspecting.read_span(params)
+        if params["export"] and params["stream"] is None and params["since"] is None:
+            raise TaskFailure(
+                "export needs stream or since. Nothing was read. For all events of the log, set since to 0"
+            )
         if params["export"] and os.path.lexists(_expand(params["export"])):
             raise TaskFailure(f"{_expand(params['export'])} exists. Nothing was read. Set export to another file")
         if params["locate"]:

@@ -15,7 +15,7 @@ version_added: 2.1.0
 short_description: Internal - Check that a playbook can run on the platforms of its machines
 description:
   - Adds a problem to the plan if the play has Windows machines, and the playbook does not run on Windows.
-positional: _input, playbook, hosts
+positional: _input, playbook, hosts, lost
 options:
   _input:
     description: The result of P(eventstore.cluster.es_plan#filter).
@@ -30,6 +30,13 @@ options:
     type: list
     elements: str
     required: true
+  lost:
+    description: The machines that are declared lost. Playbook promote goes on although their nodes could not start as
+      planned, since a cluster of one has no replicas.
+    type: list
+    elements: str
+    default: []
+    version_added: 2.3.0
 """
 
 EXAMPLES = r"""
@@ -43,12 +50,14 @@ _value:
 """
 
 
-def es_plan_for(plan: Plan, playbook: str, hosts: t.Sequence[str]) -> Plan:
+def es_plan_for(plan: Plan, playbook: str, hosts: t.Sequence[str], lost: t.Sequence[str] = ()) -> Plan:
     """Return the plan, with a refusal as its only problem if the playbook does not run on one of the hosts."""
     machines = [host for host, machine in plan["hosts"].items() if host in hosts and machine["platform"] == "windows"]
     refusal = support.check_playbook_support(playbook, machines)
     if playbook == "patch":
         refusal = patches.check_collection(machines)
+    if playbook == "promote":
+        plan = {**plan, "problems": [each for each in plan["problems"] if each["where"].partition("/")[0] not in lost]}
     return {**plan, "problems": [refusal.facts()]} if refusal else plan
 
 

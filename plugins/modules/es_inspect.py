@@ -34,6 +34,9 @@ options:
   backup:
     description: The name of a backup that is read in place of a node's log, or V(latest).
     type: str
+  aside:
+    description: The name of a directory in O(data) with data that were put aside, which are read in place of the log.
+    type: str
   fetch:
     description: A directory on the controller with backups, where O(backup) is read if it outranks O(rank).
     type: str
@@ -61,7 +64,8 @@ options:
     choices: [all, deletions, sizes]
     default: all
   export:
-    description: A file on the controller that gets the events of O(stream) with their data, as JSON lines.
+    description: A file on the controller that gets the events with their data, as JSON lines. It needs O(stream) or
+      O(since).
     type: str
   export_from:
     description: Set by the action plugin, which gets an export in parts.
@@ -140,6 +144,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "data": {"type": "list", "elements": "path", "default": []},
     "path": {"type": "path", "default": store.DIRECTORY},
     "backup": {"type": "str"},
+    "aside": {"type": "str"},
     "locate": {"type": "bool", "default": False},
     "since": {"type": "str"},
     "until": {"type": "str"},
@@ -153,7 +158,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "report": {"type": "str"},
     "backup_times": {"type": "list", "elements": "str", "default": []},
 }
-RULES: dict[str, t.Any] = {"required_by": {"export": "stream"}}
+RULES: dict[str, t.Any] = {"mutually_exclusive": [("backup", "aside")]}
 
 
 def main() -> None:

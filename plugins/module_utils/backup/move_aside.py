@@ -26,12 +26,12 @@ BACKUP_NOTES = (database.LAST_BACKUP, LAST_SENT, LAST_PROOF, FAILED_PROOF)
 BUSY = "another restore of this node is in progress"
 
 
-def put_aside(db: str, index: str, disk: Disk = LOCAL) -> str:
-    """Move the data of a stopped node aside, and return the directory that has them now."""
+def put_aside(db: str, index: str, disk: Disk = LOCAL, *, name: str = "") -> str:
+    """Move the data of a stopped node aside, and return their directory. ``name``: that of an interrupted move."""
     planned = locate_data_directories(db, index)
     look(planned, disk)
     data_dirs = {part: path for part, path in planned.items() if path.is_dir()}
-    name = f"{ASIDE}{now()}"
+    name = name or f"{ASIDE}{now()}"
     with disk.lock(data_dirs[DB], BUSY):
         clear(data_dirs, name, lambda _part, _name: False, disk)
         for path in data_dirs.values():  # a later restore would take the rest of a copy for a whole one

@@ -11,11 +11,17 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import database
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import finding, listing, move_aside, store
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Remedy, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    ConfigError,
+    Playbook,
+    Remedy,
+    ServiceError,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.log import exporting, summary, wording
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import Point, parse_point
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import open_log
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.records import COMMITTED
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
@@ -38,7 +44,8 @@ def locate(params: Params) -> dict[str, t.Any]:
     entries = [entry for entry in backups.all() if not entry.cut_of]
     found: list[tuple[list[t.Any], str]]
     if name is None:
-        found = [([data.epoch, data.log_end], data.directory) for data in map(database.find, params["data"]) if data]
+        logs = filter(None, map(database.find, _list_directories(params)))
+        found = [([data.epoch, data.log_end], data.directory) for data in logs]
     else:
         if name == finding.LATEST:  # as for a restore
             name = finding.find_latest(finding.Places({}, listing.describe(backups)), present)
@@ -47,9 +54,24 @@ def locate(params: Params) -> dict[str, t.Any]:
     return {"changed": False, "backups": [entry.time for entry in entries], **located}
 
 
+def _list_directories(params: Params) -> list[str]:
+    """List the directories of the nodes, or those in them that ``aside`` names."""
+    aside = params["aside"]
+    if aside is None:
+        return list(params["data"])
+    if not (aside.startswith(database.ASIDE) and database.is_known_directory(aside)):
+        text = f"expected a name such as {database.ASIDE}20261218T140500Z, got '{make_printable(aside)}'"
+        raise ConfigError(text, where="aside", hint="Give the name of the directory, without its path")
+    return [str(Path(db, aside)) for db in params["data"]]
+
+
 def inspect(params: Params) -> dict[str, t.Any]:
     """Return the summary of the log; with ``export_from``, the next part of the export."""
     directory = locate(params).get("directory")
+    if directory is None and params["aside"]:
+        there = sorted(path.name for db in params["data"] for path in Path(db).glob(f"{database.ASIDE}*"))
+        hint = f"Nothing was read. This machine has {', '.join(there) or 'no data that were put aside'}"
+        raise ServiceError(f"found no log in {params['aside']}", hint=hint)
     if directory is None:
         raise ServiceError(
             f"found no backup {params['backup']}" if params["backup"] else "found no node with a log",
@@ -70,7 +92,7 @@ def _export(log: Log, stream: bytes | None, start: int, end: int) -> dict[str, t
     """Return a page of lines, packed so that no log of Ansible shows them, and the position of the next page."""
     lines, following = bytearray(), end
     for event in log.read_events(start, end):
-        if event.stream == stream:
+        if stream in (None, event.stream):
             lines += f"{exporting.format_event(event, with_data=True)}\n".encode()
             if (
                 len(lines) >= PAGE_BYTES and event.flags & COMMITTED

@@ -56,6 +56,7 @@ REFUSED: dict[str, frozenset[str]] = {
     "move_data": _ALL - {DIRECTORY, LOG},
     "rolling_upgrade": _ALL - {LOG, NEW, UNKNOWN},
     "scale": _OF_ALL_NODES | {LOG, CONFIG, ROLE},  # and replace
+    "promote": _ALL - {ROLE, NEW, PORT},  # another port is a fence
     "full_stop_upgrade": _UNPLANNED | {DIRECTORY, CONFIG, ROLE},
 }
 
@@ -277,11 +278,8 @@ def _advise(change: Change, playbook: str, plan: Plan, look: t.Mapping[str, t.An
             f"Put {change.server} back into eventstore_nodes. If it has left the cluster for good, disable and stop "
             "its service"
         ), []
-    if change.kind == ROLE and playbook == "scale":
-        return (
-            "Set eventstore_role back. Let the machine leave with this playbook, and add it again in its new role",
-            [],
-        )
+    if change.kind == ROLE:
+        return back, [Remedy(finish, Playbook("promote"))]
     if change.kind == DIRECTORY and not _has_planned_data(look, change.server):
         return back, [Remedy(finish, Playbook("move_data"))]
     if change.kind == NEW:

@@ -28,25 +28,19 @@ def check_role_changes(plan: Plan, looks: Looks, gossip: Gossip) -> t.Iterator[P
     what = "; ".join(f"{change.host}/{change.server} {change.text}" for change in changes)
     unread = [host for host in plan["hosts"] if "deployed" not in looks.get(host, {})]
     voters = _list_possible_voters(plan, looks, gossip)
+    promote = Remedy("To change the roles in a safe order", Playbook("promote"))
     if not _has_one_leader(gossip):
         why = "The cluster has no leader, or more than one: a promoted replica can lack acknowledged events"
-        hint = (
-            "Set eventstore_role back, and bring the voters back with playbook eventstore.cluster.recover. If they are "
-            "lost for good, deploy new machines and restore a backup"
-        )
-        yield Problem(ROLE_CHANGES, f"{what}. {why}", f"Nothing was changed. {hint}")
     elif unread:
         why = f"The roles of the nodes on {', '.join(unread)} are not known"
-        yield Problem(ROLE_CHANGES, f"{what}. {why}", "Nothing was changed. Run the playbook with all machines")
     elif len(voters) > plan["cluster_size"]:
         why = (
             f"{', '.join(voters)} could vote, but ClusterSize is {plan['cluster_size']}: after a network partition two "
             "leaders would be possible"
         )
-        hosts = list(dict.fromkeys(change.host for change in changes))
-        exchange = [Remedy("To exchange them", Playbook("stop", limit=hosts), Playbook("site"))]
-        hint = "Nothing was changed. Exchange one voter and one replica at a time, while both are stopped"
-        yield Problem(ROLE_CHANGES, f"{what}. {why}", hint, remedies=exchange if len(changes) == 2 else [])
+    else:
+        return
+    yield Problem(ROLE_CHANGES, f"{what}. {why}", "Nothing was changed", remedies=[promote])
 
 
 def _has_one_leader(gossip: Gossip) -> bool:

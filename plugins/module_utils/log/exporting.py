@@ -34,10 +34,11 @@ def format_event(event: Record, *, with_data: bool = False) -> str:
     return json.dumps(line)
 
 
-def explain_empty(stream: str) -> ServiceError:
+def explain_empty(stream: str | None) -> ServiceError:
     """Return the error for an export without events, which could be taken for the proof that a stream had none."""
+    where = "in the span" if stream is None else f"of the stream '{make_printable(stream)}'"
     return ServiceError(
-        f"found no event of the stream '{make_printable(stream)}', so nothing was exported",
+        f"found no event {where}, so nothing was exported",
         hint="Check the name and the span. In a shell, a name with $ needs single quotes",
     )
 

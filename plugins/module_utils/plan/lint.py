@@ -235,7 +235,7 @@ def _check_prefixes(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Proble
 
 
 def _check_seeds(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
-    known = _list_discovered(plan)
+    known = [server for server in _list_discovered(plan) if server.role == "voting"]
     members = collections.Counter(str(server.seed) for server in _list_servers(plan))
     for server in _list_servers(plan):
         seeds, own = server.options.get("GossipSeed", []), str(server.seed)

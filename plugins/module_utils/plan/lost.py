@@ -12,13 +12,14 @@ import typing as t
 from dataclasses import dataclass, field
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.promote_advice import advise_promotion
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan, list_voting_nodes
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import MemberFacts
 
 LOST = "lost"
-PLAYBOOKS = ("restore", "start", "recover", "replace", "scale", "rolling_upgrade", "full_stop_upgrade")
+PLAYBOOKS = ("restore", "start", "recover", "replace", "scale", "rolling_upgrade", "full_stop_upgrade", "promote")
 # These also take the address of a node whose machine is no longer in the inventory.
 _BY_ADDRESS = ("replace", "scale")
 # What an operator types for these playbooks. Advice to run one again repeats it.
@@ -30,6 +31,7 @@ TYPED = (
     "stop_cluster",
     "start_empty",
     "release_hold",
+    "fence",
     "replace_lost",
     "upgrade_accept",
     "upgrade_from",
@@ -124,7 +126,8 @@ def _check_silent(plan: Plan, request: Request, probes: Probes) -> Problem | Non
     hint, lost = "Nothing was changed. Switch the machines on, and run the playbook again", [*request.lost, *silent]
     majority = _check_majority(plan, request, lost)
     if majority:
-        return Problem("machine-unreachable", text, f"{hint}. If they never return: {majority.hint}")
+        hint += "" if _has_replicas_left(plan, lost) else f". If they never return: {majority.hint}"
+        return Problem("machine-unreachable", text, hint, remedies=majority.remedies)
     remedy = Remedy("If they never return", request.repeat(lost), discards=f"the data on {', '.join(silent)}")
     return Problem("machine-unreachable", text, hint, remedies=[remedy])
 
@@ -133,6 +136,8 @@ def _check_gone(
     plan: Plan, request: Request, lost: t.Sequence[str], probes: Probes, members: t.Sequence[MemberFacts]
 ) -> Problem | None:
     """Refuse a lost machine whose node runs, or would start with the next boot."""
+    if request.playbook == "promote":
+        return _check_old_site(plan, request, [host for host in lost if host in probes.deployed], members)
     running = _find_running_machines(plan, members)
     there = [host for host in lost if host in running or host in probes.deployed]
     if not there:
@@ -151,6 +156,26 @@ def _check_gone(
     return Problem("lost-node-runs", f"declared lost, but {what}", hint, ", ".join(there), remedies)
 
 
+def _check_old_site(
+    plan: Plan, request: Request, reached: t.Sequence[str], members: t.Sequence[MemberFacts]
+) -> Problem | None:
+    """Refuse to promote beside nodes that could be stopped. The fence is for those that cannot, or start later."""
+    running = [member["host"] for member in members if member["answers"] and member["host"] in reached]
+    if not running:
+        return None
+    stop = Playbook("stop", {"stop_cluster": plan["cluster_name"]}, running)
+    cost = "the events that have not reached a replica, until the return exports them"
+    remedies = [
+        Remedy(
+            "If they are back, or were never lost",
+            request.repeat([host for host in request.lost if host not in reached]),
+        ),
+        Remedy("If the link between the sites is down for long", stop, request.repeat(request.lost), discards=cost),
+    ]
+    text = "declared lost, but the machine answers, and its node runs"
+    return Problem("lost-node-runs", text, "Nothing was changed", ", ".join(running), remedies)
+
+
 def _find_running_machines(plan: Plan, members: t.Sequence[MemberFacts]) -> set[str]:
     """Return the machines whose nodes run. One that leaves has no endpoint, and gossip has only its address."""
     alive = [member for member in members if member["answers"] or member["is_alive"]]
@@ -164,17 +189,23 @@ def _check_majority(plan: Plan, request: Request, lost: t.Sequence[str]) -> Prob
     left = [name for name in list_voting_nodes(plan) if name.partition("/")[0] not in lost]
     if len(left) >= plan["quorum_size"]:
         return None
+    text = (
+        f"without {', '.join(lost)}, {len(left)} of {plan['cluster_size']} voting nodes are left, and a leader needs "
+        f"{plan['quorum_size']}"
+    )
+    if _has_replicas_left(plan, lost):
+        return Problem("majority-lost", text, "Nothing was changed", remedies=[advise_promotion(plan, lost)])
     remedies = [Remedy("With new machines, to see which data are left and how to go on", Playbook("recover"))]
     if any(machine["leaving"] and host not in lost for host, machine in plan["hosts"].items()):
         again = request.repeat(lost, eventstore_leaving="false")
         remedies.insert(0, Remedy("If the machines that are to leave still have their nodes", again))
-    return Problem(
-        "majority-lost",
-        f"without {', '.join(lost)}, {len(left)} of {plan['cluster_size']} voting nodes are left, and a leader needs "
-        f"{plan['quorum_size']}",
-        "Install new machines under the names of lost ones, until a majority is there",
-        remedies=remedies,
-    )
+    hint = "Install new machines under the names of lost ones, until a majority is there"
+    return Problem("majority-lost", text, hint, remedies=remedies)
+
+
+def _has_replicas_left(plan: Plan, lost: t.Sequence[str]) -> bool:
+    left = [machine for host, machine in plan["hosts"].items() if host not in lost]
+    return any(node["role"] != "voting" for machine in left for node in machine["nodes"])
 
 
 def _check_limit(plan: Plan, request: Request, lost: t.Sequence[str]) -> Problem | None:

@@ -13,6 +13,7 @@ _SNAPSHOTS = "Restore snapshots of the disks while the nodes are stopped"
 INSTEAD = {
     "move_data": "Stop one machine at a time, move its directories, and run playbook site with --limit",
     "clone": _SNAPSHOTS,
+    "promote": "Keep backups in the second site, and restore the newest one there after a loss of the first",
 }
 
 

@@ -15,7 +15,7 @@ from tests.doubles import logs
 
 def ask(**given: t.Any) -> dict[str, t.Any]:
     data = [str(logs.unpack("3.4.0") / copy / "db") for copy in ("after", "before")]
-    unset = dict.fromkeys(("backup", "since", "until", "stream", "export_from"))
+    unset = dict.fromkeys(("backup", "aside", "since", "until", "stream", "export_from"))
     return inspecting.inspect({"cluster": "orders", "path": data[0], "data": data, "show": "all", **unset, **given})
 
 

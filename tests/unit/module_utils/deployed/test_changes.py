@@ -162,7 +162,13 @@ new       .    .     .       .    .      P       P     P       P     P         .
 """
 # A manager runs whichever nodes its list has, so the former name leaves no service behind.
 NAME_WITH_MANAGERS = ".    .     .       .    .      P       P     P       P     P         .       .       ."
-FINISHED_BY = {"directory": "move_data", "index": "move_data", "version": "rolling_upgrade", "leaving": "scale"}
+FINISHED_BY = {
+    "directory": "move_data",
+    "index": "move_data",
+    "version": "rolling_upgrade",
+    "leaving": "scale",
+    "role": "promote",
+}
 ROWS = [line.split() for line in TABLE.strip().splitlines()[1:]]
 HEAD = list(HOW)
 
@@ -183,16 +189,14 @@ def test_each_playbook_with_each_pending_change(version, row):
     codes = {playbook: {problem["code"] for problem in problems} for playbook, problems in found.items()}
     assert codes == {playbook: {CODES[cell]} if cell != "." else set() for playbook, cell in zip(HEAD, cells)}
     way_out = "eventstore_nodes" if (version, name) == (MODERN, "name") else FINISHED_BY.get(name, "cluster.site")
-    if name == "role":
-        assert "add it again in its new role" in found.pop("scale")[0]["hint"]
     assert all(any(way_out in problem["hint"] for problem in problems) for problems in found.values() if problems)
 
 
 def test_the_table_has_each_playbook():
-    assert sorted(HEAD) == sorted(changes.REFUSED)
+    assert sorted([*HEAD, "promote"]) == sorted(changes.REFUSED)  # test_promotion_action.py has its row
 
 
-@pytest.mark.parametrize("playbook", sorted(set(changes.REFUSED) - {"scale"}))  # its filter es_steps has the name
+@pytest.mark.parametrize("playbook", sorted(set(changes.REFUSED) - {"scale", "promote"}))  # their plugins have the name
 def test_each_playbook_of_the_table_tells_the_checks_its_name(playbook):
     text = (Path(__file__).resolve().parents[4] / f"playbooks/{playbook}.yml").read_text("utf-8")
     text = text.replace("{{ services_hold }}", "restore")  # or clone, which imports it
@@ -362,7 +366,7 @@ def check_roles(*, stopped=("es1", "es4"), leaders=("es2",), without="", plan=No
 
 def test_a_stopped_voter_and_a_stopped_replica_exchange_their_roles_under_one_leader():
     assert check_roles() == ""
-    assert "stop --limit es1,es4" in check_roles(stopped=[])
+    assert "eventstore.cluster.promote`" in check_roles(stopped=[])
     assert "es1/database, es2/database, es3/database, es4/database could vote" in check_roles(stopped=["es4"])
 
 

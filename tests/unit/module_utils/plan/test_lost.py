@@ -6,6 +6,7 @@ from __future__ import annotations
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.filter.es_lost import es_lost
+from ansible_collections.eventstore.cluster.plugins.filter.es_plan_for import es_plan_for
 from ansible_collections.eventstore.cluster.plugins.filter.es_without_lost import es_without_lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import is_whole_without
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
@@ -139,3 +140,38 @@ def test_leaving_machines_can_make_the_majority():
 )
 def test_a_limit_hides_no_slip(playbook, limit, codes):
     assert [problem["code"] for problem in decide(playbook, "es3", limit=limit)["problems"]] == codes
+
+
+def plan_sites(*voters):
+    given = {"eventstore_version": "26.1.0", "eventstore_discovery": "seeds"}
+    roles = {f"es{number}": "voting" if number in voters else "read_only" for number in range(1, 7)}
+    return plan(
+        {
+            host: {**given, "eventstore_int_ip": f"10.0.0.{host[2]}", "eventstore_role": role}
+            for host, role in roles.items()
+        }
+    )
+
+
+@pytest.mark.parametrize("playbook", ["promote", "recover"])
+@pytest.mark.parametrize("lost", ["es1,es2,es3", ""])
+def test_where_the_voters_are_lost_the_roles_are_to_be_exchanged(playbook, lost):
+    (problem,) = decide(playbook, lost, made=plan_sites(1, 2, 3), es1=SILENT, es2=SILENT, es3=SILENT)["problems"]
+    assert "exchange the roles" in problem["hint"]
+    assert problem["remedies"][0]["commands"][0]["variables"]["lost"] == "es1,es2,es3"
+
+
+@pytest.mark.parametrize(
+    ("probe", "answers", "codes"), [(DEPLOYED, True, ["lost-node-runs"]), (DEPLOYED, False, []), (SILENT, True, [])]
+)
+def test_promote_leaves_no_node_running_that_could_be_stopped(probe, answers, codes):
+    members = [{"host": "es1", "internal": "", "answers": answers, "is_alive": True}]
+    made = decide("promote", "es1", made=plan_sites(4, 5, 6), members=members, es1=probe)
+    assert [problem["code"] for problem in made["problems"]] == codes
+
+
+def test_a_cluster_of_one_is_planned_although_the_lost_nodes_could_not_be_its_replicas():
+    made, lost = plan_sites(4), ["es1", "es2", "es3", "es5", "es6"]
+    assert es_plan_for(made, "promote", [], lost)["problems"] == []
+    assert es_plan_for(made, "promote", [], lost[:3])["problems"]
+    assert es_plan_for(made, "start", [], lost)["problems"]

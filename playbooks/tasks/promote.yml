@@ -1,0 +1,49 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# For playbook promote. What runs and what the logs have tells where the cluster is, so that an interrupted run goes on there.
+- name: Collect the state of each machine
+  ansible.builtin.import_role:
+    name: eventstore.cluster.preflight
+    tasks_from: look.yml
+
+- name: Read the log of each node
+  eventstore.cluster.es_promotion:
+    state: seen
+  when: preflight_plan.hosts[inventory_hostname].nodes | length > 0
+  register: promotion_seen
+
+- name: Decide on the steps
+  eventstore.cluster.es_promotion:
+    state: decided
+  register: promotion
+  run_once: true
+
+- name: Decide on the fence
+  eventstore.cluster.es_fence:
+    state: decided
+    kind: "{{ fence | default(omit) }}"
+    valid: "{{ promotion.current }}"
+    lost: "{{ preflight_plan.lost if promotion.fork and preflight_plan.lost | default([]) else omit }}"
+  register: promotion_fence
+  run_once: true
+
+- name: Check that this machine can get the fence
+  eventstore.cluster.es_fence:
+    state: checked
+  when: (promotion.stops + promotion.new) | length > 0
+
+- name: Say what only the old site has, before anything is done
+  ansible.builtin.include_tasks: promote_count.yml
+  vars:
+    promotion_aside: "{{ promotion.returned }}"
+  when: (promotion.returning + promotion.returned) | length > 0 and (ansible_check_mode or promotion.unconfirmed != '')
+
+- name: Require the name of the cluster
+  ansible.builtin.fail:
+    msg: "{{ promotion.unconfirmed }}"
+  when: promotion.unconfirmed != '' and not ansible_check_mode
+  run_once: true
+
+- name: Change the roles
+  ansible.builtin.include_tasks: promote_run.yml
+  when: not ansible_check_mode

@@ -1,0 +1,15 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# For playbook promote. promotion_aside: the machines whose old data are aside by now.
+- name: Count the events that only this machine has
+  eventstore.cluster.es_promotion:
+    state: compared
+    kept: "{{ promotion.kept }}"
+    is_aside: "{{ inventory_hostname in promotion_aside }}"
+  when: inventory_hostname in promotion.returning + promotion.returned
+  register: promotion_compared
+
+- name: Say how many events only the old site has
+  eventstore.cluster.es_promotion:
+    state: told
+  run_once: true

@@ -1,0 +1,52 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# For playbook promote. Each task ends on all machines before the next begins: one old node with a new file, beside one that runs, joins the two sites.
+- name: Install the software on machines that were away, or are new
+  eventstore.cluster.es_machine:
+    parts: [software]
+  when: inventory_hostname in promotion.returning + promotion.new
+
+- name: Stop and hold the nodes
+  ansible.builtin.import_role:
+    name: eventstore.cluster.services
+    tasks_from: service.yml
+  vars:
+    services_state: stopped
+    services_hold_arguments:
+      lost: "{{ preflight_plan.lost | default([]) | join(',') }}"
+      stop_cluster: "{{ stop_cluster }}"
+      start_empty: "{{ start_empty | default('') }}"
+      fence: "{{ fence | default('') }}"
+  when: inventory_hostname in promotion.stops and inventory_hostname not in promotion.new
+
+# A replica may have found the leader again before its stop.
+- name: Decide again, from the logs that no longer change
+  ansible.builtin.include_tasks: promote_rank.yml
+  when: promotion.is_full_stop
+
+- name: Put the data of the old site aside
+  eventstore.cluster.es_promotion:
+    state: aside
+  when: inventory_hostname in promotion.returning
+
+# Before the fence: a node with the fence and without the mark would pass for one of the old site.
+- name: Mark the new history
+  eventstore.cluster.es_promotion:
+    state: marked
+    history: "{{ promotion.fork.history }}"
+    proposal: "{{ promotion.fork.proposal if preflight_plan.hosts[inventory_hostname].nodes[0].role == 'voting' else omit }}"
+  when: inventory_hostname in promotion.fork.hosts | default([])
+
+- name: Set the fence
+  eventstore.cluster.es_fence:
+
+- name: Write the certificates and the files for the new roles
+  eventstore.cluster.es_machine:
+    parts: [certificates, files]
+  when: inventory_hostname in promotion.stops + promotion.new
+
+# A start compares the data of all nodes, as they were seen last.
+- name: Collect the state of each machine again
+  ansible.builtin.import_role:
+    name: eventstore.cluster.preflight
+    tasks_from: look.yml

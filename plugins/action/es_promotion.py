@@ -1,0 +1,187 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The controller half of es_promotion: asks the nodes, decides, waits, and prints."""
+
+from __future__ import annotations
+
+import time
+import typing as t
+from dataclasses import replace
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import identity
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.nodes import Look
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import collect_preflight_results
+from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.following import follow_record
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    Problem,
+    ProblemFacts,
+    format_problem_lines,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import report
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ClusterView
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import SECOND, read_time
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan import lost
+from ansible_collections.eventstore.cluster.plugins.module_utils.promotion import (
+    machines,
+    nodes,
+    refusals,
+    steps,
+    waiting,
+    wording,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.sites import Sites, divide, list_returned
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import unfinished
+from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
+from ansible_collections.eventstore.cluster.plugins.modules.es_promotion import ARGUMENTS, RULES
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result, TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.runs import find_hold_owner, is_other_run_here
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.switchover import Operator, warn_of_missing_password
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
+
+PASSING_S = 20.0
+PATIENCE_S = 120.0
+UNIX_EPOCH = read_time("1970-01-01T00:00Z") or 0
+
+
+class Seen(t.NamedTuple):
+    """One sweep, and what follows from it."""
+
+    cluster: ClusterView
+    sites: Sites
+    request: steps.Request
+    refusal: Problem | None
+
+
+class ActionModule(HostAction):
+    """Runs the module es_promotion for the node of the plan, or does on the controller what concerns all nodes."""
+
+    _supports_async = False
+
+    def run_on_posix(self) -> Result:
+        params = self.read_arguments(ARGUMENTS, **RULES)
+        if params["state"] == "decided":
+            return self._decide(is_stopped=params["is_stopped"])
+        if params["state"] == "told":
+            return self._tell()
+        if params["state"] == "awaited":
+            look = self._make_look(self.plan, params["follow"])
+            waiting.await_log(look, params["follow"], patience_s=PATIENCE_S, tell=show)
+            return {"changed": False}
+        node = self.plan["hosts"][self.host]["nodes"][0]
+        planned = {
+            "config": node["config"],
+            "data": node["options"]["Db"],
+            "index": node["options"].get("Index"),
+            "version": self.plan["version"],
+            "hold_owner": find_hold_owner(self.host),
+        }
+        return self.run_module({**planned, **self._task.args, "kept": params["kept"] or None})
+
+    def _tell(self) -> Result:
+        hostvars = self.variables["hostvars"]
+        found = {host: hostvars[host]["promotion_compared"].get("own") for host in self.variables["ansible_play_hosts"]}
+        for line in wording.format_own_events({host: own for host, own in found.items() if own}):
+            show(line)
+        return {"changed": False}
+
+    def _make_look(self, plan: Result, hosts: t.Container[str]) -> Look:
+        endpoints = [endpoint for endpoint in plan["endpoints"] if endpoint["host"] in hosts]
+        return Look(endpoints, plan["cluster_size"], self.load_trust(plan["tls"]))
+
+    def _decide(self, *, is_stopped: bool) -> Result:
+        plan, hostvars = self.plan, self.variables["hostvars"]
+        looks = collect_preflight_results(self.variables["ansible_play_hosts"], hostvars)
+        request = self._read_request()
+        _refuse([refusals.check_request(plan, request, looks)])
+        _refuse(
+            unfinished.find_holds(
+                identity.index_seen_nodes(looks), operation=nodes.PLAYBOOK, is_running=is_other_run_here
+            )
+        )
+        seen = self._observe(looks, request, is_stopped=is_stopped)
+        if not is_stopped or seen.refusal:
+            for line in wording.format_logs(seen.sites):
+                show(line)
+        _refuse([seen.refusal])
+        if not is_stopped:
+            _fail(machines.check_machines(report(seen.cluster), plan, looks, seen.sites, seen.request))
+        return self._plan(seen.sites, seen.request, is_stopped=is_stopped)
+
+    def _read_request(self) -> steps.Request:
+        typed = {name: self.resolve(self.variables.get(name)) for name in lost.TYPED}
+        return steps.Request(
+            self.plan["cluster_name"],
+            self.plan["cluster_size"],
+            lost=lost.list_lost(self.plan),
+            given_up=lost.read_names(typed["start_empty"]),
+            typed={name: str(value) for name, value in typed.items() if value},
+        )
+
+    def _observe(self, looks: Result, request: steps.Request, *, is_stopped: bool) -> Seen:
+        """Ask the nodes at their deployed addresses, until no refusal is left that can be over in a moment."""
+        hostvars = self.variables["hostvars"]
+        logs = {host: hostvars[host]["promotion_seen"]["log"] for host in looks if self.plan["hosts"][host]["nodes"]}
+        deployed = t.cast("Result", follow_record(self.plan, looks, nodes.PLAYBOOK))
+        look = self._make_look(deployed, logs if is_stopped else deployed["hosts"])
+
+        def observe(cluster: ClusterView) -> Seen:
+            found = nodes.describe_nodes(self.plan, looks, logs, cluster)
+            if is_stopped:
+                found = [replace(node, runs=False, is_held=True) for node in found]
+            sites = divide(found, request.given_up)
+            asked = replace(request, absent_voters=nodes.list_absent_voters(cluster, logs))
+            return Seen(cluster, sites, asked, refusals.find_refusal(sites, asked))
+
+        seen = observe(look())
+        if not seen.sites.leader and not is_stopped:
+            current = [node.host for node in seen.sites.current]
+            election.await_election_end(self._make_look(deployed, current or logs))
+        elif _is_final(seen):
+            return seen
+        return wait_until(lambda: observe(look()), _is_final, timeout_s=PASSING_S, longest_pause_s=0.5).last
+
+    def _plan(self, sites: Sites, request: steps.Request, *, is_stopped: bool) -> Result:
+        """Print the steps, and return the result of the task."""
+        best, everyone = t.cast("nodes.Node", sites.best), [*sites.current, *sites.returning]
+        is_full_stop = steps.needs_full_stop(sites, request)
+        planned = (steps.plan_first_election if is_full_stop else steps.plan_swaps)(sites, request)
+        fork = steps.plan_fork(sites, UNIX_EPOCH + int(time.time() * SECOND)) if is_full_stop else None
+        if not is_stopped:
+            for line in wording.format_steps(sites, planned, is_full_stop=is_full_stop, forks=bool(fork)):
+                show(line)
+        present = {node.host for node in everyone}
+        endpoints = [endpoint for endpoint in self.plan["endpoints"] if endpoint["host"] in present]
+        cluster = {**self.plan["cluster"], "endpoints": endpoints}
+        unconfirmed = refusals.require_confirmation(sites, request)
+        moves_leader = sites.leader and not sites.leader.is_to_vote and not is_full_stop
+        return {
+            "changed": bool(planned and self._task.check_mode),
+            "warnings": warn_of_missing_password(cluster, Operator(self.variables, self._templar))
+            if moves_leader
+            else [],
+            "steps": planned,
+            "stops": [node.host for node in (everyone if is_full_stop else sites.returning)],
+            "current": [node.host for node in sites.current],
+            "returning": [node.host for node in sites.returning],
+            "returned": [node.host for node in list_returned(sites)],
+            "new": [node.host for node in everyone if node.file_votes is None],
+            "is_full_stop": is_full_stop,
+            "fork": {**fork, "hosts": [node.host for node in sites.current if node.log["end"]]} if fork else {},
+            "kept": best.log["kept"] or {},
+            "cluster": cluster,
+            "unconfirmed": "\n".join(format_problem_lines([unconfirmed.facts()])) if unconfirmed else "",
+            "outcome": wording.format_end(self.plan, fork["history"] if fork else best.log["history"]),
+        }
+
+
+def _is_final(seen: Seen) -> bool:
+    return seen.refusal is None or seen.refusal.code not in refusals.PASSING
+
+
+def _refuse(problems: t.Iterable[Problem | None]) -> None:
+    _fail([problem.facts() for problem in problems if problem])
+
+
+def _fail(problems: t.Sequence[ProblemFacts]) -> None:
+    if problems:
+        raise TaskFailure("\n".join(format_problem_lines(problems)), codes=[problem["code"] for problem in problems])

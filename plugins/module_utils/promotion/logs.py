@@ -1,0 +1,146 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Reads, marks and puts aside the log of one node for playbook promote; this is the work of es_promotion."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import database, identity
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import move_aside
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import losses
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.surveying import PROPOSAL, Kept, describe_kept
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic, gate
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log, read_checkpoint
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data, unfinished
+
+Params = t.Mapping[str, t.Any]
+
+
+class LogFacts(t.TypedDict):
+    """The log of a node. ``end`` is 0 if it has none. ``epoch``: where its last one begins.
+
+    ``epoch_number`` and ``kept`` are None if the chunks cannot be read, as when they are encrypted. ``aside``: the
+    newest directory to which data were moved, with ``aside_history``. ``is_half_aside``: that move was interrupted.
+    """
+
+    end: int
+    epoch: int
+    epoch_number: int | None
+    proposal: int
+    database: str
+    history: str
+    kept: Kept | None
+    aside: str
+    aside_history: str
+    is_half_aside: bool
+    free_bytes: int
+
+
+class Own(t.TypedDict):
+    """What only one log has. ``aside``: the directory that has it; empty while it is the node's.
+
+    ``rank``: the position of its last epoch, and its end.
+    """
+
+    aside: str
+    rank: list[int]
+    loss: losses.Loss
+
+
+def survey(config: str, db: str) -> LogFacts:
+    """Describe the log of a node, which may be running."""
+    aside, is_half_aside = _find_newest_aside(db), _is_half_aside(config, db)
+    found = None if is_half_aside else database.find(db)
+    disk = os.statvfs(next(path for path in (Path(db), *Path(db).parents) if path.exists()))
+    facts = LogFacts(
+        end=0,
+        epoch=-1,
+        epoch_number=None,
+        proposal=-1,
+        database="",
+        history=identity.ANY_HISTORY,
+        kept=None,
+        aside=aside,
+        aside_history=last_data.read(config, os.path.join(db, aside)).history if aside else "",
+        is_half_aside=is_half_aside,
+        free_bytes=disk.f_bavail * disk.f_frsize,
+    )
+    if not found or not found.log_end:
+        return facts
+    facts["end"], facts["epoch"] = found.log_end, found.epoch if found.epoch < found.log_end else -1
+    facts["database"], facts["history"] = found.identity, last_data.read(config, db).history
+    with contextlib.suppress(FormatError):  # the checkpoints rank such a log
+        facts["proposal"] = read_checkpoint(Path(db), PROPOSAL) or 0
+        log = Log(Path(db))
+        if log.epochs:
+            facts["epoch_number"], facts["kept"] = log.epochs[-1].number, describe_kept(log, log.end)
+    return facts
+
+
+def compare(db: str, kept: Kept | None, *, is_aside: bool) -> Own | None:
+    """Find what only this log has, or the one that was put aside last; None if there is no such log."""
+    aside = _find_newest_aside(db) if is_aside or not Path(db, database.WRITER).exists() else ""
+    found = database.find(os.path.join(db, aside)) if aside or not is_aside else None
+    if found is None:
+        return None
+    unread = losses.Loss(shared=None, dropped=None, unknown="the log of the leader cannot be read")
+    loss = losses.measure(Path(db, aside), kept) if kept else unread
+    return Own(aside=aside, rank=[found.epoch, found.log_end], loss=loss)
+
+
+def put_aside(config: str, db: str, index: str) -> bool:
+    """Move the data of a stopped node aside, so that it starts empty; return whether anything has changed."""
+    is_noted = last_data.locate_directory_note(config).exists()
+    if _is_half_aside(config, db):
+        move_aside.put_aside(db, index, name=_find_newest_aside(db))
+    elif database.find(db):
+        move_aside.put_aside(db, index)
+    elif not is_noted:
+        return False
+    last_data.forget_directory(config)  # last, so that the next run knows of an interrupted move
+    return True
+
+
+def mark(config: str, db: str, new: last_data.Mark, proposal: int | None) -> None:
+    """Give the log of a stopped node a new history, and a number above which its next epoch will be."""
+    gate.require_unused(db)
+    last_data.record(config if os.path.exists(config) else "", db, new)
+    path = Path(db, PROPOSAL)
+    if proposal is not None and path.exists():  # servers have it from 20.10 on
+        status = os.stat(db)
+        owner = (status.st_uid, status.st_gid) if os.geteuid() == 0 else (-1, -1)
+        atomic.write(path, proposal.to_bytes(8, "little", signed=True), mode=0o644, owner=owner)
+
+
+def run(params: Params, *, check: bool) -> dict[str, t.Any]:
+    """Bring the log to ``state``, and return the result of the module."""
+    config, db, state = params["config"], params["data"], params["state"]
+    if state == "seen":
+        return {"changed": False, "log": survey(config, db)}
+    if state == "compared":
+        return {"changed": False, "own": compare(db, params["kept"], is_aside=params["is_aside"])}
+    if check:
+        return {"changed": True}
+    unfinished.require_own(config, params["hold_owner"] or "")
+    if state == "marked":
+        mark(config, db, last_data.make_mark(params["history"], params["version"]), params["proposal"])
+        return {"changed": True}
+    return {"changed": put_aside(config, db, params["index"] or os.path.join(db, "index"))}
+
+
+def _find_newest_aside(db: str) -> str:
+    return max((path.name for path in Path(db).glob(f"{database.ASIDE}*") if not path.is_symlink()), default="")
+
+
+def _is_half_aside(config: str, db: str) -> bool:
+    """Tell whether writer.chk, which goes first, has gone aside, while the note of a held node still names its data."""
+    is_begun = not Path(db, database.WRITER).exists() and bool(_find_newest_aside(db))
+    return is_begun and last_data.locate_directory_note(config).exists() and bool(unfinished.read_hold(config))
+
+
+__all__ = ["LogFacts", "Own", "compare", "mark", "put_aside", "run", "survey"]
