@@ -19,6 +19,7 @@ import typing as t
 from ansible.plugins.filter.core import to_nice_yaml
 
 from ansible_collections.eventstore.cluster.plugins.action import es_patch, es_service
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Again, Playbook, Remedy, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.fence.keeping import apply_to_machine
 from ansible_collections.eventstore.cluster.plugins.module_utils.fence.record import has_record
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import settings
@@ -240,14 +241,14 @@ class ActionModule(Action):
             trial = self.run_step("es_certificates", {"state": "tried"})
         refused = trial.get("refused_by") or {}
         if refused and all(refused.values()):
-            others = ",".join(dict.fromkeys(node.partition("/")[0] for node in refused))
+            others = list(dict.fromkeys(node.partition("/")[0] for node in refused))
             text = (
                 f"the node of {self.host} could not join the cluster with the certificate planned for it: "
-                f"{'; '.join(map(' '.join, refused.items()))}. Nothing was changed on {self.host}. Run playbook "
-                f"eventstore.cluster.renew_certificates with --limit {others}, which lets these nodes trust the "
-                "CAs in eventstore_certificates, then run this again"
+                f"{'; '.join(map(' '.join, refused.items()))}. Nothing was changed on {self.host}"
             )
-            raise _PartFailed({"failed": True, "msg": text})
+            renew = Playbook("renew_certificates", limit=others)
+            remedy = Remedy("To let these nodes trust the CAs in eventstore_certificates", renew, Again())
+            raise _PartFailed({"failed": True, **ServiceError(text, remedies=[remedy]).facts()})
 
     def _stage_files(self) -> Result:
         self._write_files(STAGED_SUFFIX)

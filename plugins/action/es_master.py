@@ -6,7 +6,7 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin import nodes
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import SEE_STATUS, Problem, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election, query
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import handover
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import USER, ControllerAction, Result
@@ -35,7 +35,7 @@ class ActionModule(ControllerAction):
         if cluster.master is None or not (cluster.has_quorum and cluster.agreed):
             nodes.require_reached(cluster)
             text = "nothing was changed: the nodes do not agree on one leader with quorum"
-            raise ServiceError.of(Problem("no-one-master", text, "Run playbook eventstore.cluster.status"))
+            raise ServiceError.of(Problem("no-one-master", text, "", remedies=[SEE_STATUS]))
         wanted = nodes.select_nodes_on(cluster, params["machine"] or "")
         before = cluster.master.name
         if cluster.master in wanted:

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.runs import find_hold_owner
 
@@ -12,7 +13,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.runs import fin
 class ActionModule(HostAction):
     """Runs the module es_move_data on a POSIX host."""
 
-    on_windows_hint = "Stop the node, copy its data, change eventstore_data_dir, and run eventstore.cluster.site"
+    on_windows_hint = f"Stop the node, copy its data, change eventstore_data_dir, and run {Playbook('site')}"
 
     def run_on_posix(self) -> Result:
         self._task.args["hold_owner"] = find_hold_owner(self.host)

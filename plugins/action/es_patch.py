@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook
 from ansible_collections.eventstore.cluster.plugins.modules.es_patch import ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
@@ -32,8 +33,8 @@ class ActionModule(HostAction):
             result.setdefault("warnings", []).append(
                 f"{self.host} reboots by itself after updates, time: {result['unattended_reboot']} "
                 "(unattended-upgrades or dnf-automatic). It does not ask the cluster, and machines with the same time "
-                "go down together. Set Automatic-Reboot to false, or reboot = never, and run playbook "
-                "eventstore.cluster.patch"
+                "go down together. Set Automatic-Reboot to false, or reboot = never, and run "
+                f"{Playbook('patch')}"
             )
         if result.get("pinned_release"):
             result.setdefault("warnings", []).append(f"{self.host}: {result['pinned_release']}")

@@ -26,7 +26,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     EventStoreError,
     Problem,
     ProblemFacts,
-    format_problem_lines,
+    read_problem,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_use
@@ -74,7 +74,7 @@ class ActionModule(HostAction):
             if may_stage and codes == [in_use.CHANGES_TOGETHER] and in_use.can_stage(plan, looks, gossip):
                 staging = in_use.explain_staging(plan, looks, check_mode=bool(self._task.check_mode))
             elif problems:
-                raise TaskFailure("\n".join(format_problem_lines(problems)), codes=codes)
+                raise TaskFailure.of(problems)
         return {**found, "warnings": warnings, "staging": staging}
 
     def _require_cas(self, trust: t.Mapping[str, str] | None, looks: Result) -> None:
@@ -85,7 +85,7 @@ class ActionModule(HostAction):
         except AnsibleError:
             problem = certificate_files.advise_to_fetch_cas((trust or {})["ca"], looks)
             if problem:  # else the query says what is missing
-                raise TaskFailure("\n".join(format_problem_lines([problem.facts()])), codes=[problem.code]) from None
+                raise TaskFailure.of([problem.facts()]) from None
 
     def _refuse_holds(self, operation: str, release_hold: str) -> None:
         """Raise TaskFailure if another operation, or another run of this one, keeps a node of the play stopped."""
@@ -101,9 +101,7 @@ class ActionModule(HostAction):
         )
         found = unfinished.find_holds(nodes, operation=operation, released=released, is_running=is_other_run_here)
         if found:
-            raise TaskFailure(
-                "\n".join(format_problem_lines(problem.facts() for problem in found)), codes=[unfinished.HELD]
-            )
+            raise TaskFailure.of([problem.facts() for problem in found])
 
     def _check_key(self) -> t.Iterator[ProblemFacts]:
         """Yield a problem if the controller has no key for the machine, and the machine's own does not match."""
@@ -153,9 +151,8 @@ class ActionModule(HostAction):
         if result.get("software_installed") is False:
             result["problems"] += self._check_archive(plan["software"])
         for problem in [*result.get("problems", []), *result.get("unreached_peers", [])]:
-            if problem["code"] == "data-missing":  # only the controller knows the machine's name
-                missing = Problem("data-missing", problem["text"], problem["hint"], problem["where"])
-                problem.update(conditions.advise_to_empty(missing, self.host).facts())
+            if conditions.EMPTY_HINT in problem["hint"]:  # only the controller knows the machine's name
+                problem.update(conditions.advise_to_empty(read_problem(problem), self.host).facts())
             problem["where"] = ": ".join(filter(None, (self.host, problem["where"])))
         return result
 

@@ -136,6 +136,20 @@ class Remedy:
 SEE_STATUS = Remedy("To see the cluster and its problems", Playbook("status"))
 
 
+def read_remedy(facts: t.Mapping[str, t.Any]) -> Remedy:
+    """Make a remedy of its facts, as a module has returned them or a task has written them."""
+    return Remedy(facts["purpose"], *map(_read_command, facts["commands"]), discards=facts.get("discards") or "")
+
+
+def _read_command(facts: t.Mapping[str, t.Any]) -> Playbook | Again | Shell:
+    variables = {str(name): str(value) for name, value in (facts.get("variables") or {}).items()}
+    if facts.get("again"):
+        return Again(variables, bool(facts.get("without_limit")))
+    if facts.get("playbook"):
+        return Playbook(facts["playbook"], variables, list(facts.get("limit") or ()))
+    return Shell(facts.get("machine") or "", facts["shell"])
+
+
 def order_remedies(remedies: t.Iterable[Remedy]) -> tuple[Remedy, ...]:
     """Put the remedies that discard nothing first, and name each once."""
     return tuple(sorted(dict.fromkeys(remedies), key=lambda remedy: bool(remedy.discards)))
@@ -172,6 +186,12 @@ class Problem:
         if self.remedies:
             facts["remedies"] = [remedy.facts() for remedy in self.remedies]
         return facts
+
+
+def read_problem(facts: ProblemFacts) -> Problem:
+    """Make a problem of its facts."""
+    remedies = [read_remedy(remedy) for remedy in facts.get("remedies", ())]
+    return Problem(facts["code"], facts["text"], facts["hint"], facts.get("where", ""), remedies)
 
 
 def end_sentence(text: str) -> str:
@@ -302,4 +322,6 @@ __all__ = [
     "format_problem_lines",
     "group_problem_places",
     "order_remedies",
+    "read_problem",
+    "read_remedy",
 ]

@@ -6,6 +6,8 @@ from __future__ import annotations
 
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Remedy
+
 T = t.TypeVar("T")
 Name = t.TypeVar("Name")
 MAX_NAMES = 10
@@ -13,8 +15,9 @@ MAX_NAMES = 10
 # The way out where a node has no service of its own; the guide has each step.
 OWN_SERVICE = (
     "Give the node a systemd service of its own first, one machine after the other, as the guide 'Taking over a "
-    "cluster' shows. Then run playbooks eventstore.cluster.adopt and take_over"
+    "cluster' shows"
 )
+ADOPT = Remedy("Then", Playbook("adopt"), Playbook("take_over"))
 
 
 def join_names(names: t.Iterable[str]) -> str:
@@ -32,4 +35,4 @@ def group_by_statement(pairs: t.Iterable[tuple[T, Name]]) -> dict[T, list[Name]]
     return names
 
 
-__all__ = ["MAX_NAMES", "OWN_SERVICE", "group_by_statement", "join_names"]
+__all__ = ["ADOPT", "MAX_NAMES", "OWN_SERVICE", "group_by_statement", "join_names"]

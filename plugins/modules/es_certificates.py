@@ -138,7 +138,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.certificates import installed, sets, trial
 from ansible_collections.eventstore.cluster.plugins.module_utils.certificates.sets import Certificates
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, Playbook, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificate import CertificateFacts
@@ -247,8 +247,8 @@ def _refuse_worse(before: dict[str, str], after: dict[str, str]) -> None:
         if why and before.get(name) == "":
             raise ConfigError(
                 f"{name} accepts the present certificate of this machine, but not the new one: {name} {why}",
-                hint="Nothing was changed. Keep the old root certificate in the folder ca, next to the new one, and "
-                "run the playbook eventstore.cluster.renew_certificates, which lets all nodes trust both first",
+                hint="Nothing was changed. Keep the old root certificate in the folder ca, next to the new one",
+                remedies=[Remedy("To let all nodes trust both first", Playbook("renew_certificates"))],
             )
 
 

@@ -13,7 +13,15 @@ from ansible import constants
 from ansible.errors import AnsibleActionFail, AnsibleError
 from ansible.utils.display import Display
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, HostError, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    EventStoreError,
+    HostError,
+    ProblemFacts,
+    Remedy,
+    format_problem_lines,
+    order_remedies,
+    read_problem,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.payload import collect_garbage_rarely
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import tls
@@ -48,6 +56,13 @@ class TaskFailure(AnsibleActionFail):
             result["remedies"] = [remedy.facts() for remedy in remedies]
         super().__init__(message, result=result)
         self.result.pop("exception", None)
+
+    @classmethod
+    def of(cls, problems: t.Sequence[ProblemFacts], heading: str = "") -> TaskFailure:
+        """Make the failure that lists these problems, with their codes and their remedies."""
+        remedies = order_remedies(remedy for problem in problems for remedy in read_problem(problem).remedies)
+        lines = filter(None, [heading, *format_problem_lines(problems)])
+        return cls("\n".join(lines), [problem["code"] for problem in problems], remedies)
 
 
 class Action(internals.Base):

@@ -9,7 +9,7 @@ import contextlib
 import time
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import format_byte_size
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports import overview
 from ansible_collections.eventstore.cluster.plugins.module_utils.tables import align_columns
@@ -46,7 +46,7 @@ def format_age(seconds: float) -> str:
 def summarize(found: Found, unread: t.Sequence[str], *, is_scheduled: bool) -> list[Fact]:
     """Return the age of the last backup, copy and verification; one fact for a cluster that is not backed up."""
     if not is_scheduled and not any(machine["last"] for machine in found.values()):
-        never = Fact("Last backup", "never. Set eventstore_backup_schedule, or run playbook backup", overview.DOUBTFUL)
+        never = Fact("Last backup", "never. Set eventstore_backup_schedule, or use playbook backup", overview.DOUBTFUL)
         return [] if unread else [never]
     facts = []
     for kind, (title, old_s) in _KINDS.items():
@@ -68,8 +68,9 @@ def find_problems(found: Found) -> t.Iterator[Problem]:
             yield Problem(
                 "backup-failed",
                 f"backup {machine['last']['failed']['name']} has failed its verification",
-                "Run the playbooks eventstore.cluster.backup and backup_verify with --limit for this machine",
+                "",
                 host,
+                [Remedy("To make a new one", *(Playbook(name, limit=[host]) for name in ("backup", "backup_verify")))],
             )
 
 

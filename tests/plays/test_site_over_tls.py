@@ -178,7 +178,7 @@ def test_a_new_machine_starts_no_node_that_the_others_would_not_trust(site: Site
     issue(site.folder, {"node3": HOSTS["node3"]}, "new")
     refused = site.refused("playbooks/replace.yml", "-e", "replace_lost=node3")
     assert "does not trust the CA that signed it" in refused
-    assert "renew_certificates with --limit node1,node2" in refused
+    assert "renew_certificates --limit node1,node2" in refused
     assert not (site.lab / "node3/config/certs").exists()
     assert not [each for each in site.node_processes() if "/node3/" in " ".join(each.cmdline())]
     site.done("playbooks/renew_certificates.yml", "--limit", "node1,node2")

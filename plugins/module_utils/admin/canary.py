@@ -11,7 +11,13 @@ import typing as t
 import uuid
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import EVENTS, Unauthorized
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, Problem, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    GossipError,
+    Playbook,
+    Problem,
+    Remedy,
+    ServiceError,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
@@ -59,7 +65,7 @@ def write_canary(nodes: t.Sequence[Target], admin: Admin) -> str:
     if not waited.ok:
         names = ", ".join(node.name or str(node.address) for node in waited.last)
         text = f"a new event was acknowledged, and {READ_S:g} s later these nodes do not have it: {names}"
-        raise ServiceError.of(Problem("canary-unread", text, _HINT))
+        raise ServiceError.of(Problem("canary-unread", text, _HINT, remedies=[_LOGS]))
     return f"{STREAM}/{number} {event}"
 
 
@@ -106,9 +112,10 @@ class Pulse:
 
 def _explain_unwritten(node: Target, reason: str) -> ServiceError:
     text = f"a new event is not acknowledged, though the cluster looks healthy: {reason}"
-    return ServiceError.of(Problem("canary-unwritten", text, _HINT, node.name))
+    return ServiceError.of(Problem("canary-unwritten", text, _HINT, node.name, [_LOGS]))
 
 
-_HINT = "Stop no other node. Read the log of the leader; playbook eventstore.cluster.fetch_logs downloads it"
+_HINT = "Stop no other node, and read the log of the leader"
+_LOGS = Remedy("To download the logs", Playbook("fetch_logs"))
 
 __all__ = ["STREAM", "Pulse", "write_canary"]

@@ -12,7 +12,7 @@ import json
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.default_password import (
     CURRENT,
     USERS,
@@ -35,7 +35,8 @@ PLAIN = (
     "The passwords of users go over plain HTTP, because nodes up to 5.x have no TLS for it: run this only where no one "
     "else can read the network between the controller and the nodes"
 )
-AGAIN = "Run it again; if it persists, run playbook eventstore.cluster.status"
+AGAIN = "Run it again"
+_IF_AGAIN = Remedy("If it persists", Playbook("status"))
 
 
 class Change(t.NamedTuple):
@@ -148,13 +149,14 @@ class Admin:
         try:
             answer = self.send(change.method, target, change.path, change.body, headers=headers, timeout_s=CHANGE_S)
         except GossipError as error:
-            raise GossipError(error.problem, where=error.where, hint=error.hint or hint) from None
+            raise GossipError(error.problem, where=error.where, hint=error.hint or hint, remedies=[_IF_AGAIN]) from None
         if answer.status not in (200, 201):
             body = make_printable(answer.body.decode("utf-8", "replace"), 300)
             raise GossipError(
                 f"{change.method} {change.path}: HTTP status {answer.status} {body}".rstrip(),
                 where=target.label,
                 hint=hint,
+                remedies=[_IF_AGAIN],
             )
 
     def refusal(self, target: Target, asked: str = "") -> GossipError:
@@ -178,7 +180,7 @@ class Admin:
         is_refused = self.user in USERS and self.get([target], CURRENT)[0].status == 401
         if is_refused and accepts_default_password(target, self._tls, self.user, TIMEOUT_S):
             text = f"not asked, because user {self.user} still has the default password"
-            return Problem("options-unknown", text, "Run playbook eventstore.cluster.users", target.label)
+            return Problem("options-unknown", text, "", target.label, [Remedy("To set it", Playbook("users"))])
         return self.refusal(target, asked).as_problem("options-unknown")
 
 

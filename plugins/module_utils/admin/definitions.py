@@ -15,7 +15,13 @@ import time
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin, Change
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, GossipError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    Again,
+    ConfigError,
+    GossipError,
+    Playbook,
+    Remedy,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
 if t.TYPE_CHECKING:
@@ -27,6 +33,7 @@ AGREE_S = 15.0
 # Nodes answer before they have stored the settings of a projection. If it is started meanwhile, it runs, but is stored
 # as disabled, and stands still after the next election (read in ManagedProjection.cs of 4.0.3 to 26.1).
 STORED_S = 2.0
+DEPLOY_OPTION = Remedy("Then", Playbook("site"), Playbook("rolling_restart"), Again())
 AGAIN = "Earlier changes stay, and a projection may be left stopped. Correct the entry if needed, and run it again"
 UNCHANGED = "Nothing was changed. "
 MOST_ROUNDS = 4
@@ -116,8 +123,8 @@ class Definition:
             hint="Correct the entry, or leave out what this version does not accept, and run it again",
         )
 
-    def refusal(self, problem: str, hint: str) -> ConfigError:
-        return ConfigError(problem, where=self.label, hint=f"{UNCHANGED}{hint}")
+    def refusal(self, problem: str, hint: str, *remedies: Remedy) -> ConfigError:
+        return ConfigError(problem, where=self.label, hint=f"{UNCHANGED}{hint}", remedies=remedies)
 
     def wanted(self, found: State | None) -> State | None:
         return None if self.state == ABSENT else {**(found or {}), **self.given}
@@ -159,7 +166,7 @@ def prepare(leader: Leader, wanted: t.Sequence[Definition]) -> list[Step]:
             raise definition.refusal("this is listed twice", "Remove one of the entries")
         feature, problem, hint = definition.needs
         if not leader.has(feature):
-            raise ConfigError(problem, where=leader.label, hint=hint)
+            raise ConfigError(problem, where=leader.label, hint=hint, remedies=[DEPLOY_OPTION])
         found = definition.look(leader)
         definition.warnings = []
         definition.check(leader, found)
@@ -240,6 +247,7 @@ def format_definition(state: State | None) -> str:
 
 __all__ = [
     "ABSENT",
+    "DEPLOY_OPTION",
     "DISABLED",
     "PRESENT",
     "Definition",

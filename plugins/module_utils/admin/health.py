@@ -9,7 +9,13 @@ from dataclasses import dataclass, field
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits, space
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin import projections
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, GossipError, Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    FormatError,
+    GossipError,
+    Playbook,
+    Problem,
+    Remedy,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import ADVICE
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json
 
@@ -132,8 +138,9 @@ def _check_auto_scavenge(nodes: t.Sequence[Target], admin: Admin, plan: Plan) ->
             yield Problem(
                 "auto-scavenge-off",
                 "AutoScavenge is enabled in its options, but it has no licence for it and never scavenges",
-                "Set a licence key; or remove the section, and run playbook eventstore.cluster.scavenge regularly",
+                "Set a licence key; or remove the section, and set eventstore_scavenge_schedule",
                 node.name,
+                [Remedy("To scavenge now", Playbook("scavenge"))],
             )
 
 

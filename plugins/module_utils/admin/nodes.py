@@ -10,7 +10,15 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin, Change
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, Problem, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    SEE_STATUS,
+    Again,
+    GossipError,
+    Playbook,
+    Problem,
+    Remedy,
+    ServiceError,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election, query, rules_quorum, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep
 
@@ -49,7 +57,8 @@ def find_living_nodes(endpoints: t.Sequence[t.Any], tls: ssl.SSLContext | None) 
         silent = [f"{node.label}: {node.view.text}" for node in cluster.nodes if node.view and node.view.error]
         raise GossipError(
             "no node is leader, so no change can be written" + (f" ({'; '.join(silent)})" if silent else ""),
-            hint="Run playbook eventstore.cluster.status, and restore the quorum first",
+            hint="Restore the quorum first",
+            remedies=[SEE_STATUS],
         )
     answering = [node.target for node in cluster.nodes if node.target and node.answers]
     return sorted(answering, key=lambda target: target is not master)
@@ -108,8 +117,8 @@ def check_restart_elects(cluster: view.ClusterView, wanted: t.Sequence[view.Serv
         return Problem(
             "no-priority",
             f"{names} might not win the election: its NodePriority is not the highest among the remaining nodes",
-            "Set NodePriority: 1 in the eventstore_database_options of that machine only; then run site, "
-            "rolling_restart, and this again",
+            "Set NodePriority: 1 in the eventstore_database_options of that machine only",
+            remedies=[Remedy("Then", Playbook("site"), Playbook("rolling_restart"), Again())],
         )
     return None
 

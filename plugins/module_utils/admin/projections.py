@@ -14,7 +14,7 @@ import typing as t
 from urllib.parse import quote
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin, Change
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import MASTERS
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable, parse_json
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
@@ -29,8 +29,12 @@ CONFIRM_S = 10.0
 LONGEST_PAUSE_S = 1.0
 ALL_STOPPED = "EventReaderCoreService is stopped"
 LOADED, ENABLED = "Loaded", "(Enabled)"
-CORRECT_QUERY = "Correct its query, or set state: absent, and run playbook eventstore.cluster.definitions"
-ENABLE = "Run playbook eventstore.cluster.status with -e enable_projections=true"
+CORRECT_QUERY = "Correct its query, or set state: absent"
+DEFINE = Remedy("To apply the corrected entry", Playbook("definitions"))
+ELECT = Remedy("To let a new leader load the projections", Playbook("move_leader"))
+_AFTER_ELECTION = "That is normal for a minute after an election: check again"
+_IF_IT_PERSISTS = Remedy("If it persists", Playbook("move_leader"))
+ENABLE = Remedy("To enable the projections again", Playbook("status", {"enable_projections": "true"}))
 
 
 class Projection(t.NamedTuple):
@@ -141,15 +145,18 @@ def find_projection_problems(found: Found, enabled: t.Collection[str] = ()) -> t
         yield Problem(
             "projections-unknown",
             f"the leader gave no stable answer about projections within {CONFIRM_S:g} s",
-            "That is normal for a minute after an election: check again. If it persists, run playbook "
-            "eventstore.cluster.move_leader",
+            _AFTER_ELECTION,
+            remedies=[_IF_IT_PERSISTS],
         )
         return
     faulted = [projection for projection in found if projection.is_faulted]
     stopped = [projection.name for projection in faulted if ALL_STOPPED in projection.reason]
     if stopped:
         yield Problem(
-            "projections-faulted", f"{', '.join(stopped)} are stalled since an election: {ALL_STOPPED}", ENABLE
+            "projections-faulted",
+            f"{', '.join(stopped)} are stalled since an election: {ALL_STOPPED}",
+            "",
+            remedies=[ENABLE],
         )
     for projection in faulted:
         if projection.name not in stopped:
@@ -157,6 +164,7 @@ def find_projection_problems(found: Found, enabled: t.Collection[str] = ()) -> t
                 "projections-faulted",
                 f"{projection.name} is {projection.status}: {projection.reason or 'no reason given'}",
                 _advise_on_fault(projection),
+                remedies=[ENABLE],
             )
     yield from (
         _report_not_started(projection) for projection in found if not (projection.is_settled or projection.is_faulted)
@@ -173,19 +181,14 @@ def find_projection_problems(found: Found, enabled: t.Collection[str] = ()) -> t
 def _report_not_started(projection: Projection) -> Problem:
     text = f"{projection.name} is {projection.status} after {CONFIRM_S:g} s, neither running nor stopped"
     if not projection.is_stuck:
-        return Problem(
-            "projections-unknown",
-            text,
-            "That is normal for a minute after an election: check again. If it persists, run playbook "
-            "eventstore.cluster.move_leader",
-        )
+        return Problem("projections-unknown", text, _AFTER_ELECTION, remedies=[_IF_IT_PERSISTS])
     hint = (
         "Check that RunProjections is All. Then set its checkpoint_unhandled_bytes_threshold to at least its "
-        "checkpoint_handled_threshold, with playbook eventstore.cluster.definitions, before the next election"
+        "checkpoint_handled_threshold, before the next election"
     )
-    return Problem(
-        "projections-stuck", text, advise_on_loaded(projection.name) if projection.status == LOADED else hint
-    )
+    if projection.status == LOADED:
+        return Problem("projections-stuck", text, advise_on_loaded(projection.name), remedies=[DEFINE, ELECT])
+    return Problem("projections-stuck", text, hint, remedies=[DEFINE])
 
 
 def advise_on_loaded(name: str) -> str:
@@ -200,19 +203,20 @@ def advise_on_thresholds(name: str) -> str:
     """Return the hint for a projection that stays ``Loaded`` because its stored thresholds are wrong."""
     return (
         f"Append the last event of the stream $projections-{name} again, with the same type and a "
-        "checkpointUnhandledBytesThreshold of at least checkpointHandledThreshold. Then run playbook "
-        "eventstore.cluster.move_leader"
+        "checkpointUnhandledBytesThreshold of at least checkpointHandledThreshold"
     )
 
 
 def _advise_on_fault(projection: Projection) -> str:
     if "took too long" in projection.reason:
-        return f"{ENABLE}. If it comes back, set a larger ProjectionExecutionTimeout"
-    return f"Correct its script or the events that it fails at. {ENABLE}"
+        return "If it comes back, set a larger ProjectionExecutionTimeout"
+    return "Correct its script or the events that it fails at"
 
 
 __all__ = [
     "CORRECT_QUERY",
+    "DEFINE",
+    "ELECT",
     "LOADED",
     "Projection",
     "Projections",

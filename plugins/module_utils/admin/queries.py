@@ -18,6 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client im
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.definitions import (
     ABSENT,
     AGREE_S,
+    DEPLOY_OPTION,
     DISABLED,
     PRESENT,
     Definition,
@@ -26,7 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.admin.definitio
     to_camel_case,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.names import quote_name
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Again, GossipError, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
 SETTINGS: dict[str, dict[str, t.Any]] = {
@@ -47,9 +48,7 @@ SPEC: dict[str, dict[str, t.Any]] = {
     **SETTINGS,
     "state": {"type": "str", "choices": [PRESENT, DISABLED, ABSENT], "default": PRESENT},
 }
-RUN_ALL = (
-    "Set RunProjections to All in eventstore_database_options, and run playbook eventstore.cluster.rolling_restart"
-)
+RUN_ALL = "Set RunProjections to All in eventstore_database_options"
 # Otherwise a projection is on its way. It stays stopped and enabled where nodes run only those of the system.
 LASTING = re.compile(r"Running|Faulted|(Stopped|Aborted)(?!.*\(Enabled\))")
 SYSTEM = ("$by_category", "$by_correlation_id", "$by_event_type", "$stream_by_category", "$streams")
@@ -131,7 +130,7 @@ class Query(Definition):
         if self.state == ABSENT:
             return
         if self.state == PRESENT and self.name not in SYSTEM and leader.projections_mode == "system":
-            raise self.refusal("nodes run only system projections", RUN_ALL)
+            raise self.refusal("nodes run only system projections", RUN_ALL, DEPLOY_OPTION)
         if self.given.keys() & SETTINGS.keys():
             wanted = {**(found or THRESHOLDS), **self.given}
             handled, unhandled = wanted[HANDLED] or 0, wanted[UNHANDLED] or 0
@@ -139,6 +138,7 @@ class Query(Definition):
                 raise self.refusal(
                     f"{HANDLED} would be {handled} and {UNHANDLED} {unhandled}, with which nodes cannot start it",
                     f"Set {HANDLED} to 1 or more, and {UNHANDLED} to at least as much",
+                    DEPLOY_OPTION,
                 )
         if found and self._needs_reset(found):
             self._prepare_reset(leader, found)
@@ -156,6 +156,7 @@ class Query(Definition):
                 f"it is Loaded, because its stored {HANDLED} is {handled} and its {UNHANDLED} {unhandled}; nodes do "
                 "not start, change or remove it",
                 projections.advise_on_thresholds(self.name),
+                projections.ELECT,
             )
         if self.state != ABSENT and not self.differs(found, "query"):
             raise self.refusal(
@@ -176,7 +177,8 @@ class Query(Definition):
                 "the query changes from streams to fromAll, or from fromAll to streams. The projection cannot continue "
                 "from its last checkpoint: it would start again from the first event"
                 + (f" and emit its events again, and {loss}" if writes else ""),
-                f"Define it under {other}, or allow this: -e reset_projections={self.name}",
+                f"Define it under {other}",
+                Remedy("Or to allow the reset", Again({"reset_projections": self.name}), discards="its checkpoint"),
             )
         if writes:
             again = (
@@ -191,7 +193,8 @@ class Query(Definition):
         if listed and listed[0].status.startswith("Faulted"):
             self.warnings.append(
                 f"it is disabled and faulted: {listed[0].reason or 'no reason given'}. If its JavaScript does not "
-                f"compile, it is Loaded after the next election, and playbook status fails. {projections.CORRECT_QUERY}"
+                f"compile, it is Loaded after the next election, and the cluster is not healthy. "
+                f"{projections.CORRECT_QUERY}"
             )
         waiting = outputs.restore(self._saved, leader.ask, leader.send)
         if waiting:
@@ -245,6 +248,7 @@ class Query(Definition):
             raise self.refusal(
                 "it is enabled, and nodes do not start it",
                 f"{RUN_ALL}. If it is All already, set {HANDLED}, and {UNHANDLED} to at least as much",
+                DEPLOY_OPTION,
             )
         changes = self._build_command("disable", is_on and (pauses or not shall_be_on))
         changes += self._build_command("reset", resets)

@@ -83,7 +83,7 @@ class DefaultAcl(Definition):
     needs = (
         "atomPub",
         "nodes from 20.6 on show and accept the default ACL only with EnableAtomPubOverHttp",
-        "Set it to true in eventstore_database_options, and run playbook eventstore.cluster.rolling_restart",
+        "Set it to true in eventstore_database_options",
     )
 
     def __init__(self, entry: t.Mapping[str, t.Any]) -> None:

@@ -15,7 +15,7 @@ from dataclasses import dataclass, field
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import TIMEOUT_S, Admin, Change
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.names import quote_name
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, GossipError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import SEE_STATUS, ConfigError, GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import default_password
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
@@ -238,7 +238,8 @@ class Users:
             raise GossipError(
                 f"user {wanted.name} was changed, but {AGREE_S:g} s later these nodes do not know it: "
                 f"{', '.join(late)}",
-                hint="Run playbook eventstore.cluster.status, and check that they replicate from the leader",
+                hint="Check that they replicate from the leader",
+                remedies=[SEE_STATUS],
             )
 
     def _is_late(self, wanted: Wanted, target: Target) -> bool:

@@ -6,7 +6,15 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, Problem, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    SEE_STATUS,
+    Again,
+    GossipError,
+    Playbook,
+    Problem,
+    Remedy,
+    ServiceError,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import REPLICA
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.rules_quorum import QUORUM_UNKNOWN
 
@@ -17,6 +25,9 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ClusterView
 
 ARCHIVE_SWITCH = "Archive.Enabled"
+
+
+LIST_BACKUPS = Remedy("To list the backups", Playbook("backups"))
 
 
 def rank(gossip: ClusterFacts, hosts: t.Collection[str]) -> list[MemberFacts]:
@@ -36,7 +47,7 @@ def rank(gossip: ClusterFacts, hosts: t.Collection[str]) -> list[MemberFacts]:
             reason, codes = "it is not known whether the cluster has quorum", [QUORUM_UNKNOWN]
         raise GossipError(
             f"no backup was made: {reason} ({states or 'no node answers'})",
-            hint="Run playbook eventstore.cluster.status, and fix the problems that it shows",
+            remedies=[SEE_STATUS],
             codes=codes,
         )
 
@@ -65,7 +76,8 @@ def require_backup(backups: Store, name: str) -> Backup:
         raise ServiceError(
             f"{f'there is no backup {name}' if name else 'no backup was named'}. This machine has: {there}",
             where=str(backups.path),
-            hint=f"Nothing was changed. {copy if name else 'Name one that every machine has: -e backup_name=NAME'}",
+            hint=f"Nothing was changed. {copy if name else 'Set backup_name to one that every machine has'}",
+            remedies=[LIST_BACKUPS],
         )
     return backup
 
@@ -101,9 +113,10 @@ def require_restorable(cluster: ClusterView, host: str, position: int) -> None:
             Problem(
                 "restore-running",
                 f"nothing was restored: {', '.join(server.label for server in running)} must not run",
-                "To restore one node, the others must have quorum without it. To restore the cluster, stop all its "
-                "managers and nodes with playbook eventstore.cluster.stop",
+                "To restore one node, the others must have quorum without it. To restore the cluster, all its "
+                "managers and nodes must be stopped",
                 host,
+                [SEE_STATUS],
             )
         )
     master = cluster.master.own if cluster.has_quorum and cluster.master else None
@@ -113,10 +126,17 @@ def require_restorable(cluster: ClusterView, host: str, position: int) -> None:
                 "restore-undone",
                 f"nothing was restored: the other nodes have quorum and a log up to {master.writer_checkpoint}. They "
                 f"would make this node remove what the backup has after that, up to {position}",
-                "If the backup is right and the cluster is not, restore all machines: run the playbook without --limit",
+                "",
                 host,
+                [
+                    Remedy(
+                        "If the backup is right and the cluster is not, restore all machines",
+                        Again(without_limit=True),
+                        discards="the cluster's events that the backup lacks",
+                    )
+                ],
             )
         )
 
 
-__all__ = ["choose", "rank", "require_backup", "require_no_archive", "require_restorable"]
+__all__ = ["LIST_BACKUPS", "choose", "rank", "require_backup", "require_no_archive", "require_restorable"]

@@ -9,7 +9,7 @@ import re
 import typing as t
 from dataclasses import dataclass, field
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Again, Playbook, Problem, Remedy
 
 LATEST = "latest"
 SHOWN_NAMES = 5
@@ -117,7 +117,13 @@ def check_point_is_named(variables: t.Mapping[str, object]) -> Problem | None:
             return Problem(
                 "point-misnamed",
                 f"{name} is set, but the point to go back to is named {UNTIL}",
-                f"Nothing was changed. Use -e {UNTIL}=POINT. To restore the whole backup, add -e {name}=",
+                "Nothing was changed",
+                remedies=[
+                    Remedy(
+                        "To go back to that point", Again({UNTIL: str(variables[name])}), discards="the events after it"
+                    ),
+                    Remedy("To restore the whole backup", Again({name: ""}), discards="all events since the backup"),
+                ],
             )
     return None
 
@@ -125,8 +131,8 @@ def check_point_is_named(variables: t.Mapping[str, object]) -> Problem | None:
 def _offer_names(places: Places) -> str:
     names = sorted({*(backup["name"] for listed in places.stores for backup in listed), *(places.away or ())})
     if not names:
-        return "Nothing was changed. Set eventstore_backup_fetch or eventstore_backup_receive, and -e backup_name=NAME"
-    return f"Nothing was changed. Set -e backup_name=NAME; the last ones are {', '.join(names[-SHOWN_NAMES:])}"
+        return "Nothing was changed. Set eventstore_backup_fetch or eventstore_backup_receive, and backup_name"
+    return f"Nothing was changed. Set backup_name with -e; the last ones are {', '.join(names[-SHOWN_NAMES:])}"
 
 
 __all__ = ["LATEST", "Places", "check_exists", "check_latest", "check_point_is_named", "find_latest", "read_names"]

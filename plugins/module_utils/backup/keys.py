@@ -19,7 +19,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_asi
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.store import Backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import Found, Settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import CHUNK
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    Again,
+    Playbook,
+    Problem,
+    Remedy,
+    ServiceError,
+)
 
 SWITCH, KEY_PATH = "EncryptionAtRest.Enabled", "EncryptionAtRest.MasterKey.File.KeyPath"
 # In the header of a chunk, how it is encrypted; after the header, a version and the number of the key.
@@ -84,8 +90,9 @@ def require_keys(backup: Backup, settings: Settings, read_present: t.Callable[[]
         Problem(
             "backup-key",
             f"backup {name} is encrypted with master key {', '.join(needed)}, and {finding}",
-            "Nothing was changed. Put the keys of that backup on all machines, set EncryptionAtRest and Licensing in "
-            "eventstore_database_options, and run playbook eventstore.cluster.site first",
+            "Nothing was changed. Put the keys of that backup on all machines, and set EncryptionAtRest and "
+            "Licensing in eventstore_database_options",
+            remedies=[Remedy("Then", Playbook("site"), Again())],
         )
     )
 

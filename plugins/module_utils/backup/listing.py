@@ -10,7 +10,7 @@ import time
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import commands, finding, store
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Again, Remedy, ServiceError
 
 
 def describe(backups: store.Store, last_sent: t.Mapping[str, t.Any] | None = None) -> list[dict[str, t.Any]]:
@@ -49,7 +49,8 @@ def list_away(command: str) -> list[str]:
         raise ServiceError(
             f"exited with {outcome.code}: {outcome.last_line}",
             where="eventstore_backup_list",
-            hint="Nothing was changed. Correct the command, or go on without it: add -e eventstore_backup_list=",
+            hint="Nothing was changed. Correct the command",
+            remedies=[Remedy("To go on without it", Again({"eventstore_backup_list": ""}))],
         )
     return sorted(names)
 

@@ -12,9 +12,10 @@ import contextlib
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Again, ConfigError, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.log import points
 
+_SINCE = "all events written since"
 _NO_BACKUP = "log"  # in the name of a restore to a point in the logs of the nodes
 
 
@@ -65,7 +66,8 @@ def check_latest_is_meant(nodes: t.Mapping[str, t.Mapping[str, t.Any]], latest: 
                 "restored-before",
                 f"{_describe_point(point)} was restored at {began}, and that restore has finished. The latest backup "
                 f"is now {latest}, and its restore discards all events written since",
-                f"Nothing was restored. If you want that, name it: -e backup_name={latest}",
+                "Nothing was restored",
+                remedies=[Remedy("If you want that, name it", Again({"backup_name": latest}), discards=_SINCE)],
             )
     return None
 
@@ -98,7 +100,8 @@ def decide(
                 "restored-before",
                 f"{_describe_point(backup)} was restored at {name.removeprefix(prefix)}, and that restore has "
                 "finished. Another one discards all events written since",
-                f"Nothing was restored. To do it once more, add -e restore_again={cluster}",
+                "Nothing was restored",
+                remedies=[Remedy("To do it once more", Again({"restore_again": cluster}), discards=_SINCE)],
             )
     return Step(history=name_restore(backup, time), is_put=False)
 

@@ -9,7 +9,13 @@ import os
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import commands, copying, mounts, store
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, FormatError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    ConfigError,
+    FormatError,
+    Playbook,
+    Remedy,
+    ServiceError,
+)
 
 WHERE = "eventstore_backup_receive"
 HINT = "Nothing was kept. Check the name of the backup, and that the command copies its files into $BACKUP"
@@ -21,7 +27,8 @@ def require_name(name: str) -> None:
         raise ConfigError(
             f"expected the name of a backup, got {name!r}",
             where="backup_name",
-            hint="Nothing was changed. Playbook eventstore.cluster.backups lists the names",
+            hint="Nothing was changed",
+            remedies=[Remedy("To list the names", Playbook("backups"))],
         )
 
 

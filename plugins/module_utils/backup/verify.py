@@ -30,7 +30,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import a
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Again, FormatError, Remedy, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import Target
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
@@ -245,7 +245,8 @@ def run_as_leader(
                         f"a node of {software.version} has not become leader with the backup in {timeout_s:g} s, and "
                         f"may still be opening it. Its output: {said}",
                         where=backup.name,
-                        hint=f"That is no fault of the backup. Add -e backup_timeout={4 * timeout_s:g}",
+                        hint="That is no fault of the backup",
+                        remedies=[Remedy("To wait longer", Again({"backup_timeout": f"{4 * timeout_s:g}"}))],
                     )
                 raise Failed(
                     f"a node of {software.version} does not start with the backup: it exited with code "

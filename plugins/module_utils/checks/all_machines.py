@@ -8,11 +8,12 @@ import re
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import versions
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ProblemFacts
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, ProblemFacts, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.identity import index_seen_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import sizes
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import encryption
+from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.last_version import advise_on_other_version
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import is_release
 
 Facts = t.Mapping[str, t.Any]
@@ -103,18 +104,17 @@ def check_running_versions(gossip: Facts, plan: Plan, *, started: bool = False) 
     ]
     if not others:
         return []
-    homes = ", ".join(dict.fromkeys(machine["software"]["home"] for machine in plan["hosts"].values()))
-    hint = (
-        f"Their software is in {homes}, and is another version's. Set eventstore_version to the version that runs, with"
-        " its archive, then run playbooks eventstore.cluster.site and eventstore.cluster.rolling_restart with -e"
-        " preflight_last_version=<that version>"
-        if started
-        else "Nothing was changed. To upgrade, run playbook eventstore.cluster.rolling_upgrade. To leave the version as"
-        " it is, set eventstore_version to it"
-    )
     running = ", ".join(f"{member['name']} runs {member['es_version']}" for member in others)
     text = f"eventstore_version is {version}, but {running}"
-    return [Problem(versions.OTHER_VERSION, text, hint).facts()]
+    found = str(versions.parse_release(others[0]["es_version"]) or others[0]["es_version"])
+    if started:
+        homes = ", ".join(dict.fromkeys(machine["software"]["home"] for machine in plan["hosts"].values()))
+        hint = f"Their software is in {homes}, and is another version's. Set eventstore_version to {found}, with its "
+        typed = {"preflight_last_version": found}
+        remedy = Remedy("Then", Playbook("site", typed), Playbook("rolling_restart", typed))
+        return [Problem(versions.OTHER_VERSION, text, f"{hint}archive", remedies=[remedy]).facts()]
+    hint, remedies = advise_on_other_version(found, version)
+    return [Problem(versions.OTHER_VERSION, text, f"Nothing was changed. {hint}", remedies=remedies).facts()]
 
 
 def warn_of_close_reboots(times: t.Mapping[str, str]) -> dict[str, list[str]]:
@@ -131,8 +131,8 @@ def warn_of_close_reboots(times: t.Mapping[str, str]) -> dict[str, list[str]]:
     shown = ", ".join(sorted({times[host] for host in near}))
     advice = (
         f"automatic reboots less than an hour apart ({shown}), with which they would be down together. Set "
-        "Automatic-Reboot of unattended-upgrades to false, or reboot of dnf-automatic to never, and run playbook "
-        "eventstore.cluster.patch"
+        "Automatic-Reboot of unattended-upgrades to false, or reboot of dnf-automatic to never, and run "
+        f"{Playbook('patch')}"
     )
     return {host: [advice] for host in near}
 

@@ -12,13 +12,14 @@ import os
 import pwd
 import re
 import resource
+import shlex
 import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import isolated, keyed
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, Remedy, Shell
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, programs
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import is_within
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import InspectedMachine
@@ -78,7 +79,8 @@ def _check_directories(machine: InspectedMachine) -> Problems:
             yield Problem(
                 "closed-directory",
                 f"{machine['user']} may not enter {closed}, and is to write to {path}",
-                f"chmod o+x {closed}, or plan another directory",
+                "Plan another directory, or open that one",
+                remedies=[Remedy("To let all accounts enter it", Shell("", f"chmod o+x {shlex.quote(closed)}"))],
             )
 
 
@@ -132,8 +134,8 @@ def _check_inherited_variables(machine: InspectedMachine) -> Problems:
             yield Problem(
                 "inherited-variable",
                 f"systemd gives {name} to every service, and a node reads each such variable as an option",
-                f"sudo systemctl unset-environment {name}, and remove it from DefaultEnvironment in "
-                "/etc/systemd/system.conf",
+                "Remove it from DefaultEnvironment in /etc/systemd/system.conf",
+                remedies=[Remedy("Then", Shell("", f"systemctl unset-environment {name}"))],
             )
 
 

@@ -64,8 +64,8 @@ def check_fapolicyd(root: str, program: str) -> t.Iterator[Problem]:
         yield Problem(
             NO_EXEC,
             f"fapolicyd runs, and neither its rules nor its trusted files allow {program}",
-            f"Write 'allow perm=any all : dir={os.path.realpath(root)}/' into {FAPOLICYD}/rules.d/25-eventstore.rules, "
-            "and run systemctl restart fapolicyd",
+            f"Write 'allow perm=any all : dir={os.path.realpath(root)}/' into {FAPOLICYD}/rules.d/25-eventstore.rules",
+            remedies=[Remedy("Then", Shell("", "systemctl restart fapolicyd"))],
         )
 
 

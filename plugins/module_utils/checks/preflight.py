@@ -29,6 +29,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.readin
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.types import Record, follow_configs
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     EventStoreError,
+    Playbook,
     Problem,
     Remedy,
     Shell,
@@ -349,8 +350,8 @@ def _check_last_version(machine: InspectedMachine, last_versions: t.Mapping[str,
             yield Problem(
                 versions.OTHER_VERSION,
                 f"{path} belongs to an interrupted upgrade, and the last version is not known",
-                "Run the interrupted playbook again, rolling_upgrade or full_stop_upgrade. If you know that the data "
-                f"have version {version}: -e preflight_last_version={version}",
+                f"If you know that the data have version {version}, set preflight_last_version to it with -e",
+                remedies=[Remedy("To see the hop that finishes the upgrade", Playbook("upgrade_plan"))],
             )
 
 
@@ -463,7 +464,8 @@ def _collect_notes(machine: InspectedMachine) -> t.Iterator[str]:
         key = str(node["options"].get("CertificatePrivateKeyFile", ""))
         with contextlib.suppress(OSError):
             if os.stat(key).st_mode & stat.S_IROTH:
-                yield f"every user of this machine can read {key}, and so can control every node: chmod o-r {key}"
+                close = Shell("", f"chmod o-r {shlex.quote(key)}")
+                yield f"every user of this machine can read {key}, and so can control every node: {close}"
     yield from machine["notes"]
 
 

@@ -54,7 +54,8 @@ def choose(surveys: t.Mapping[str, Survey], point: Point, *, named: str = "", un
     if chosen["around"]:  # as a date, a Unix time, or a position that lacks a digit
         raise ServiceError(
             f"no record begins or ends at {point}. The nearest begin at {chosen['around']}",
-            hint=f"{REFUSED}. Take a position that playbook inspect shows, or write a time as 2026-12-18T14:05:00Z",
+            hint=f"{REFUSED}. Take a position of a record, or write a time as 2026-12-18T14:05:00Z",
+            remedies=[Remedy("To see what the log holds", Playbook("inspect"))],
             codes=[NOT_IN_LOG],
         )
     # A node that has seen a higher proposal would refuse to elect any of the new history.

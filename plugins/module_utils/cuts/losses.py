@@ -7,7 +7,7 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.surveying import Kept
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, Playbook
 from ansible_collections.eventstore.cluster.plugins.module_utils.log import summary, wording
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
 
@@ -84,7 +84,8 @@ def advise_clients(shared: int | None) -> list[str]:
     return [
         "Positions and event numbers of dropped events are used again: a subscriber skips the new events in silence.",
         f"Reset each client whose checkpoint is {place}, and rebuild its read model.",
-        "Persistent subscriptions and connectors deliver again. Passwords and ACLs went back too: run playbook users.",
+        "Persistent subscriptions and connectors deliver again.",
+        f"Passwords and ACLs went back too: run {Playbook('users')}.",
     ]
 
 

@@ -22,7 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.types 
     Record,
     index_own_nodes,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Again, Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.fence.keeping import FENCE_OPTIONS, apply_to_machine
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import normalize_path
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.in_use import list_cluster_wide_options
@@ -205,8 +205,8 @@ def report_other_addresses(machine: MachinePlan, record: Record, version: str) -
                 PENDING,
                 f"{node['name']} is deployed at {now}, and was asked at {planned}, which the inventory has. Its state "
                 "and the quorum are therefore not known",
-                "To see the cluster, take the change out of the inventory. To make the change, run playbook "
-                "eventstore.cluster.site",
+                "To see the cluster, take the change out of the inventory",
+                remedies=[Remedy("To make the change", Playbook("site"))],
             )
 
 
@@ -271,8 +271,8 @@ def _advise(change: Change, playbook: str, plan: Plan, look: t.Mapping[str, t.An
     finish, site = "To finish the change", Playbook("site")
     back = f"To run {playbook} first, take the change out of the inventory until then"
     if change.kind == LEAVING:
-        hint = f"To run {playbook} with this machine, add -e eventstore_leaving=false to the same command"
-        return hint, [Remedy(finish, Playbook("scale"))]
+        stay = Remedy(f"To run {playbook} with this machine", Again({"eventstore_leaving": "false"}))
+        return "", [Remedy(finish, Playbook("scale")), stay]
     if change.kind in (NAME, DROPPED):
         return (
             f"Put {change.server} back into eventstore_nodes. If it has left the cluster for good, disable and stop "

@@ -7,7 +7,7 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.types import Looks, Record
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy
 
 SHARED_MACHINE = "shared-machine"
 
@@ -22,10 +22,15 @@ def check_reboots(looks: Looks) -> t.Iterator[Problem]:
             yield Problem(
                 SHARED_MACHINE,
                 f"{service} runs a node of another cluster, which a reboot could cost its quorum",
-                "Nothing was changed. For one machine at a time: run playbook eventstore.cluster.stop with that "
-                "cluster's inventory and --limit for the machine, then patch with the same --limit, then start with "
-                "that cluster's inventory",
+                "Nothing was changed. Stop that node with its cluster's inventory, patch this machine alone, and start "
+                "the node again, for one machine at a time",
                 host,
+                [
+                    Remedy(
+                        "With that cluster's inventory in the first and the last command",
+                        *(Playbook(name, limit=[host]) for name in ("stop", "patch", "start")),
+                    )
+                ],
             )
 
 

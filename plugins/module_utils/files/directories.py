@@ -13,10 +13,11 @@ import errno
 import grp
 import os
 import pwd
+import shlex
 import stat
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Remedy, ServiceError, Shell
 from ansible_collections.eventstore.cluster.plugins.module_utils.files.links import MAX_LINKS, split_steps
 
 # What a file system makes in its root, and its check needs.
@@ -195,8 +196,10 @@ def _refuse_foreign(descriptor: int, path: str, uid: int, known: t.Collection[st
             raise ServiceError(
                 f"belongs to user {owner}, but contains {name} of user {other}",
                 where=path,
-                hint="It was not changed. Plan another directory; or, if the services own all its content, chown -R "
-                f"{uid} it",
+                hint="It was not changed. Plan another directory",
+                remedies=[
+                    Remedy("If the services own all its content", Shell("", f"chown -R {uid} {shlex.quote(path)}"))
+                ],
             )
 
 

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.sweep import Access, Request, Sweeper
 
 if t.TYPE_CHECKING:
@@ -35,8 +35,8 @@ def check_default_password(target: Target, tls: ssl.SSLContext | None, timeout_s
             "default-password",
             f"user admin still has the password {PASSWORD}, so everyone who reaches the nodes can read and delete "
             "all data",
-            "Run playbook eventstore.cluster.users. It sets eventstore_admin_password, and the password of ops from "
-            "eventstore_users",
+            "Set eventstore_admin_password, and the password of ops in eventstore_users",
+            remedies=[Remedy("Then", Playbook("users"))],
         )
 
 

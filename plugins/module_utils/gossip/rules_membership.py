@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import members
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.findings import (
     Findings,
@@ -37,7 +37,8 @@ def check_forgotten_nodes(cluster: ClusterView) -> Findings:
             "node-forgotten",
             f"only {known} of {cluster.cluster_size} nodes are known: the others are down for more than 30 minutes, or "
             "were never started",
-            "Start the missing nodes. The playbook eventstore.cluster.status names them",
+            "Start the missing nodes",
+            remedies=[Remedy("To start all nodes of the inventory", Playbook("start"))],
         )
 
 

@@ -45,8 +45,8 @@ def _report_untrusted_majority(cluster: ClusterView) -> Problem | None:
     return Problem(
         QUORUM_UNKNOWN,
         f"whether the cluster has quorum is not known: the certificates of {join_names(untrusted)} are not trusted",
-        "If they have expired, run playbook eventstore.cluster.renew_certificates. Until then restart no node, and "
-        "disconnect none from the others: it could not rejoin",
+        "Restart no node, and disconnect none from the others: it could not rejoin",
+        remedies=[Remedy("If they have expired", Playbook("renew_certificates"))],
     )
 
 

@@ -18,7 +18,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client im
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.users import DISABLED, PRESENT, Users, Wanted
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, keys, store, verify
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import read_settings
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, GossipError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    Again,
+    FormatError,
+    GossipError,
+    Playbook,
+    Remedy,
+    ServiceError,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
@@ -50,7 +57,9 @@ def make(
     db = Path(software.options["Db"])
     if not db.is_dir():
         raise ServiceError(
-            "there is no such directory", where=str(db), hint="Run playbook eventstore.cluster.site first"
+            "there is no such directory",
+            where=str(db),
+            remedies=[Remedy("To deploy the cluster first", Playbook("site"), Again())],
         )
     backups.create()
     copying.require_whole(source)

@@ -18,7 +18,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup import c
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, writing
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import FORMER, WRITER
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    FormatError,
+    Playbook,
+    Remedy,
+    ServiceError,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import (
     atomic,
     directories,
@@ -233,8 +238,8 @@ def plan_move(node: NodePlan, nodes: t.Sequence[NodePlan]) -> Mover | None:
             raise ServiceError(
                 f"the node runs with its data in {used}, and its configuration names {was.db}",
                 where=was.name,
-                hint=f"Do not remove {used}, and do not restart the node. Set Db: {used} in {was.config}, and run "
-                "playbook eventstore.cluster.move_data again",
+                hint=f"Do not remove {used}, and do not restart the node. Set Db: {used} in {was.config}",
+                remedies=[Remedy("Then", Playbook("move_data"))],
             )
     for loss in data.losses(was):
         raise ServiceError.of(loss)
@@ -255,8 +260,8 @@ def require_same(files: t.Sequence[t.Mapping[str, t.Any]], version: str) -> None
             raise ServiceError(
                 f"the plan also changes {', '.join(names)}",
                 where=str(path),
-                hint="Nothing was moved. Set the former directories in the inventory, run playbooks "
-                "eventstore.cluster.site and rolling_restart, and move the data then",
+                hint="Nothing was moved. Set the former directories in the inventory, and move the data in a later run",
+                remedies=[Remedy("To make the other changes then", Playbook("site"), Playbook("rolling_restart"))],
             )
 
 

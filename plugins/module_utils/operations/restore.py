@@ -20,7 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup import (
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.disk import Disk
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import Settings, read_settings
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import SEE_STATUS, Playbook, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import index_directory
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election, query, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations.backup import require_readable
@@ -128,7 +128,7 @@ def _check_backup(target: Target, backup: store.Backup) -> list[str]:
     if backup.cluster != target.params["cluster"]["name"]:
         warnings.append(
             f"{backup.name} is a backup of {backup.cluster}, whose passwords work in it, and whose connectors write to "
-            "their targets. Playbook eventstore.cluster.clone restores it without them"
+            f"their targets. {Playbook('clone')} restores it without them"
         )
     return warnings
 
@@ -188,7 +188,8 @@ def require_stopped(node: Target, backup: store.Backup) -> None:
         raise ServiceError(
             f"nothing was restored: {writers} has the database in {params['data']} open",
             where=params["name"],
-            hint="Stop it with playbook eventstore.cluster.stop",
+            hint="Stop that process, and find out what has started it",
+            remedies=[SEE_STATUS],
         )
     given = params["cluster"]
     targets, sweeper = query.read_endpoints(given["endpoints"], names=True), query.build_sweeper(given["tls"])

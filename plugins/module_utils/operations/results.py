@@ -20,7 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_asi
     LAST_SENT,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import LAST_BACKUP, NOTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, Problem, Remedy, Shell
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations.units import JOBS
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable, parse_json
@@ -86,8 +86,9 @@ def report_failed_job(job: str, reason: str, host: str, prefix: str) -> Problem:
     return Problem(
         "job-failed",
         f"the last run of the job {job} was refused or failed: {reason}",
-        f"Read its log on this machine: journalctl -u {prefix}-{job}",
+        "",
         host,
+        [Remedy("To read its log", Shell(host, f"journalctl -u {prefix}-{job}"))],
     )
 
 

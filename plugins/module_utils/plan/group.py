@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Again, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.variables import VARIABLES, HostVariables
 from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import group_by_statement
 
@@ -30,7 +30,7 @@ def check_group(
     """
     machines = groups.get(name) or []
     others = sorted(set(hosts) - set(machines))
-    way = f"with -e {VARIABLE}=GROUP"
+    way = f"with the extra variable {VARIABLE}"
     if not machines:
         found = ", ".join(sorted(set(groups) - _EVERYBODY)) or "none"
         state = "has no machine" if name in groups else "is not in the inventory"
@@ -60,11 +60,12 @@ def check_single_cluster(inventory: t.Sequence[HostVariables]) -> t.Iterator[Pro
         own = _find_covering_groups(inventory, groups) if DEFAULT_NAME in names else []
         text = f"the groups {', '.join(own)} can each be a cluster, and {NAME} is not set"
     if own or len(names) > 1:
-        way = " or ".join(f"-e {VARIABLE}={group}" for group in own) or (
-            f"put the machines of each cluster into a separate group, and set -e {VARIABLE}=GROUP"
-        )
+        way = "" if own else f": put the machines of each into a group, and name it in the extra variable {VARIABLE}"
+        remedies = [Remedy(f"For {group}", Again({VARIABLE: group})) for group in own]
         one = f"If this is one cluster, set {NAME} once for all machines"
-        yield Problem("several-clusters", text, f"Nothing was changed. A play works on one cluster: {way}. {one}")
+        yield Problem(
+            "several-clusters", text, f"Nothing was changed. A play works on one cluster{way}. {one}", remedies=remedies
+        )
 
 
 def warn_of_default_name(name: str, given: t.Mapping[str, t.Any]) -> str:

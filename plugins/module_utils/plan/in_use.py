@@ -64,12 +64,18 @@ def can_stage(plan: Plan, looks: t.Mapping[str, t.Mapping[str, t.Any]], gossip: 
 def explain_staging(plan: Plan, looks: t.Mapping[str, t.Mapping[str, t.Any]], *, check_mode: bool) -> str:
     """Say why files were only staged, and how to deploy them."""
     names = dict.fromkeys(name for look in looks.values() for name in look.get("stop_all_needed", ()))
-    waits, first = ("would wait", "this playbook without --check, then ") if check_mode else ("wait", "")
+    waits, first = ("would wait", "Run this playbook without --check first. ") if check_mode else ("wait", "")
     return (
         f"NOT deployed yet: {', '.join(names)} must change on all nodes together, so all changes {waits} in staged "
-        f"files. Run {first}playbook eventstore.cluster.stop with -e stop_cluster={plan['cluster_name']}, then "
-        "eventstore.cluster.start: no client can read or write in between."
+        f"files. {first}{advise_to_stop_all(plan['cluster_name'])}."
     )
+
+
+def advise_to_stop_all(cluster: str, variables: t.Mapping[str, str] | None = None) -> Remedy:
+    """Return the way to deploy a change that all nodes must get together. ``variables``: more for both playbooks."""
+    more = dict(variables or {})
+    stop, start = Playbook("stop", {"stop_cluster": cluster, **more}), Playbook("start", more)
+    return Remedy("To deploy them, while no client can read or write", stop, start)
 
 
 def _read_value(text: str | None, option: Option) -> object:
@@ -88,6 +94,7 @@ def _read_value(text: str | None, option: Option) -> object:
 __all__ = [
     "CHANGES_TOGETHER",
     "STAGED_SUFFIX",
+    "advise_to_stop_all",
     "can_stage",
     "check_cluster_wide_changes",
     "explain_staging",

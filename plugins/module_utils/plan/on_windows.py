@@ -13,7 +13,7 @@ import ntpath
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import is_within, normalize_path
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import MachinePlan, NodePlan
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import parse_release
@@ -75,7 +75,7 @@ def list_left_behind(server: Facts) -> t.Iterator[str]:
     for name in server.get("machine_variables", []):
         yield f"{name} is a variable of the machine, and wins over the inventory until you remove it"
     if server.get("hides_variables"):
-        yield f"the variables that {unit} gives to its node cannot be read; playbook drift compares the options"
+        yield f"the variables that {unit} gives to its node cannot be read; {Playbook('drift')} compares the options"
 
 
 # -- take_over ---------------------------------------------------------------------------------------------------------
@@ -114,15 +114,17 @@ def _check_data(where: str, planned: MachinePlan, server: Facts) -> t.Iterator[P
         yield Problem("other-data", text, "Set another eventstore_root", where)
 
 
-def check_unaccepted(where: str, server: Facts, accept: str) -> t.Iterator[Problem]:
+def check_unaccepted(where: str, server: Facts, accept: Remedy) -> t.Iterator[Problem]:
     """Refuse, until the operator accepts it, what may make the node run with other options."""
     if server.get("unconverted"):
         text = f"{server['unit']} sets {', '.join(server['unconverted'])}, and the new service takes no variables"
-        hint = f"Set them for the whole machine, as with setx /M, which a service gets after a reboot; {accept}"
-        yield Problem("variable-missing", text, hint, where)
+        hint = "Set them for the whole machine, as with setx /M, which a service gets after a reboot"
+        yield Problem("variable-missing", text, hint, where, [accept])
     for reason in server.get("unsure", []):
-        hint = f"Check the inventory with playbook eventstore.cluster.drift, then {accept.removeprefix('or ')}"
-        yield Problem("other-option", f"it may run with other options than were read: {reason}", hint, where)
+        compare = Remedy("To check the inventory", Playbook("drift"))
+        yield Problem(
+            "other-option", f"it may run with other options than were read: {reason}", "", where, [compare, accept]
+        )
 
 
 def describe_change(planned: MachinePlan, server: Facts) -> t.Iterator[str]:
@@ -140,7 +142,8 @@ def describe_change(planned: MachinePlan, server: Facts) -> t.Iterator[str]:
 def report_missing_service(where: str, *, back: bool) -> Problem:
     if back:
         text = "no other service has run this node, or that service was deleted"
-        return Problem("no-way-back", text, "Stop the machine with playbook stop, and create a service by hand", where)
+        stop = Remedy("To stop it", Playbook("stop", limit=[where.partition("/")[0]]))
+        return Problem("no-way-back", text, "Stop the node, and create a service by hand", where, [stop])
     return Problem("not-running", "no service of Windows runs this node", "Start its service with net start", where)
 
 

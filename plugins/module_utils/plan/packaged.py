@@ -17,7 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import a
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import on_windows
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import RunningServer
-from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import OWN_SERVICE
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import ADOPT, OWN_SERVICE
 
 SEEDS = "GossipSeed"
 # How nodes find and reach each other, which means nothing to one that is alone.
@@ -133,7 +133,7 @@ def is_same_place(name: str, planned: str, server: t.Mapping[str, t.Any]) -> boo
 def list_settings_left_behind(server: t.Mapping[str, t.Any]) -> list[str]:
     """Return a line, with its remedy, for each setting of the node's unit that an inventory cannot express."""
     if server.get("shared"):  # the variables and the directives are those of cron, or of a supervisor
-        return [f"{server['shared']}. {OWN_SERVICE}"]
+        return [f"{server['shared']}. {OWN_SERVICE}. {ADOPT}"]
     unit, lines = server["unit"], list(on_windows.list_left_behind(server))
     if server.get("variables"):
         lines.append(

@@ -10,7 +10,7 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import is_ip
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, TopologyError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy, TopologyError
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import join
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import lint, names, requested_version, starts
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.group import check_single_cluster
@@ -67,7 +67,8 @@ def plan(machines: t.Mapping[str, t.Mapping[str, t.Any]], *, with_leaving: bool 
     problems += check_environment(inventory)
     if all(variables["leaving"] for variables in inventory):
         text = "eventstore_leaving is true for all machines, so that no cluster would be left"
-        problems.append(Problem("wrong-value", text, "To remove the cluster, run playbook eventstore.cluster.remove"))
+        remove = Remedy("To remove the cluster", Playbook("remove", {"eventstore_leaving": "false"}))
+        problems.append(Problem("wrong-value", text, "", remedies=[remove]))
     cluster = inventory[0]
     made: Plan = {
         "version": cluster["version"],

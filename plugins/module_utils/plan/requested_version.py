@@ -8,7 +8,7 @@ import re
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Again, Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.releases import SERIES
 
 if t.TYPE_CHECKING:
@@ -102,7 +102,9 @@ def check_version_is_set(plan: Plan, gossip: t.Mapping[str, t.Any]) -> Problem |
         return Problem("no-version", f"{NAME} is not set, and the nodes run {running}", f"Set {NAME}: {running}")
     text = f"{NAME} is not set, and the nodes speak TLS, as they do from 20.6 on"
     hint = f"Set {NAME}, and eventstore_certificates to a folder with their CA's certificate in ca/ca.crt"
-    return Problem("quorum-unknown", text, f"{hint}. Playbook eventstore.cluster.adopt writes both")
+    return Problem(
+        "quorum-unknown", text, hint, remedies=[Remedy("To write an inventory with both", Playbook("adopt"))]
+    )
 
 
 def check_new_deployment(
@@ -121,10 +123,8 @@ def check_new_deployment(
     if server_traits.is_known(version) is None and accepted != version:
         newest = server_traits.RELEASES[-1]
         text = f"{NAME} is {version}, and this collection knows nothing later than {newest}"
-        hint = (
-            f"Upgrade the collection. To deploy {version} as if it was {newest}, type it: -e upgrade_accept={version}"
-        )
-        return Problem("unknown-series", text, hint)
+        accept = Remedy(f"To deploy {version} as if it was {newest}, type it", Again({"upgrade_accept": version}))
+        return Problem("unknown-series", text, "Upgrade the collection", remedies=[accept])
     return None
 
 

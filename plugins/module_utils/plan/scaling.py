@@ -16,7 +16,7 @@ from dataclasses import dataclass, replace
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.lost import LOST, list_lost
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.sizes import Nodes, SeenNode
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.sizes import ON_ALL_MACHINES, Nodes, SeenNode
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
     Plan,
     PlannedEndpoint,
@@ -189,7 +189,7 @@ def check_scaling(
     left_out = plan["hosts"].keys() - {name.partition("/")[0] for name in nodes} - {*list_lost(plan)}
     if left_out:
         text = f"the ClusterSize with which the nodes of {', '.join(sorted(left_out))} run is not known"
-        return [Problem("cluster-size-unknown", text, "Run the playbook again without --limit")]
+        return [Problem("cluster-size-unknown", text, "", remedies=[ON_ALL_MACHINES])]
     voters = _list_voters(plan, gossip, nodes)
     if not any(voter.size for voter in voters):
         remedies = [
@@ -258,8 +258,9 @@ def _check_nodes_together(plan: Plan, voters: t.Sequence[Voter]) -> Problem | No
     if count == 1 or _has_planned_size(voters):
         return None
     text = f"the {count} voting nodes of {host} would get the new ClusterSize {plan['cluster_size']} together"
-    hint = "With an outage: playbook stop, site with -e quorum_until=quorum --limit to the machines with data, site"
-    return Problem("nodes-together", text, hint)
+    stop = Playbook("stop", {"stop_cluster": plan["cluster_name"]}, list(hosts))
+    commands = stop, Playbook("site", {"quorum_until": "quorum"}, list(hosts)), Playbook("site")
+    return Problem("nodes-together", text, "", remedies=[Remedy("With an outage", *commands)])
 
 
 def _find_followers(gossip: GossipFacts, voters: t.Sequence[Voter]) -> set[str]:

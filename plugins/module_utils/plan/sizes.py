@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Again, Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
     Plan,
     list_voting_nodes,
@@ -32,6 +32,9 @@ class SeenNode(t.TypedDict):
 
 Nodes = t.Mapping[str, SeenNode]  # by their names in gossip, of the machines that were checked
 
+ON_ALL_MACHINES = Remedy("To check every machine", Again(without_limit=True))
+_SCALE = Remedy("To change the size of the cluster", Playbook("scale"))
+
 
 def check_size_is_kept(plan: Plan, nodes: Nodes) -> Problems:
     """Refuse to write files with another ClusterSize than running nodes have: a crash would start one with it."""
@@ -39,11 +42,11 @@ def check_size_is_kept(plan: Plan, nodes: Nodes) -> Problems:
     other = {name: size for name, size in sizes.items() if size != plan["cluster_size"]}
     if other:
         hint = (
-            "To change the size of the cluster, run playbook eventstore.cluster.scale. If you took machines out of the "
-            "inventory, put them back with eventstore_leaving: true first. Nothing was changed"
+            "Nothing was changed. If you took machines out of the inventory, put them back with eventstore_leaving: "
+            "true first"
         )
         text = f"the plan has {plan['cluster_size']} voting nodes, but {_describe_sizes(other)}"
-        yield Problem("cluster-size-changes", text, hint)
+        yield Problem("cluster-size-changes", text, hint, remedies=[_SCALE])
 
 
 def check_start_sizes(plan: Plan, nodes: Nodes, answering: t.Container[str]) -> Problems:
@@ -61,14 +64,16 @@ def check_start_sizes(plan: Plan, nodes: Nodes, answering: t.Container[str]) -> 
             "cluster-size-unknown",
             f"{starts}, and the ClusterSize with which {', '.join(unknown)} run is not known: if it differs, two "
             "leaders become possible",
-            "Run the playbook again without --limit, so that every machine is checked. Nothing was changed",
+            "Nothing was changed",
+            remedies=[ON_ALL_MACHINES],
         )
     elif allows_split_brain([*running.values(), *(planned for node in nodes.values() if not node["running"])]):
         yield Problem(
             "two-masters",
             f"{starts} next to {_describe_sizes(running)}: after a network partition both parts could elect a leader "
             "(split brain), and one part loses the writes that it acknowledged",
-            "To make the cluster larger, run playbook eventstore.cluster.scale. Nothing was changed",
+            "Nothing was changed",
+            remedies=[_SCALE],
         )
 
 
@@ -79,4 +84,4 @@ def _describe_sizes(running: t.Mapping[str, int]) -> str:
     )
 
 
-__all__ = ["check_size_is_kept", "check_start_sizes"]
+__all__ = ["ON_ALL_MACHINES", "check_size_is_kept", "check_start_sizes"]

@@ -15,12 +15,20 @@ from ansible_collections.eventstore.cluster.plugins.module_utils import server_t
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret import is_secret_variable, split_secrets
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.values import plain
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ProblemFacts
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    SEE_STATUS,
+    Again,
+    Playbook,
+    Problem,
+    ProblemFacts,
+    Remedy,
+    Shell,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.rules_quorum import QUORUM_UNKNOWN
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import on_windows, packaged, starts
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import map_options_to_variables
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import MachinePlan, NodePlan, Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import OWN_SERVICE, group_by_statement
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import ADOPT, OWN_SERVICE, group_by_statement
 
 Facts = t.Mapping[str, t.Any]
 
@@ -83,7 +91,9 @@ def take_over(
         matches[host] = _match_nodes(host, planned, facts, leader.get("name"))
         for match in matches[host]:
             if match.state == ABSENT and facts.get("containers"):
-                problems.append(Problem("not-running", ". ".join(facts["containers"]), OWN_SERVICE, match.name))
+                problems.append(
+                    Problem("not-running", ". ".join(facts["containers"]), OWN_SERVICE, match.name, [ADOPT])
+                )
                 continue
             problems += _check_match(plan, planned, match, accepted=bool(changes), back=bool(back))
     work = {host: _plan_change(matches[host], back=bool(back)) for host in matches}
@@ -191,7 +201,7 @@ def _check_running_node(
 ) -> t.Iterator[Problem]:
     """Yield what the take-over would change in a running node. ``accepted``: options and environment may change."""
     if server.get("shared"):
-        yield Problem("shared-service", server["shared"], OWN_SERVICE, where)
+        yield Problem("shared-service", server["shared"], OWN_SERVICE, where, [ADOPT])
         return
     for switch in filter(server["options"].get, starts.KONTROL_PLANE_SWITCHES):
         yield starts.report_kontrol_plane(f"it runs with {switch}, and so with", where)
@@ -203,7 +213,7 @@ def _check_running_node(
         yield Problem(versions.OTHER_VERSION, text, hint, where)
         return
     yield from _check_service(where, planned, node, server)
-    accept = f"or accept all such changes: -e take_over_changes={plan['cluster_name']}"
+    accept = Remedy("Or accept all such changes", Again({"take_over_changes": plan["cluster_name"]}))
     options, planned_secrets = split_secrets(_compute_planned_options(node, version), None)
     for difference in _find_differences(node, options, server, version):
         if not accepted or difference.variable not in (OPTIONS, ENVIRONMENT):
@@ -226,30 +236,30 @@ def _check_service(where: str, planned: MachinePlan, node: NodePlan, server: Fac
         yield Problem("other-data", text, f"Set eventstore_data_dir: {server['data']}", where)
     if server.get("dependants"):
         text = f"systemd would stop {', '.join(server['dependants'])} together with {server['unit']}, permanently"
-        hint = (
-            f"In these units, replace Requires=, BindsTo= or PartOf= by After={node['service']}.service, and run "
-            "systemctl daemon-reload"
-        )
-        yield Problem("has-dependants", text, hint, where)
+        hint = f"In these units, replace Requires=, BindsTo= or PartOf= by After={node['service']}.service"
+        reload = Shell(where.partition("/")[0], "systemctl daemon-reload")
+        yield Problem("has-dependants", text, hint, where, [Remedy("Then", reload, Again())])
 
 
-def _report_difference(where: str, difference: Difference, accept: str) -> Problem:
+def _report_difference(where: str, difference: Difference, accept: Remedy) -> Problem:
     name, running, planned, variable = difference
+    remedies = []
     if name == "ClusterSize":
         hint = "Put all machines of the cluster into the inventory, and no other"
     elif name == "Insecure":
         hint = f"Set eventstore_tls: {'insecure' if running else 'certificates'}"
     elif variable not in (OPTIONS, ENVIRONMENT):
         hint = f"Set {variable}: {running}"
-    elif running is None:
-        hint = f"Remove {name} from {variable}; {accept}"
     else:
-        hint = f"Set {variable}: {{{name}: {running}}}; {accept}"
+        hint = f"Remove {name} from {variable}" if running is None else f"Set {variable}: {{{name}: {running}}}"
+        remedies = [accept]
     text = f"it runs with {name} {_format_value(running)}, and the plan has {_format_value(planned)}"
-    return Problem("other-option", text, hint, where)
+    return Problem("other-option", text, hint, where, remedies)
 
 
-def _check_secrets(where: str, server: Facts, planned_secrets: t.Collection[str], accept: str) -> t.Iterator[Problem]:
+def _check_secrets(
+    where: str, server: Facts, planned_secrets: t.Collection[str], accept: Remedy
+) -> t.Iterator[Problem]:
     """Refuse secret options that only the running node has, or only the plan."""
     version = packaged.get_server_version(server)
     running_secrets = set(packaged.list_secret_names(server, version))
@@ -257,17 +267,17 @@ def _check_secrets(where: str, server: Facts, planned_secrets: t.Collection[str]
         # Secrets that can only be environment variables are the first passwords of a new database.
         if not name.startswith(server_traits.traits(version).prefixes):
             text = f"{name} is a secret that only {'the plan' if name in planned_secrets else 'the running node'} has"
-            hint = f"Set the node's secrets in {OPTIONS}, encrypted by ansible-vault encrypt_string; {accept}"
-            yield Problem("secret-missing", text, hint, where)
+            hint = f"Set the node's secrets in {OPTIONS}, encrypted by ansible-vault encrypt_string"
+            yield Problem("secret-missing", text, hint, where, [accept])
 
 
-def _check_variables(where: str, node: NodePlan, server: Facts, accept: str) -> t.Iterator[Problem]:
+def _check_variables(where: str, node: NodePlan, server: Facts, accept: Remedy) -> t.Iterator[Problem]:
     """Refuse a plan that lacks environment variables of the running node."""
     missing = [name for name in server.get("variables", []) if name not in node["environment"]]
     if missing:
         text = f"it runs with {', '.join(missing)} in its environment, and the plan does not"
-        hint = f"Set these variables in {ENVIRONMENT}, secrets encrypted by ansible-vault encrypt_string; {accept}"
-        yield Problem("variable-missing", text, hint, where)
+        hint = f"Set these variables in {ENVIRONMENT}, secrets encrypted by ansible-vault encrypt_string"
+        yield Problem("variable-missing", text, hint, where, [accept])
 
 
 def _compute_planned_options(node: NodePlan, version: str) -> dict[str, t.Any]:
@@ -310,34 +320,36 @@ def _format_value(value: t.Any) -> str:
 
 
 def _report_missing_service(where: str, other: str, *, back: bool) -> Problem:
+    start = Shell(where.partition("/")[0], f"systemctl start {other}")
+    if back and other:
+        text = f"the collection has no service for this node, and {other} does not run it"
+        remedies = [
+            Remedy("If that service was removed", Playbook("site"), Again()),
+            Remedy("If the node was never taken over", start),
+        ]
+        return Problem("no-way-back", text, "", where, remedies)
     if back:
         text = "no other service has run this node, or its package was removed"
-        hint = "Install the package of the version that runs, and run it again"
-        if other:
-            text = f"the collection has no service for this node, and {other} does not run it"
-            hint = (
-                "If playbook remove has removed that service, run eventstore.cluster.site, then this again. If the "
-                f"node was never taken over: systemctl start {other}"
-            )
-        return Problem("no-way-back", text, hint, where)
-    start = f"Start it: systemctl start {other}" if other else OWN_SERVICE
-    return Problem("not-running", "no systemd service runs this node", start, where)
+        return Problem("no-way-back", text, "Install the package of the version that runs, and run it again", where)
+    hint, remedy = ("", Remedy("To start it", start)) if other else (OWN_SERVICE, ADOPT)
+    return Problem("not-running", "no systemd service runs this node", hint, where, [remedy])
 
 
 def _check_cluster(plan: Plan, gossip: Facts, stopped: t.Container[str], stop: str) -> t.Iterator[Problem]:
     """Refuse a cluster that cannot spare a node. ``stopped``: the nodes that an interrupted run has left stopped."""
     if plan["cluster_size"] == 1:
         if stop != plan["cluster_name"]:
-            hint = f"Type the cluster's name: -e stop_cluster={plan['cluster_name']}"
-            yield Problem("would-stop", "the cluster has one node, which is stopped for a few seconds", hint)
+            typed = Remedy("To accept that, type the cluster's name", Again({"stop_cluster": plan["cluster_name"]}))
+            yield Problem(
+                "would-stop", "the cluster has one node, which is stopped for a few seconds", "", remedies=[typed]
+            )
         return
     away = [member["name"] for member in gossip["members"] if not member["in_sync"] and member["name"] not in stopped]
     if away or not gossip["has_quorum"]:
         text = f"not in sync: {', '.join(away)}" if away else "it has no quorum"
         if any(problem["code"] == QUORUM_UNKNOWN for problem in gossip.get("problems", ())):
             text = "no node could be asked, so whether it has quorum is not known"
-        hint = "Run playbook eventstore.cluster.status, and follow its advice"
-        yield Problem("not-healthy", text, hint, plan["cluster_name"])
+        yield Problem("not-healthy", text, "", plan["cluster_name"], [SEE_STATUS])
 
 
 def _describe_changes(plan: Plan, matches: t.Mapping[str, t.Sequence[NodeMatch]]) -> t.Iterator[str]:
@@ -391,7 +403,8 @@ def _check_shared_databases(host: str, facts: Facts, change: MachineChange | Non
         unit = problem["text"].partition(".service")[0]
         # A run that was interrupted has left the node's own service like this.
         if problem["code"] == SECOND and unit not in replaced:
-            yield Problem(SECOND, problem["text"], f"Run systemctl disable {unit} on {host}, and run it again", host)
+            disable = Remedy("To disable it", Shell(host, f"systemctl disable {unit}"), Again())
+            yield Problem(SECOND, problem["text"], "", host, [disable])
 
 
 __all__ = ["take_over"]

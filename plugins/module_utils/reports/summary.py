@@ -26,7 +26,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns i
 
 Facts = t.Mapping[str, t.Any]
 
-RESTART = "Playbook eventstore.cluster.rolling_restart does the pending restarts, one machine at a time."
+RESTART = f"{Remedy('To do the pending restarts, one machine at a time', Playbook('rolling_restart'))}."
 
 
 class Summary(t.TypedDict):

@@ -273,7 +273,7 @@ class Admission:
         problems = self._ask_cluster(self._case, has_started=True) if self._later else []
         for node in () if problems else self._later:
             last_data.forget_directory(node.place.config)
-        return [f"{problem.text}. {problem.hint}. {conditions.EMPTY_HINT}" for problem in problems]
+        return [f"{problem.text}. {problem.hint}" for problem in problems]
 
     # -- the record of a running node ----------------------------------------------------------------------------------
 

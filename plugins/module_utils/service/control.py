@@ -13,7 +13,7 @@ import typing as t
 from dataclasses import replace
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret import mask_command
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import (
     activity,
@@ -371,7 +371,7 @@ class Control:
         """Return a warning for each scavenge that a stop interrupts."""
         return [
             f"{place.name} of {self._definition.name} on {os.uname().nodename} is being scavenged, and its stop "
-            "interrupts that. Start the scavenge again afterwards (playbook eventstore.cluster.scavenge)"
+            f"interrupts that. Start the scavenge again afterwards: {Playbook('scavenge')}"
             for place in self.running.places()
             if data.is_scavenged(place, pids)
         ]

@@ -14,7 +14,13 @@ import shlex
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import CHUNK, MARK, WRITER
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, Remedy, ServiceError, Shell
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    Playbook,
+    Problem,
+    Remedy,
+    ServiceError,
+    Shell,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import process_tree
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data
@@ -81,10 +87,13 @@ def explain(lost: LostLog, where: str = "", machine: str = "") -> Problem:
         f"the log of the running node (pid {lost.pid}) is not on its disk: {shown} in {lost.directory} were deleted. "
         "Its events end with this process, so no playbook stops it",
         "Do not stop it, and do not reboot. First stop all clients that write, and save the log on each such machine. "
-        "Only then stop the service by hand, remove the cause (such as an Index that leads to this directory), copy "
-        f"the files of {saved} to {lost.directory} with cp -p, and run playbook eventstore.cluster.start",
+        "Only then stop the service by hand, remove the cause (such as an Index that leads to this directory), and "
+        f"copy the files of {saved} to {lost.directory} with cp -p",
         where,
-        [Remedy("To save the log", Shell(machine, _build_save_command(lost, saved)))],
+        [
+            Remedy("To save the log", Shell(machine, _build_save_command(lost, saved))),
+            Remedy("When the files are back", Playbook("start")),
+        ],
     )
 
 

@@ -9,7 +9,13 @@ import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    Playbook,
+    Problem,
+    Remedy,
+    ServiceError,
+    Shell,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import locations
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import process_tree, readiness
@@ -48,7 +54,7 @@ def _check_program(definition: Definition, *, check_mode: bool) -> list[str]:
     if not program.is_file():  # in check mode, an earlier task may bring it
         return [] if check_mode else [f"the executable {program} does not exist"]
     if definition.program == definition.argv[0] and not os.access(program, os.X_OK):
-        return [f"the executable {program} is not executable (chmod 0755 {program})"]
+        return [f"the executable {program} is not executable ({Shell('', f'chmod 0755 {program}')})"]
     return []
 
 

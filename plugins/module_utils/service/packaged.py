@@ -20,7 +20,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy, Shell
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import locations
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import (
@@ -33,7 +33,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service import 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
 
-TAKE_OVER = "playbook eventstore.cluster.take_over"
+TAKE_OVER = Playbook("take_over")
 _EXECUTABLES = {traits.unit: traits.executable for traits in map(server_traits.traits, server_traits.SAMPLES)}
 SCRIPT_BYTES = 65536
 
@@ -265,11 +265,9 @@ def find_forgotten_data(place: data.Place, known: t.Iterable[Service] | None = N
                 f"{other.title} has a database in {there.directory}, and {place.name} would begin a new one in "
                 f"{place.db}"
             )
-            hint = (
-                f"To keep the data, start {other.unit} again on all machines, then run {TAKE_OVER}. If no one needs "
-                f"them, move {other.config or other.fragment} away"
-            )
-            problems.append(Problem("packaged-data", text, hint))
+            hint = f"If no one needs these data, move {other.config or other.fragment} away"
+            keep = Remedy("To keep them, on each such machine", Shell("", f"systemctl start {other.unit}"), TAKE_OVER)
+            problems.append(Problem("packaged-data", text, hint, remedies=[keep]))
     return problems
 
 

@@ -13,7 +13,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import a
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS, option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import INDEX_MAP
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, Problem, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    EventStoreError,
+    Playbook,
+    Problem,
+    Remedy,
+    ServiceError,
+    Shell,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
     MachinePlan,
@@ -21,7 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types impo
     list_machine_servers,
     read_service_name,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import OWN_SERVICE
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import ADOPT, OWN_SERVICE
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, packaged, process_tree, systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import read_if_exists
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.packaged import Service
@@ -61,7 +68,8 @@ def check_index_left_behind(node: data.Place, before: data.Place) -> list[Proble
             f"the index of {node.name} would be left behind: it is in {before.index}, and Index is {node.index} now, "
             f"which has {'none' if new is None else 'another one'}. The node would rebuild it from its whole log, "
             "which can take hours",
-            f"To keep it, run playbook eventstore.cluster.move_data, or set Index back. {data.EMPTY_HINT}",
+            f"To keep it, set Index back. {data.EMPTY_HINT}",
+            remedies=[Remedy("To have it moved", Playbook("move_data"))],
         )
     ]
 
@@ -91,7 +99,7 @@ def find_service(pid: int) -> Service | None:
 def explain_port_holder(pid: int) -> tuple[str, str] | None:
     """Return text and hint for a port that a foreign node holds; None if the process is no node."""
     warning = "Do not stop the node: a new, empty database would begin in its place"
-    without_service = f"{warning}. {OWN_SERVICE}; or plan another port"
+    without_service = f"{warning}. Plan another port, or take the node over. {OWN_SERVICE}. {ADOPT}"
     is_published = os.path.basename(procfs.program(pid)) in _PORT_PUBLISHERS
     for node in packaged.list_contained_nodes() if is_published or procfs.is_of_container(pid) else ():
         if is_published:
@@ -105,7 +113,7 @@ def explain_port_holder(pid: int) -> tuple[str, str] | None:
     if service and not service.sharing:
         return (
             f"{service.title} runs a database node with its data in {directory}, which",
-            f"Run {packaged.TAKE_OVER}. {warning}",
+            f"{warning}. {Remedy('To take it over', packaged.TAKE_OVER)}",
         )
     kind = f"without a service of its own, below {service.unit}," if service else "without a service"
     return f"{procfs.describe(pid)} is a database node {kind} with its data in {directory}, which", without_service
@@ -142,8 +150,14 @@ def find_other_clusters(machine: MachinePlan, left_over: t.Container[str] = ()) 
                 "other-cluster",
                 f"{shared[0]} belongs to the service {name}, and this inventory plans {servers[-1]['service']} there",
                 "Check the hosts and eventstore_cluster_name of the inventory. A cluster that you rename keeps its "
-                f"services: set eventstore_service_name. If {name} is left from a former name of this cluster, and "
-                f"does not run, remove it: systemctl disable {name}; rm {systemd.UNITS}/{name}.service",
+                "services: set eventstore_service_name",
+                remedies=[
+                    Remedy(
+                        f"If {name} is left from a former name of this cluster, and does not run",
+                        Shell("", f"systemctl disable {name}; rm {systemd.UNITS}/{name}.service"),
+                        discards="that service, but no data",
+                    )
+                ],
             )
 
 
@@ -200,17 +214,21 @@ def _check_second_service(service: Service, node: NodePlan, known: t.Sequence[Se
             Problem(
                 "packaged-data",
                 f"{service.title} runs {node['name']}, and is stopped",
-                f"Start it on all machines: systemctl start {service.unit}. Then run {packaged.TAKE_OVER}",
+                "",
+                remedies=[
+                    Remedy("On each such machine", Shell("", f"systemctl start {service.unit}"), packaged.TAKE_OVER)
+                ],
             )
         ]
     # systemd masks no unit that is a file in /etc.
-    mask = "" if Path(service.fragment).parent == systemd.UNITS else f", then systemctl mask {service.unit}"
+    verbs = ["disable"] if Path(service.fragment).parent == systemd.UNITS else ["disable", "mask"]
     return [
         Problem(
             "second-service",
             f"{service.title} is enabled, and would start another node in place of {node['name']} at the next boot, "
             "in its own version",
-            f"Run systemctl disable {service.unit}{mask}. If you have given the node back to it, start it instead",
+            "If you have given the node back to it, start it",
+            remedies=[Remedy("Otherwise", *(Shell("", f"systemctl {verb} {service.unit}") for verb in verbs))],
         )
     ]
 

@@ -13,9 +13,9 @@ import typing as t
 from dataclasses import dataclass, replace
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Again, Remedy, ServiceError, Shell
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import programs
-from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import OWN_SERVICE
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import ADOPT, OWN_SERVICE
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, foreign_unit, packaged, systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.control import Control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import (
@@ -107,11 +107,12 @@ def others(name: str, *, version: str, timeout_s: float) -> Others:
         raise ServiceError(
             f"{name}.service does not run a database node, or was written by this collection",
             where="replaces",
-            hint="Set replaces to the service that runs the node, such as eventstore; see systemctl list-units",
+            hint="Set replaces to the service that runs the node, such as eventstore",
+            remedies=[Remedy("To list the services", Shell("", "systemctl list-units --type=service"))],
         )
     if service.sharing:
         hint = f"Nothing was stopped. {OWN_SERVICE}"
-        raise ServiceError(service.sharing, where="replaces", hint=hint, codes=["shared-service"])
+        raise ServiceError(service.sharing, where="replaces", hint=hint, codes=["shared-service"], remedies=[ADOPT])
     definition = Definition(
         name=name, kind="database", argv=service.command, environment=service.environment, timeout_s=timeout_s
     )
@@ -249,14 +250,14 @@ def _refuse_service_without_node(service: Others, *, is_back: bool) -> None:
         return
     unit = f"{service.definition.name}.service"
     hint = "Nothing was stopped. Set replaces to the service that runs the node, and start that one first"
+    remedies = []
     if is_begun:
-        hint = (
-            f"Nothing was stopped. If {unit} does other work too, take the node out of its configuration, remove "
-            f"{systemd.UNITS}/{unit}.d/{packaged.BARRED}, and run systemctl daemon-reload and systemctl enable --now "
-            f"{unit}. Else name the node's program in its ExecStart"
-        )
+        hint = f"Nothing was stopped. If {unit} only runs the node, name the node's program in its ExecStart"
+        barred = f"{systemd.UNITS}/{unit}.d/{packaged.BARRED}"
+        free = Shell("", f"rm {barred} && systemctl daemon-reload && systemctl enable --now {unit}")
+        remedies.append(Remedy("If it does other work too, take the node out of its configuration, and then", free))
     text = "runs no database node, and neither its command nor its script starts one"
-    raise ServiceError(text, where=unit, hint=hint, codes=["shared-service"])
+    raise ServiceError(text, where=unit, hint=hint, codes=["shared-service"], remedies=remedies)
 
 
 def _refuse_dependants(old: str, new: str) -> None:
@@ -266,8 +267,8 @@ def _refuse_dependants(old: str, new: str) -> None:
         raise ServiceError(
             f"systemd would stop {', '.join(names)} together with it, for good",
             where=f"{old}.service",
-            hint=f"Nothing was stopped. In these units, replace Requires=, BindsTo= or PartOf= by After={new}.service, "
-            "and run systemctl daemon-reload",
+            hint=f"Nothing was stopped. In these units, replace Requires=, BindsTo= or PartOf= by After={new}.service",
+            remedies=[Remedy("Then", Shell("", "systemctl daemon-reload"), Again())],
         )
 
 

@@ -7,7 +7,12 @@ from __future__ import annotations
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    EventStoreError,
+    Playbook,
+    Problem,
+    Remedy,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import InspectedMachine, ServicePlan
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import exit_reasons, systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.daemon import ProcessProvider
@@ -28,8 +33,8 @@ def explain_stopped_nodes(nodes: t.Mapping[str, t.Mapping[str, t.Any]]) -> list[
     found = []
     for name, node in nodes.items():
         if node.get("reason") and not node.get("hold"):
-            hint = "Fix the cause. If the node does not start by itself then, run playbook eventstore.cluster.start"
-            found.append(Problem("not-running", f"it {node['reason']}", hint, name))
+            start = Remedy("If the node does not start by itself then", Playbook("start"))
+            found.append(Problem("not-running", f"it {node['reason']}", "Fix the cause", name, [start]))
     return found
 
 

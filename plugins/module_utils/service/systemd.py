@@ -12,7 +12,7 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError, Shell
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs, programs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import boot
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import (
@@ -268,7 +268,7 @@ class SystemdProvider(Provider):
 
     def obstacles(self, *, check_mode: bool) -> list[str]:  # noqa: ARG002
         if self._state["LoadState"] == "masked":
-            return [f"{self._id} is masked (systemctl unmask {self._id})"]
+            return [f"{self._id} is masked ({Shell('', f'systemctl unmask {self._id}')})"]
         return []
 
     def install(self, result: Outcome, *, present: bool | None, enabled: bool | None, check_mode: bool) -> None:

@@ -15,7 +15,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, layers
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import OptionSet, option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, Playbook, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import journal
 from ansible_collections.eventstore.cluster.plugins.module_utils.files.atomic import read_text
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query
@@ -234,7 +234,7 @@ def run(module: DiscreetModule) -> dict[str, t.Any]:
     if config and state in PRESENT and journal.read_unfinished(config):
         module.warn(
             f"A run was killed while it wrote {', '.join(journal.read_unfinished(config))}: these files may not match. "
-            "Write them again with playbook eventstore.cluster.site"
+            f"Write them again with {Playbook('site')}"
         )
     if enabled is None and state in PRESENT and systemd.runs(params["provider"]):
         enabled = True

@@ -14,7 +14,7 @@ import typing as t
 from dataclasses import dataclass, field, replace
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Again, Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ClusterView
 from ansible_collections.eventstore.cluster.plugins.module_utils.identity import NodeData
 from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import count_common_nodes, quorum
@@ -261,8 +261,8 @@ def _joins(case: Case, node: Node) -> bool:
 def _is_not_half_restored(case: Case, node: Node) -> Problems:
     if node.is_half_restored and _joins(case, node):
         text = f"a restore was interrupted, and has replaced only a part of the data in {node.place.db}"
-        hint = f"Run playbook eventstore.cluster.restore again. {EMPTY_HINT}"
-        yield Problem(unfinished.RESTORE_UNFINISHED, text, hint)
+        see = Remedy("To see the commands that finish or abandon it", Playbook("status"))
+        yield Problem(unfinished.RESTORE_UNFINISHED, text, EMPTY_HINT, remedies=[see])
 
 
 def _has_its_data(case: Case, node: Node) -> Problems:
@@ -296,7 +296,8 @@ def _has_the_database_of_the_others(case: Case, node: Node) -> Problems:
             identity.TWO,
             f"{_name_members(case, [node])} has another database than {', '.join(others)}, or one from before a "
             "restore; one side would delete its events to join the other",
-            f"Playbook eventstore.cluster.status says how to keep either. {EMPTY_HINT}",
+            EMPTY_HINT,
+            remedies=[Remedy("To see how to keep either", Playbook("status"))],
         )
 
 
@@ -308,7 +309,8 @@ def _is_compared_after_an_exchange(case: Case, node: Node) -> Problems:
             "data-exchanged",
             f"the data in {node.place.db} are not those with which it ran last, and those of "
             f"{', '.join(member.name for member in others)} were not seen. If they differ, one side deletes its events",
-            f"Run playbook eventstore.cluster.start on all machines, without --limit. {EMPTY_HINT}",
+            EMPTY_HINT,
+            remedies=[Remedy("To compare the data of all machines, and start it", Playbook("start"))],
         )
 
 
@@ -419,8 +421,8 @@ def check_surplus(
         "surplus-node",
         f"with ClusterSize {cluster_size}, this node could make two leaders (split brain): {len(others)} other voting "
         f"nodes run ({shown})",
-        "If the ClusterSize changes, run playbook eventstore.cluster.scale; if the node was replaced, disable this "
-        "service; or make it a read-only replica (eventstore_role)",
+        "If the node was replaced, disable this service, or make it a read-only replica (eventstore_role)",
+        remedies=[Remedy("If the ClusterSize changes", Playbook("scale"))],
     )
 
 
@@ -433,17 +435,23 @@ def check_empty_nodes(empty: t.Sequence[str], has_data: HasData, cluster: str) -
     known = [f"{', '.join(full)} {'have' if len(full) > 1 else 'has'} data"] if full else []
     if unknown:
         known.append(f"whether {', '.join(unknown)} {'have' if len(unknown) > 1 else 'has'} data is not known")
-    first = (
-        "First start the nodes that have data, and bring back the missing machines: playbook "
-        "eventstore.cluster.recover shows how far each log goes"
-        if full
-        else "Switch on all planned machines, and run the playbook without --limit, so that each of them is checked"
+    if full:
+        hint = "Bring back the missing machines"
+        first = Remedy("To see how far each log goes, and start the nodes that have data", Playbook("recover"))
+    else:
+        hint = "Switch on all planned machines"
+        first = Remedy("To check each of them", Again(without_limit=True))
+    give_up = Remedy(
+        "To go on without them, type the name of the cluster",
+        Again({"new_cluster": cluster}),
+        discards="all data that are not there now",
     )
     return Problem(
         EMPTY,
         f"{', '.join(empty)} would start without data while the other nodes have no quorum, and count for a majority. "
         f"Then a node that returns loses its acknowledged writes: {'; '.join(known) or 'no other node is known'}",
-        f"{first}. To give up all data that are not there now, type the name of the cluster: -e new_cluster={cluster}",
+        hint,
+        remedies=[first, give_up],
     )
 
 

@@ -12,7 +12,7 @@ import types
 import typing as t
 from dataclasses import dataclass
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import SEE_STATUS, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import REPLICA
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import (
     ALLOWED_LAG_BYTES,
@@ -175,15 +175,25 @@ def _there_is_one_leader(case: Case) -> t.Iterator[Problem]:
     claimants = case.cluster.claimants
     if len(claimants) > 1:
         names = ", ".join(node.name for node in claimants)
-        yield Problem("no-one-master", f"{len(claimants)} nodes report themselves as leader: {names}", _REPAIR)
+        yield Problem(
+            "no-one-master",
+            f"{len(claimants)} nodes report themselves as leader: {names}",
+            _REPAIR,
+            remedies=[SEE_STATUS],
+        )
     elif case.cluster.master is None:
         silent = "; ".join(f"{view.target.label}: {view.text}" for view in case.cluster.views if view.error)
-        yield Problem("no-one-master", f"no node that answers is leader{f' ({silent})' if silent else ''}", _REPAIR)
+        yield Problem(
+            "no-one-master",
+            f"no node that answers is leader{f' ({silent})' if silent else ''}",
+            _REPAIR,
+            remedies=[SEE_STATUS],
+        )
 
 
 def _all_views_agree(case: Case) -> t.Iterator[Problem]:
     if not case.cluster.agreed:
-        yield Problem("disagree", "the nodes do not agree on leader and states", _WAIT)
+        yield Problem("disagree", "the nodes do not agree on leader and states", _WAIT, remedies=[SEE_STATUS])
 
 
 def _size_is_right(case: Case) -> t.Iterator[Problem]:
@@ -215,12 +225,14 @@ def _those_left_are_caught_up(case: Case) -> t.Iterator[Problem]:
     late = [node for node in case.left if not _is_caught_up(cluster, node)]
     if late and len(case.left) - len(late) < case.needed <= len(case.left):
         names = "; ".join(f"{node.name}{_describe_lag(cluster, node)}" for node in late)
-        yield Problem("behind", f"remaining nodes have not caught up: {names}", _WAIT)
+        yield Problem("behind", f"remaining nodes have not caught up: {names}", _WAIT, remedies=[SEE_STATUS])
 
 
 def _nothing_has_just_changed(case: Case) -> t.Iterator[Problem]:
     if len({make_fingerprint(cluster) for cluster in case.sweeps}) > 1:
-        yield Problem(NOT_SETTLED, "a node was restarted or a leader elected within the settle time", _WAIT)
+        yield Problem(
+            NOT_SETTLED, "a node was restarted or a leader elected within the settle time", _WAIT, remedies=[SEE_STATUS]
+        )
 
 
 def _no_other_is_away(case: Case) -> t.Iterator[Problem]:
@@ -231,7 +243,8 @@ def _no_other_is_away(case: Case) -> t.Iterator[Problem]:
         yield Problem(
             "others-away",
             f"{', '.join(away)} {'is' if len(away) == 1 else 'are'} not in sync, and only one machine may be away",
-            "Wait until all nodes are in sync; playbook eventstore.cluster.status shows them",
+            "Wait until all nodes are in sync",
+            remedies=[SEE_STATUS],
         )
 
 
@@ -249,11 +262,8 @@ CONDITIONS: tuple[t.Callable[[Case], t.Iterator[Problem]], ...] = (
 # A read-only replica has no vote, so without it nothing is lost that is not lost already.
 REPLICA_CONDITIONS = (_its_nodes_are_known, _its_nodes_belong_to_no_other_cluster)
 
-_REPAIR = "Restore the quorum first; playbook eventstore.cluster.status shows the problems"
-_WAIT = (
-    "This may last up to 15 s after a change: run the task again. If it persists, run playbook "
-    "eventstore.cluster.status"
-)
+_REPAIR = "Restore the quorum first"
+_WAIT = "This may last up to 15 s after a change: run the task again"
 _ALONE = "The cluster cannot lose all nodes of this service at the same time"
 
 

@@ -14,7 +14,12 @@ import time
 import typing as t
 from dataclasses import dataclass, field
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, Problem, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    SEE_STATUS,
+    EventStoreError,
+    Problem,
+    ServiceError,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import conditions
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
@@ -94,7 +99,7 @@ def check_switchover(cluster: ClusterView, to: t.Collection[Endpoint]) -> Proble
         return Problem("cannot-resign", text, "Restart the machine of the leader: another node becomes leader")
     if cluster.master is None or not (cluster.has_quorum and cluster.agreed):
         text = "a switchover is not possible, because the nodes do not agree on one leader with quorum"
-        return Problem("no-one-master", text, "Run playbook eventstore.cluster.status")
+        return Problem("no-one-master", text, "", remedies=[SEE_STATUS])
     candidates = {node.key for node in cluster.in_sync} & set(to)
     if to and not candidates:
         names = ", ".join(map(str, sorted(to)))
@@ -160,7 +165,8 @@ def _await_election(
         "not-back",
         f"{BACK_S:g} s after {_get_leader(before).name} resigned, the cluster is not as before: "
         + (f"{away} not in sync" if away else "the nodes do not agree"),
-        "Run playbook eventstore.cluster.status, and read the logs of these nodes",
+        "Read the logs of these nodes",
+        remedies=[SEE_STATUS],
     )
     raise ServiceError.of(problem)
 

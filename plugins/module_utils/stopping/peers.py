@@ -28,10 +28,10 @@ OPTIONS = "/info/options"
 Identity = tuple[str, str, str]
 
 _TYPED = {
-    "override": "Nothing was stopped. Type the name of the cluster that may lose its quorum; in a playbook, it is "
-    "-e stop_cluster=<cluster name>",
-    "new": "Nothing was started. Type the name of the cluster that may start without data; in a playbook, it is "
-    "-e new_cluster=<cluster name>",
+    "override": "Nothing was stopped. Type the name of the cluster that may lose its quorum; in a playbook, that is "
+    "the variable stop_cluster",
+    "new": "Nothing was started. Type the name of the cluster that may start without data; in a playbook, that is the "
+    "variable new_cluster",
 }
 
 

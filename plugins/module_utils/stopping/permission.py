@@ -260,6 +260,7 @@ class ClusterPermission(Permission):
             where=self._where,
             hint=f"{problems[0].hint}. To skip the check of the quorum, type the cluster's name: override: {name}",
             codes=list(dict.fromkeys(problem.code for problem in problems)),
+            remedies=problems[0].remedies,
         )
 
 

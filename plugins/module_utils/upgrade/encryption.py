@@ -11,7 +11,7 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.identity import index_seen_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.matrix import STOP_ALL
@@ -26,7 +26,7 @@ _BEFORE = {
     "all data",
 }
 _NOTES = {
-    CERTIFICATES: "If there are no users yet, admin and ops get the password changeit: run playbook users after it",
+    CERTIFICATES: "If there are no users yet, admin and ops get the password changeit. The playbook users changes it",
     INSECURE: "The users and their passwords stay in the database, for a return to TLS",
 }
 
@@ -63,8 +63,10 @@ def check_tls_change(plan: Plan, looks: Looks) -> t.Iterator[Problem]:
             "tls-changes",
             f"eventstore_tls is {_get_planned_mode(plan)}, but {', '.join(names)} run{'' if len(names) > 1 else 's'} "
             f"with{'out' if plan['tls'] else ''} TLS, and cannot form one cluster with nodes of the other kind",
-            "Nothing was changed. To change all nodes together, run playbook eventstore.cluster.full_stop_upgrade: no "
-            "client can read or write until they run again",
+            "Nothing was changed",
+            remedies=[
+                Remedy("To change all nodes together, while no client can read or write", Playbook("full_stop_upgrade"))
+            ],
         )
 
 

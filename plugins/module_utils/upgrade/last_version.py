@@ -10,7 +10,7 @@ import typing as t
 from pathlib import Path, PurePosixPath
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import WRITER
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Again, Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
     InspectedMachine,
     MachinePlan,
@@ -20,6 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types impo
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.daemon import Record
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data
+from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import matrix
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import (
     OTHER_VERSION,
     Version,
@@ -57,17 +58,23 @@ def compare_last_versions(found: t.Mapping[str, str], version: str) -> t.Iterato
     for service, last in found.items():
         if last == version:
             continue
-        upgrade = (
-            "The inventory is older than the machine, and no playbook downgrades"
-            if is_newer(last, version)
-            else f"To upgrade, or to finish an upgrade: {Playbook('rolling_upgrade')}, or playbook full_stop_upgrade"
-        )
+        hint, remedies = advise_on_other_version(last, version)
+        hint += f". If you know that the data have version {version}, set preflight_last_version to it with -e"
         yield Problem(
-            OTHER_VERSION,
-            f"{service} last ran {last}, but eventstore_version is {version}",
-            f"{upgrade}. To keep the version: -e eventstore_version={last}. If you know that the data have version "
-            f"{version}: -e preflight_last_version={version}",
+            OTHER_VERSION, f"{service} last ran {last}, but eventstore_version is {version}", hint, "", remedies
         )
+
+
+def advise_on_other_version(found: str, planned: str) -> tuple[str, list[Remedy]]:
+    """Return the hint and the remedies for nodes that run, or last ran, another version than the planned one."""
+    keep = Remedy("To keep the version", Again({"eventstore_version": found}))
+    if is_newer(found, planned):
+        return "The inventory is older than the machine", [keep]
+    start, end = parse_release(found), parse_release(planned)
+    edge = matrix.find_edge(start, end) if start and end else None
+    playbook = "full_stop_upgrade" if edge and edge.mode == matrix.STOP_ALL else "rolling_upgrade"
+    upgrade = Remedy("To upgrade, or to finish an upgrade", Playbook(playbook if edge else "upgrade_plan"))
+    return "Only the playbooks for upgrades change the version", [upgrade, keep]
 
 
 def _list_service_names(machine: InspectedMachine, service: str) -> list[str]:
@@ -131,6 +138,7 @@ def _infer_from_software(machine: MachinePlan) -> str:
 
 
 __all__ = [
+    "advise_on_other_version",
     "compare_last_versions",
     "list_staged_files",
     "locate_full_stop_mark",

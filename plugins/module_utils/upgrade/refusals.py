@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.certificates import checks
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    Again,
     Playbook,
     Remedy,
     append_remedies,
@@ -18,6 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.rules_quorum import QUORUM_UNKNOWN
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.in_use import advise_to_stop_all
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.lost import LOST, list_lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import list_planned_servers
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
@@ -158,7 +160,7 @@ def _find_reasons(
     yield from _check_single_change(plan, looks, hops)
     if hop["mode"] != STOP_ALL:
         yield from _check_staged_files(plan, looks, hop)
-        yield from _check_certificates(gossip, plan)
+        yield from _check_certificates(gossip, plan, hop)
         yield from _check_quorum(gossip, plan)
     elif asked.stop_all and not is_full_stop_interrupted(looks):
         yield from _check_health(gossip, plan, hop)
@@ -171,7 +173,7 @@ def _find_reasons(
 def _check_target(plan: Plan, asked: Asked) -> t.Iterator[Reason]:
     if asked.to not in ("", plan["version"]):
         yield Reason(
-            f"upgrade_to is {asked.to}, and only playbook eventstore.cluster.upgrade_plan reads it",
+            f"upgrade_to is {asked.to}, and only playbook upgrade_plan reads it",
             f"Set eventstore_version, which is {plan['version']}, to the wanted version",
         )
 
@@ -188,8 +190,8 @@ def _check_single_change(plan: Plan, looks: t.Mapping[str, Facts], hops: t.Seque
     if names and hop["from"] != hop["to"]:
         yield Reason(
             f"eventstore_tls would change with the version, for {', '.join(names)}",
-            f"Take one step after the other: first eventstore_tls, with -e eventstore_version={hop['from']}, or first "
-            "the version",
+            "Take one step after the other",
+            [Remedy("To change TLS first", Playbook("full_stop_upgrade", {"eventstore_version": hop["from"]}))],
         )
 
 
@@ -197,10 +199,13 @@ def _check_staged_files(plan: Plan, looks: t.Mapping[str, Facts], hop: Facts) ->
     """Refuse while a change waits for a stop of all nodes: a node that got it alone would not find the others."""
     hosts = [host for host, look in looks.items() if look.get("staged_files")]
     if hosts:
+        before = {"eventstore_version": hop["from"]}
         yield Reason(
             f"a change of all nodes of {plan['cluster_name']} waits in staged files on {', '.join(hosts)}",
-            f"With -e eventstore_version={hop['from']}, deploy it with the playbooks eventstore.cluster.stop and "
-            "start; or take it out of the inventory, and run playbook site",
+            remedies=[
+                advise_to_stop_all(plan["cluster_name"], before),
+                Remedy("Or take it out of the inventory, and then", Playbook("site", before)),
+            ],
         )
 
 
@@ -270,7 +275,7 @@ def _check_acceptance(plan: Plan, hop: Facts, asked: Asked) -> t.Iterator[Reason
         )
 
 
-def _check_certificates(gossip: ClusterFacts, plan: Plan) -> t.Iterator[Reason]:
+def _check_certificates(gossip: ClusterFacts, plan: Plan, hop: Facts) -> t.Iterator[Reason]:
     """Refuse served certificates that lack a key usage: a node of 24.2 or later would be alone among their nodes.
 
     The files that the machines get are checked by es_certificates.
@@ -292,8 +297,12 @@ def _check_certificates(gossip: ClusterFacts, plan: Plan) -> t.Iterator[Reason]:
         yield Reason(
             f"nodes of {plan['version']} refuse other nodes whose certificate lacks a key usage, and these nodes serve "
             f"such a certificate now: {', '.join(found)}",
-            f"{checks.advise_on_usages(plan['version'], lacking)}. For new certificates, run playbook "
-            "eventstore.cluster.renew_certificates first",
+            checks.advise_on_usages(plan["version"], lacking),
+            [
+                Remedy(
+                    "For new certificates", Playbook("renew_certificates", {"eventstore_version": hop["from"]}), Again()
+                )
+            ],
         )
 
 

@@ -9,6 +9,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    SEE_STATUS,
     Problem,
     ProblemFacts,
     UpgradeError,
@@ -116,10 +117,10 @@ def _report_unknown_version(silent: t.Sequence[MemberFacts]) -> Problem:
     who = ", ".join(f"{member['name']} ({member['address']})" for member in silent) or "no database node"
     text = f"no route was planned, because these nodes do not report their version: {who}"
     hint = (
-        "Start these nodes, then plan again. If none of their services runs, set the version that they last ran: -e "
-        "upgrade_from=VERSION. It is the last part of the directory of their program"
+        "Start these nodes, then plan again. If none of their services runs, set the version that they last ran in "
+        "the extra variable upgrade_from. It is the last part of the directory of their program"
     )
-    return Problem("unknown-version", text, hint)
+    return Problem("unknown-version", text, hint, remedies=[SEE_STATUS])
 
 
 def _is_relevant(crossing: matrix.Crossing, plan: Plan) -> bool:

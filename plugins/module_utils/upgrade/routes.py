@@ -7,7 +7,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import UpgradeError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Remedy, UpgradeError
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import matrix
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import Version
 
@@ -101,9 +101,12 @@ def _find_interrupted_hop(
     if allowed is None:
         raise UpgradeError(f"two versions run at the same time: {who}. No document allows that", hint=_ASK)
     if allowed.mode == matrix.STOP_ALL and not set(_list_nodes_of(nodes, start)) <= set(down):
+        machines = list(dict.fromkeys(name.partition("/")[0] for name in _list_nodes_of(nodes, start)))
+        stop = Playbook("stop", {"eventstore_version": str(start)}, machines)
+        finish = Playbook("full_stop_upgrade", {"eventstore_version": str(end)})
         raise UpgradeError(
             f"two versions run at the same time: {who}. They cannot form one cluster ({', '.join(allowed.sources)})",
-            hint=f"Stop those with {start} (playbook stop with --limit), then run playbook full_stop_upgrade to {end}",
+            remedies=[Remedy(f"To stop those with {start}, and finish the upgrade to {end}", stop, finish)],
         )
     return (Hop(start, end, allowed, _list_nodes_of(nodes, start)),)
 

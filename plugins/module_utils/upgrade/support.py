@@ -12,12 +12,12 @@ from __future__ import annotations
 import typing as t
 from datetime import date, timedelta
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.releases import READ, SERIES
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import Span, Version, parse_release, span
 
 SOON = timedelta(days=90)
-_PLAN_IT = "Plan the upgrade with playbook eventstore.cluster.upgrade_plan"
+_PLAN_IT = Remedy("To plan the upgrade", Playbook("upgrade_plan"))
 RELEASED = {series.name: series.began for series in SERIES if series.began}
 LONG_TERM = {series.name for series in SERIES if series.began and series.is_station}
 _NEWEST = {series.name: Version.parse(series.newest) for series in SERIES}
@@ -72,7 +72,7 @@ def name_supported_releases(today: date) -> str:
     return f"Supported for longer: {', '.join(supported)}"
 
 
-def check_vendor_support(versions: t.Iterable[str], today: date, *, hint: str = _PLAN_IT) -> t.Iterator[Problem]:
+def check_vendor_support(versions: t.Iterable[str], today: date, *, hint: str = "") -> t.Iterator[Problem]:
     """Yield advice about the versions that nodes report: the end of support, with ``hint``, and known defects."""
     for version in sorted({version for version in map(parse_release, versions) if version}):
         end = find_end_of_support(version.series)
@@ -80,7 +80,7 @@ def check_vendor_support(versions: t.Iterable[str], today: date, *, hint: str = 
             ended = "was" if today > end else "is"
             until = f"at least until {end}" if version.series in LONG_TERM else f"until {end}"
             text = f"{version.series} {ended} supported {until}, by the vendor's schedule of {READ}"
-            yield Problem("support-ends", text, hint)
+            yield Problem("support-ends", text, hint, remedies=[] if hint else [_PLAN_IT])
         yield from find_known_defects(version)
 
 

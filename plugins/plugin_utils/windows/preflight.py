@@ -24,7 +24,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import d
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import EPOCH, TRUNCATE, WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, HostError, Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    EventStoreError,
+    HostError,
+    Playbook,
+    Problem,
+    Remedy,
+    Shell,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import ALLOWED_SKEW_S
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import explain_bad_path, normalize_path
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_use, index
@@ -194,10 +201,10 @@ def _find_replaced_services(
         if mode:
             found[node["name"]] = name
         if mode in services.AUTOMATIC:
-            disable = f'Run sc.exe config "{name}" start= disabled'
-            hint = disable if runs else "Run playbook eventstore.cluster.take_over, while that service runs"
+            disable = Remedy("To disable it", Shell("", f'sc.exe config "{name}" start= disabled'))
+            remedy = disable if runs else Remedy("While that service runs", Playbook("take_over"))
             text = f"the service {name} is enabled, and starts another node on the data of {node['name']} at each boot"
-            problems.append(Problem("packaged-data", text, hint))
+            problems.append(Problem("packaged-data", text, "", remedies=[remedy]))
     return found
 
 
@@ -210,8 +217,13 @@ def _has_data_without_service(
 def _check_stopped_services(host: WindowsHost) -> Problems:
     """Report stopped foreign services, where a database has no service of this collection: it may be theirs."""
     for text in search.Machine(host).report_stopped_services():
-        hint = "Start it, and run playbook eventstore.cluster.take_over. If it is of no use, disable it"
-        yield Problem("packaged-data", f"{text}, and starts it at the next boot", hint)
+        remedy = Remedy("Otherwise start it, and then", Playbook("take_over"))
+        yield Problem(
+            "packaged-data",
+            f"{text}, and starts it at the next boot",
+            "If it is of no use, disable it",
+            remedies=[remedy],
+        )
 
 
 def _read_checkpoints(host: WindowsHost, directory: str) -> dict[str, str | None]:
@@ -411,8 +423,9 @@ def _check_addresses_and_ports(host: WindowsHost, machine: InspectedMachine, *, 
             yield Problem(
                 "port-taken",
                 f"{endpoint} is in use by {describe_holder(listener)}",
-                "If that is a node with your data, do not stop it: run playbook eventstore.cluster.take_over. "
-                "Otherwise stop that process (tasklist /svc says what it is), or plan another port",
+                "Unless that is a node with your data, stop that process (tasklist /svc says what it is), or plan "
+                "another port",
+                remedies=[Remedy("If it is such a node, do not stop it", Playbook("take_over"))],
             )
 
 

@@ -18,7 +18,12 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.certificates import loading
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint, is_any
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    GossipError,
+    Playbook,
+    Remedy,
+    ServiceError,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import client, tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificate import parse_pem_blocks
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import explain_bad_path
@@ -34,7 +39,6 @@ SUFFIX = ".loaded"
 ANSWER_S = 5.0
 # A reload takes up to 3 s, and one that comes during another is dropped (measured on 26.1.0).
 RELOAD_S, ATTEMPTS = 5.0, 3
-_RESTART = "Run playbook eventstore.cluster.rolling_restart with -e rolling_all=<the cluster's name>"
 
 Params = t.Mapping[str, t.Any]
 
@@ -64,6 +68,7 @@ class _Node:
 
     def __init__(self, mirror: Mirror, params: Params) -> None:
         self._mirror, self._name = mirror, params["name"]
+        self._cluster = (params["cluster"] or {}).get("name")
         server = servers.Server(mirror.host, params)
         self.found = server.again()
         self._effective = server.files(required=True).effective
@@ -149,8 +154,10 @@ class _Node:
         except GossipError as error:
             why = error.problem
         if why:
-            hint = f"It may not trust the CA of its new certificate yet. {_RESTART}"
-            raise ServiceError(f"not reloaded: POST {PATH}: {why}", where=self._name, hint=hint)
+            hint = "It may not trust the CA of its new certificate yet"
+            everything = Playbook("rolling_restart", {"rolling_all": self._cluster})
+            restart = [Remedy("To restart all nodes, one at a time", everything)] if self._cluster else []
+            raise ServiceError(f"not reloaded: POST {PATH}: {why}", where=self._name, hint=hint, remedies=restart)
 
 
 def _ask(contact: readiness.Contact) -> dict[str, t.Any]:

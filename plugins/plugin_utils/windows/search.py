@@ -163,7 +163,7 @@ class Machine:
             if is_managed:
                 program, config = command.parse_program(service.line), command.parse_config(service.line)
                 if not config:
-                    hint = "Write the inventory by hand, and run playbook site with --check --diff"
+                    hint = "Write the inventory by hand, and check it with --check --diff"
                     raise ServiceError("its command line names no configuration file", where=service.name, hint=hint)
                 managers[service.name] = self._describe_deployed(node, "manager", program, config)
         return [*sorted(nodes, key=lambda server: server["config"]), *managers.values()]

@@ -19,7 +19,13 @@ from pathlib import PureWindowsPath
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint, is_any
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, HostError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    GossipError,
+    HostError,
+    Playbook,
+    Remedy,
+    ServiceError,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import order, readiness, states, upgrade
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import Occasion
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import permission
@@ -284,7 +290,9 @@ class WindowsService:
     def _require_wrapper(self) -> None:
         if self._wrapper and not self._host.check_mode and self._host.kind_of(self._wrapper) != FILE:
             raise self._make_error(
-                f"the wrapper {self._wrapper} does not exist", "Nothing was stopped. Install it with playbook site"
+                f"the wrapper {self._wrapper} does not exist",
+                "Nothing was stopped",
+                Remedy("To install it", Playbook("site")),
             )
 
     def _install(self, found: servers.ServiceState, *, then_start: bool) -> None:
@@ -579,13 +587,13 @@ class WindowsService:
                 f"the service control manager reports RUNNING, but within {timeout_s:g} s it did not answer the "
                 f"controller as a {contact.kind}: {waited.last}",
                 f"It was left running.{slow} Read {_name_log(effective)}. Check{reserved} that the firewall lets the "
-                "controller reach it. To open the Windows firewall, set eventstore_firewall_clients, and run playbook "
-                "site",
+                "controller reach it. To open the Windows firewall, set eventstore_firewall_clients",
+                Remedy("Then", Playbook("site")),
             )
         return waited.last
 
-    def _make_error(self, problem: str, hint: str = "") -> ServiceError:
-        return ServiceError(problem, where=self._name, hint=hint)
+    def _make_error(self, problem: str, hint: str = "", *remedies: Remedy) -> ServiceError:
+        return ServiceError(problem, where=self._name, hint=hint, remedies=remedies)
 
     # -- the result ----------------------------------------------------------------------------------------------------
 

@@ -76,7 +76,7 @@ def test_one_that_would_start_again_is_refused_until_it_is_named(there: Nodes) -
     )
     new = Query({"name": "new", "query": COUNT})
     bring(there, Query(one))
-    with pytest.raises(EventStoreError, match=r"projection totals: .* start again .* -e reset_projections=totals"):
+    with pytest.raises(EventStoreError, match=r"projection totals: .* start again .*`-e reset_projections=totals"):
         bring(there, new, Query(other))
     assert there.changes() == []
     told = "projection totals: stopped, starts again from the first event, query, started"

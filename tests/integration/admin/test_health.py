@@ -11,6 +11,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin import health, projections
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import Target
 from lab.node.disk import FREE
 from lab.node.modern.projections import FAULTS, NAMES
@@ -104,7 +105,7 @@ def test_a_full_disk_and_what_is_seen_without_a_user_or_with_a_wrong_password(
     found = look(nodes, "")
     assert (codes(found), found.needs_user, found.free) == ([], True, {})
     found = look(nodes, "not-set-yet")
-    assert (codes(found), found.problems[0].hint) == (["options-unknown"], "Run playbook eventstore.cluster.users")
+    assert (codes(found), found.problems[0].remedies[0].commands) == (["options-unknown"], (Playbook("users"),))
     assert "wrong" not in found.problems[0].text
     stranger = Admin(nodes.tls, "nobody", "wrong").report_refusal(Target(Endpoint(IP, 2113), "n1/database"))
     assert "the password of user nobody is wrong" in stranger.text

@@ -286,7 +286,7 @@ def test_a_masked_unit_is_refused(place, world):
     (world.etc / "es-database.service").symlink_to("/dev/null")
     result = place.run(place.database(provider="systemd"))
     assert result["failed"]
-    assert "es-database.service is masked (systemctl unmask es-database.service)" in result["msg"]
+    assert "es-database.service is masked (on this machine `systemctl unmask es-database.service`)" in result["msg"]
 
 
 def test_a_machine_without_systemd_is_told(place, monkeypatch):

@@ -217,7 +217,7 @@ def test_a_node_that_no_other_one_would_trust_is_not_started(run, refused):
     result, calls = run(ALL, {"es_certificates": found}, version="24.10.4", discovery="seeds")
     assert ("es_service" in names(calls)) == ("" in refused)
     assert bool(result.get("failed")) == ("" not in refused)
-    assert "with --limit node2,node3" in result.get("msg", "with --limit node2,node3")
+    assert "renew_certificates --limit node2,node3" in result.get("msg", "renew_certificates --limit node2,node3")
 
 
 def test_the_commands_of_all_modules_are_told(run):

@@ -20,7 +20,7 @@ def test_two_points_of_one_backup_are_two_restores(until: str, is_refused: bool)
 def test_two_spellings_of_a_point_are_one_restore(typed: str) -> None:
     first, point = progress.name_restore("log~2026-12-18T14:05:00Z", "1"), progress.name_point("", typed)
     refusal = progress.decide({"a": {"history": first}}, point, "2", again=False, is_clone=False, cluster="orders")
-    assert getattr(refusal, "hint", "").endswith("restore_again=orders")
+    assert getattr(refusal, "hint", "").endswith("restore_again=orders`")
     step = progress.decide({"a": {"history": first, "restore": first}}, point, "2", again=False, is_clone=False)
     assert step == {"history": first, "is_put": True}
 

@@ -94,7 +94,7 @@ def test_the_disabled_service_of_a_former_name_is_no_other_cluster(tmp_path, ver
         deploy(machine)
     problems = list(planned.find_other_clusters(machine, list_left_over_services(read(machine))))
     assert [problem.code for problem in problems] == ["other-cluster"] * is_refused
-    assert all("remove it" in problem.hint for problem in problems)
+    assert all("`systemctl disable " in problem.hint for problem in problems)
 
 
 def test_secrets_stay_on_the_machine(tmp_path):

@@ -78,7 +78,7 @@ def test_nodes_with_expired_certificates_can_have_a_quorum():
     expired = [node(number, failed(tls.EXPIRED), failed(tls.EXPIRED)) for number in (1, 2, 3)]
     facts = judge(*expired)
     assert (facts["has_quorum"], codes(facts)) == (False, {"quorum-unknown", "certificate-expired"})
-    assert "restart no node" in problem(facts, "quorum-unknown")["hint"]
+    assert "Restart no node" in problem(facts, "quorum-unknown")["hint"]
     silent = [node(number, failed(sweep.REFUSED), failed(sweep.REFUSED)) for number in (2, 3)]
     assert "no-quorum" in codes(judge(expired[0], *silent))
 

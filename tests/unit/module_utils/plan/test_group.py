@@ -22,7 +22,7 @@ def test_a_play_that_would_work_on_nothing(name, hosts, text):
     (problem,) = check_group(GROUPS, name, hosts)
     assert (problem.code, problem.text) == ("no-machines", text)
     assert problem.hint.startswith("Nothing was changed. ")
-    assert "-e eventstore_inventory_group=GROUP" in problem.hint
+    assert "the extra variable eventstore_inventory_group" in problem.hint
 
 
 def test_a_play_that_has_machines():
@@ -72,12 +72,13 @@ def several(*names: str, groups: dict[str, tuple[str, ...]], **cluster: str) -> 
 def test_clusters_of_two_names_are_refused_with_the_group_of_each():
     (problem,) = several(*SIX, groups=BELOW, **{name: NAMED[name] for name in SIX})
     assert "live-a on a1, a2, a3; live-b on b1, b2, b3" in problem["text"]
-    assert "-e eventstore_inventory_group=left or -e eventstore_inventory_group=middle" in problem["hint"]
+    groups = [remedy["commands"][0]["variables"]["eventstore_inventory_group"] for remedy in problem["remedies"]]
+    assert groups[:2] == ["left", "middle"]
 
 
 def test_clusters_without_groups_of_their_own_are_refused_with_advice():
     (problem,) = several(*SIX, groups={"eventstore": SIX}, **{name: NAMED[name] for name in SIX})
-    assert "put the machines of each cluster into a separate group" in problem["hint"]
+    assert "put the machines of each into a group" in problem["hint"]
 
 
 def test_three_clusters_of_the_default_name_are_not_planned_as_one_of_nine():

@@ -216,7 +216,7 @@ def test_a_node_that_a_killed_run_left_stopped_comes_first_next_to_others_too() 
         ({"user": "es"}, "it runs as es, and eventstore_user is eventstore. Set eventstore_user: es"),
         ({"options": {"ClusterSize": 5}}, "ClusterSize 5, and the plan has 3. Put all machines"),
         ({"options": {"NodePort": 3113}}, "NodePort 3113, and the plan has 2113. Set eventstore_node_port: 3113"),
-        ({"options": {"ChunkSize": 1024}}, "Set eventstore_database_options: {ChunkSize: 1024}; or accept all such"),
+        ({"options": {"ChunkSize": 1024}}, "Set eventstore_database_options: {ChunkSize: 1024}. Or accept all such"),
     ],
 )
 def test_a_node_that_would_be_another_one_is_refused(cluster: Cluster, changed: Values, said: str) -> None:
@@ -249,7 +249,7 @@ def test_a_second_enabled_service_is_refused_unless_the_node_has_run_in_it(clust
     cluster.machines["n2"]["look"]["problems"] = [second]
     assert text not in cluster.said()
     cluster.machines["n2"]["servers"] = [node("n2", unit="es2.service")]
-    assert f"n2: {text}. Run systemctl disable eventstore on n2" in cluster.said()
+    assert f"n2: {text}. To disable it: on n2 `systemctl disable eventstore`" in cluster.said()
 
 
 def test_other_options_can_be_accepted_and_addresses_cannot(cluster: Cluster) -> None:
@@ -276,7 +276,7 @@ def test_the_only_node_is_stopped_by_name_only(cluster: Cluster) -> None:
     cluster.machines = {"n1": {**cluster.machines["n1"], "servers": [node("n1", **alone)]}}
     cluster.variables = {"n1": cluster.variables["n1"]}
     cluster.gossip["members"] = cluster.gossip["members"][:1]
-    assert "Type the cluster's name: -e stop_cluster=orders" in cluster.said()
+    assert "the same command with `-e stop_cluster=orders`" in cluster.said()
     assert cluster.said(stop="orders") == ""
 
 
@@ -307,7 +307,7 @@ def test_the_way_back_takes_only_what_was_taken_over(cluster: Cluster) -> None:
     found = cluster.plan(back="orders")
     assert (found["problems"], found["order"]) == ([], ["n2", "n1"])
     servers, cluster.machines["n1"]["servers"] = cluster.machines["n1"]["servers"], []
-    assert "If playbook remove has removed that service, run eventstore.cluster.site" in cluster.said(back="orders")
+    assert "was removed: `ansible-playbook eventstore.cluster.site`, then the same" in cluster.said(back="orders")
     cluster.machines["n1"]["servers"] = servers
     cluster.machines["n1"]["look"]["others"] = {}
     assert "n1/database: no other service has run this node, or its package was removed" in cluster.said(back="orders")

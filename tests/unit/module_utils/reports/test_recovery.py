@@ -170,9 +170,9 @@ def test_a_checkpoint_that_is_cut_short_is_no_data():
     ("has_data", "words"),
     [
         ({"a": False, "b": False, "c": False}, ()),  # the first start
-        ({"a": False, "b": False, "c": True}, ("c has data", "First start the nodes that have data")),
-        ({"a": False, "b": True, "c": None}, ("b has data; whether c has data is not known", "First start")),
-        ({"a": False, "b": False, "c": None}, ("whether c has data is not known", "without --limit")),
+        ({"a": False, "b": False, "c": True}, ("c has data", "start the nodes that have data")),
+        ({"a": False, "b": True, "c": None}, ("b has data; whether c has data is not known", "cluster.recover`")),
+        ({"a": False, "b": False, "c": None}, ("whether c has data is not known", "without `--limit`")),
         ({}, ("no other node is known",)),
     ],
 )

@@ -75,7 +75,7 @@ def explain(pid: int) -> str:
 def test_scripts_launchers_and_loggers_belong_to_the_node(start: Start, script: str, count: int) -> None:
     node = start(script, count)
     assert explain(node) == ""
-    assert "Run playbook eventstore.cluster.take_over" in t.cast("t.Any", planned.explain_port_holder(node))[1]
+    assert "`ansible-playbook eventstore.cluster.take_over`" in t.cast("t.Any", planned.explain_port_holder(node))[1]
 
 
 @pytest.mark.parametrize(

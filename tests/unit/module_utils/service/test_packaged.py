@@ -178,7 +178,7 @@ def test_a_unit_made_by_hand_is_a_second_service_too(
     found = planned.find_second_services(package.machine()["nodes"])
     assert [problem.code for problem in found] == ["second-service"] * is_second
     assert all(problem.text.startswith("orders.service ") for problem in found)
-    assert all(problem.hint.startswith("Run systemctl disable orders.service. ") for problem in found)
+    assert all(problem.hint.endswith("`systemctl disable orders.service`") for problem in found)
 
 
 @contextlib.contextmanager
@@ -219,7 +219,7 @@ def test_a_service_for_the_data_of_a_node_that_runs_in_another_one_is_not_to_be_
     with node_on(db, monkeypatch):
         (problem,) = planned.find_service_conflicts(machine)
         assert problem.code == "second-service"
-        assert problem.hint.startswith("Run systemctl disable orders.service. ")
+        assert problem.hint.endswith("`systemctl disable orders.service`")
         assert find_servers.report_stopped_services() == []
 
 

@@ -93,7 +93,7 @@ def test_the_hop_that_changes_tls_is_told_and_accepted_like_any_other(asked, ref
     assert found["hop"]["nodes"] == [f"{host}/database" for host in HOSTS]
     assert (found["hop"]["from"], found["hop"]["to"], found["hop"]["tls"]) == ("23.10.6", "23.10.6", "insecure")
     assert found["lines"][0] == "cluster1 gets TLS, STOP ALL nodes, upgrade, start all"
-    assert "run playbook users after it" in " ".join(" ".join(found["lines"]).split())
+    assert "The playbook users changes it" in " ".join(" ".join(found["lines"]).split())
     assert refusal in found["refusal"]
     assert bool(refusal) == bool(found["refusal"])
 
