@@ -8,7 +8,9 @@ from __future__ import annotations
 
 import base64
 import contextlib
+import os
 import re
+import shutil
 import ssl
 import sys
 import time
@@ -200,7 +202,39 @@ def lose_machines(company: Company, inventory: str) -> None:
         until("all nodes are back", is_whole)
 
 
-STORIES = {"a-running-cluster": a_running_cluster, "the-sample": the_sample, "outages": outages}
+def under_mitogen(company: Company) -> None:
+    """An own play with the roles, and a playbook of the collection, where Mitogen is the default strategy."""
+    shutil.copytree(os.environ["MITOGEN"], HOME / "mitogen")
+    plugins = "mitogen/ansible_mitogen/plugins"
+    strategy = f"strategy = mitogen_linear\nstrategy_plugins = {plugins}/strategy\naction_plugins = {plugins}/action"
+    company.write("ansible.cfg", (HOME / "ansible.cfg").read_text().replace("]", f"]\n{strategy}", 1))
+    package, checksum = company.package("24.10.14", "files")
+    cluster = {"eventstore_version": "24.10.14", "eventstore_tls": "insecure", "eventstore_discovery": "seeds"}
+    archive = {"eventstore_archive": str(package), "eventstore_archive_checksum": checksum}
+    group = {"hosts": {f"{name}.{DOMAIN}": None for name in ADDRESSES}, "vars": {**CONNECTION, **cluster, **archive}}
+    company.write("hosts.yml", yaml.safe_dump({"eventstore": group}))
+    copied = {"name": "{{ inventory_hostname }}/database", "data": "/var/lib/eventstore", "fetch": f"{HOME}/backups"}
+    tasks = [
+        {"eventstore.cluster.es_gossip_facts": {"cluster": "{{ preflight_plan.cluster }}", "until": "healthy"}},
+        {"eventstore.cluster.es_backup": {**copied, "cluster": "{{ preflight_plan.cluster }}"}, "run_once": True},
+        {"mitogen_get_stack": None, "register": "stack", "failed_when": "stack.result is not defined"},
+    ]
+    roles = [f"eventstore.cluster.{role}" for role in ("preflight", "distribution", "services", "quorum")]
+    play = {"hosts": "eventstore", "gather_facts": False, "roles": roles, "tasks": tasks}
+    company.write("own.yml", yaml.safe_dump([play]))
+    for backups in (1, 2):  # on a deployed machine, several modules run as one
+        played = company.ansible("playbook", "-i", "hosts.yml", "own.yml")
+        assert played.status == 0, played.text
+        assert len(list(HOME.glob("backups/cluster1/*/db/writer.chk"))) == backups
+    assert company.play("hosts.yml", "status").says("cluster1 has quorum, 3 of 3 nodes in sync")
+
+
+STORIES = {
+    "a-running-cluster": a_running_cluster,
+    "the-sample": the_sample,
+    "outages": outages,
+    "mitogen": under_mitogen,
+}
 
 if __name__ == "__main__":
     STORIES[sys.argv[1]](Company(es2="192.168.2.12"))
