@@ -155,8 +155,8 @@ codes:
   backup-unknown:
     severity: [refusal]
     meaning: >-
-      It cannot be known whether the backup exists, or which one is the latest: a machine does not answer, or other
-      storage cannot be listed.
+      It cannot be known whether the backup exists, or which one is the latest: a machine does not answer, other storage
+      cannot be listed, or the newest backup is, or may be, one that the old site has made after a promotion.
     remedy: >-
       Name the backup, or set eventstore_backup_list.
   behind:
@@ -1785,10 +1785,11 @@ codes:
     remedy: >-
       Playbook `promote` changes roles in a safe order.
   role-differs:
-    severity: [warning]
+    severity: [warning, refusal]
     meaning: >-
       The cluster has quorum, but a node votes that the inventory has as a read-only replica, or the other way round. A
-      move to the other site has not begun or not finished, or the inventory is from before the move.
+      move to the other site has not begun or not finished, or the inventory is from before the move. Playbooks `scale`
+      and `replace` refuse to begin then.
     remedy: >-
       Run playbook `promote` to give the nodes the roles of the inventory. If a colleague has moved the cluster, use the
       inventory of that move.

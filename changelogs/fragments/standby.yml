@@ -10,6 +10,8 @@ minor_changes:
   - >-
     status, recover and the end of other playbooks name the playbook ``promote`` after a loss of the voters (``only-replicas``), beside an old site that still
     votes (``old-site-runs``), and in the middle of a move (``role-differs``).
+  - >-
+    After a promotion, ``backup_name=latest``, ``restore_until``, inspect and the last backup in status do not take what the old site has written since.
 bugfixes:
   - status no longer counts read-only replicas for an election, and does not call a quorum lost while replicas follow a leader that it cannot reach.
   - recover no longer advises a restore where a read-only replica has the data.

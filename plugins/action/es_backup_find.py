@@ -71,8 +71,11 @@ class ActionModule(ControllerAction):
         if unknown or not name:
             text = f"there is no backup of {params['source']} that has events and has not failed a check"
             raise ServiceError.of(unknown or Problem("backup-missing", text, "Nothing was changed"))
+        is_own = params["source"] == self.plan["cluster_name"]
+        if foreign := finding.check_latest_is_own(name, places, nodes if is_own else {}):
+            raise ServiceError.of(foreign)
         # A clone is made again and again from the newest backup, and a point is known by its name.
-        if params["source"] == self.plan["cluster_name"] and not params["until"]:
+        if is_own and not params["until"]:
             yesterday = move_aside.format_time(time.time() - backups.DAY_S)
             if repeated := progress.check_latest_is_meant(nodes, name, yesterday):
                 raise ServiceError.of(repeated)

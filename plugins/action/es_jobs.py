@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.lineage import find_promotion, is_before
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, format_problem_lines
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep
@@ -36,7 +37,9 @@ class ActionModule(ControllerAction):
             *self._ask([host for host in unread if scheduled[host] or not params["registered"]]),
         ]
         is_scheduled = any(units.BACKUP in jobs for jobs in scheduled.values())
-        summary = backups.summarize(infos, unread, is_scheduled=is_scheduled)
+        old_site = self._list_old_site(params["registered"] or "")
+        own = {host: info for host, info in infos.items() if host not in old_site}
+        summary = backups.summarize(own, unread, is_scheduled=is_scheduled)
         facts = [problem.facts() for problem in problems]
         if params["table"]:
             for line in (*backups.tabulate(infos, params["away"]), *format_problem_lines(facts)):
@@ -52,6 +55,15 @@ class ActionModule(ControllerAction):
             if "jobs" in info:
                 infos[host] = info
         return infos
+
+    def _list_old_site(self, variable: str) -> list[str]:
+        """List the machines whose data are from before the last promotion: their backups are not the cluster's."""
+        histories = {}
+        for host in self.plan["hosts"]:
+            for node in self.variables["hostvars"][host].get(variable, {}).get("nodes", ()):
+                histories[host] = node.get("history", "")
+        promotion = find_promotion(histories.values())
+        return [host for host, history in histories.items() if is_before(history, promotion)]
 
     def _find_failed_jobs(
         self, infos: backups.Found, scheduled: t.Mapping[str, t.Collection[str]]

@@ -31,7 +31,7 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> t.Iterator[Site]:
         eventstore_database_options={"EnableAtomPubOverHttp": True},
         eventstore_backup_dir=f"{folder}/backups/{{{{ inventory_hostname }}}}",
     )
-    set_host(made, "node4", eventstore_role="read_only", eventstore_exporter_port=9400)
+    set_host(made, "node4", eventstore_role="read_only", eventstore_int_ip=f"{NET}.14", eventstore_exporter_port=9400)
     try:
         made.deploy()
         yield made

@@ -9,11 +9,13 @@ import re
 import typing as t
 from dataclasses import dataclass, field
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.lineage import find_promotion, is_before
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Again, Playbook, Problem, Remedy
 
 LATEST = "latest"
 SHOWN_NAMES = 5
 UNTIL = "restore_until"
+_SINCE = "all events since the backup"
 _OTHER_WORDS = re.compile(
     r"until|since|(?:backup|clone|eventstore_restore)_until|(?:restore|clone)_(?:time|to|at|before|point|position|since)"
 )
@@ -84,6 +86,45 @@ def check_latest(places: Places) -> Problem | None:
     return Problem("backup-unknown", f"the latest backup is not known: {finding}", _offer_names(places))
 
 
+def check_latest_is_own(latest: str, places: Places, nodes: t.Mapping[str, t.Mapping[str, t.Any]]) -> Problem | None:
+    """Report that the old site has made the latest backup after a promotion, or may have.
+
+    ``nodes``: those of the cluster, as es_preflight has seen them. A backup in other storage shows only its name.
+    """
+    backup, known = places.find(latest), [each for listed in places.stores for each in listed]
+    related = {
+        name: node for name, node in nodes.items() if not backup or node.get("database") == backup.get("database")
+    }
+    histories = {name: str(node.get("history", "")) for name, node in related.items()}
+    promotion = find_promotion(histories.values(), (each.get("history", "") for each in known))
+    began, (time, _dash, maker) = promotion.rpartition("@")[2], latest.partition("-")
+    if not promotion or time < began:
+        return None
+    if backup and is_before(backup.get("history", ""), promotion):
+        finding = "has made it, so it lacks all events written since"
+    elif not backup and maker not in _list_valid_makers(histories, promotion):
+        finding = "may have made it, and it would then lack all events written since"
+    else:
+        return None
+    text = f"the newest backup is {latest}, but the cluster was promoted at {began}. The old site {finding}"
+    return Problem("backup-unknown", text, _offer_names(places), remedies=[_offer_own(known, promotion)])
+
+
+def _list_valid_makers(histories: t.Mapping[str, str], promotion: str) -> list[str]:
+    """List the nodes that have gone on from a promotion, as the names of their backups have them."""
+    valid = [name for name, history in histories.items() if history and not is_before(history, promotion)]
+    return [name.replace("/", "-") for name in valid]
+
+
+def _offer_own(known: Listed, promotion: str) -> Remedy:
+    own = [
+        each["name"] for each in known if each.get("history") == promotion and not (each["failed"] or each["cut_of"])
+    ]
+    if not own:
+        return Remedy("To list all", Playbook("backups"))
+    return Remedy("To take the last one of the promoted cluster", Again({"backup_name": max(own)}), discards=_SINCE)
+
+
 def check_exists(name: str, places: Places, *, is_check: bool) -> Problem | None:
     """Report that a backup is nowhere, or that check mode cannot tell. A real run tries to receive it in any case."""
     if name and places.find(name):
@@ -122,7 +163,7 @@ def check_point_is_named(variables: t.Mapping[str, object]) -> Problem | None:
                     Remedy(
                         "To go back to that point", Again({UNTIL: str(variables[name])}), discards="the events after it"
                     ),
-                    Remedy("To restore the whole backup", Again({name: ""}), discards="all events since the backup"),
+                    Remedy("To restore the whole backup", Again({name: ""}), discards=_SINCE),
                 ],
             )
     return None
@@ -135,4 +176,13 @@ def _offer_names(places: Places) -> str:
     return f"Nothing was changed. Set backup_name with -e; the last ones are {', '.join(names[-SHOWN_NAMES:])}"
 
 
-__all__ = ["LATEST", "Places", "check_exists", "check_latest", "check_point_is_named", "find_latest", "read_names"]
+__all__ = [
+    "LATEST",
+    "Places",
+    "check_exists",
+    "check_latest",
+    "check_latest_is_own",
+    "check_point_is_named",
+    "find_latest",
+    "read_names",
+]

@@ -12,6 +12,7 @@ import contextlib
 import re
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.lineage import read_fork
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Again, ConfigError, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.log import points
 
@@ -61,7 +62,7 @@ def check_latest_is_meant(nodes: t.Mapping[str, t.Mapping[str, t.Any]], latest: 
     """Report that the latest backup was made after a restore that began after ``since``: the command may be its own."""
     for node in nodes.values():
         point, _at, began = str(node.get("history", "")).rpartition("@")
-        if point and since <= began <= latest.partition("-")[0]:
+        if point and read_fork(f"{point}@{began}") is None and since <= began <= latest.partition("-")[0]:
             return Problem(
                 "restored-before",
                 f"{_describe_point(point)} was restored at {began}, and that restore has finished. The latest backup "

@@ -9,7 +9,12 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.sources import ASIDE, BACKUP, list_forks
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.lineage import (
+    find_promotion,
+    is_before,
+    read_beginning,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.sources import ASIDE, BACKUP, NODE, list_forks
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Remedy, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import Point, format_time
 
@@ -44,7 +49,7 @@ def choose(surveys: t.Mapping[str, Survey], point: Point, *, named: str = "", un
     offers = [offer for offer in collect_offers(surveys) if not unfinished or offer["history"] != unfinished]
     histories = {name for survey in surveys.values() for name in survey["histories"]}
     try:
-        best, witnesses = _find_witnesses(offers, histories, point)
+        best, witnesses = _find_witnesses(offers if named else _drop_old_site(offers, point), histories, point)
     except _Missing as missing:
         unread = [f". Not read: {error}" for survey in surveys.values() for error in survey["unread"]]
         only = f". Only backup {named} was looked at; without backup_name, all logs are" if named else ""
@@ -62,6 +67,19 @@ def choose(surveys: t.Mapping[str, Survey], point: Point, *, named: str = "", un
     related = [offer for offer in offers if offer["kept"]["database"] == chosen["kept"]["database"]]
     chosen["proposal"] = max(offer["proposal"] for offer in related)
     return chosen
+
+
+def _drop_old_site(offers: list[Offer], point: Point) -> list[Offer]:
+    """Leave out the logs that would bring what an old site has written after a promotion."""
+    kept = []
+    for offer in offers:
+        related = [other for other in offers if other["kept"]["database"] == offer["kept"]["database"]]
+        of_nodes = [other["history"] for other in related if other["kind"] == NODE]
+        promotion = find_promotion(of_nodes, [other["history"] for other in related])
+        written = offer["time_before"] if point.is_time else offer["last_time"]
+        if not is_before(offer["history"], promotion) or written < read_beginning(promotion):
+            kept.append(offer)
+    return kept
 
 
 def _find_witnesses(offers: list[Offer], histories: t.Collection[str], point: Point) -> tuple[Offer, list[Offer]]:
@@ -99,7 +117,8 @@ def _list_witnesses_of_time(offers: list[Offer], histories: t.Collection[str], p
         return witnesses
     last = f"The last record that is known before it is of {format_time(max(0, newest['time_before']))}"
     if is_past:
-        raise _Missing(f"no log is left of the database as it was at {point}: a restore has replaced it. {last}")
+        cause = "a restore or a promotion" if find_promotion((), histories) else "a restore"
+        raise _Missing(f"no log is left of the database as it was at {point}: {cause} has replaced it. {last}")
     raise _Missing(f"no log has a record at or after {point}. {last}")
 
 

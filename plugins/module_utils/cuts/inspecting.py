@@ -11,6 +11,7 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import database
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import finding, listing, move_aside, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.lineage import find_promotion, read_beginning
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     ConfigError,
     Playbook,
@@ -21,6 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.log import expo
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import Point, parse_point
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import open_log
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.records import COMMITTED
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.last_data import read_mark
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable
 
 if t.TYPE_CHECKING:
@@ -51,6 +53,9 @@ def locate(params: Params) -> dict[str, t.Any]:
             name = finding.find_latest(finding.Places({}, listing.describe(backups)), present)
         found = [([entry.time <= present, name], str(entry.path)) for entry in entries if entry.name == name]
     located = dict(zip(("rank", "directory"), max(found))) if found else {}
+    if located and not params.get("aside"):  # an old site can have the longer log, and the later backup
+        marks = filter(None, map(read_mark, params["data"] or ()))
+        located["rank"] = [read_beginning(find_promotion(mark.history for mark in marks)), *located["rank"]]
     return {"changed": False, "backups": [entry.time for entry in entries], **located}
 
 

@@ -116,6 +116,10 @@ def _fill(made: Plan, inventory: list[HostVariables], problems: list[Problem], w
         made["endpoints"] += (_plan_endpoint(made, server) for server in running)
     made["cluster"]["endpoints"], made["cluster"]["cluster_size"] = made["endpoints"], made["cluster_size"]
     _add_peers(made["hosts"])
+    replicas = sum(server.kind == "database" for server in staying) - made["cluster_size"]
+    for machine in made["hosts"].values():
+        if replicas and machine["exporter"]:
+            machine["exporter"]["options"]["Replicas"] = replicas
 
 
 def _plan_dns(cluster: HostVariables, known: list[PlannedServer]) -> Dns | None:

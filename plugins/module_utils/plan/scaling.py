@@ -16,6 +16,7 @@ from dataclasses import dataclass, replace
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.lost import LOST, list_lost
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.promote_advice import FINISH_MOVE
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.sizes import ON_ALL_MACHINES, Nodes, SeenNode
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
     Plan,
@@ -196,8 +197,14 @@ def check_scaling(
             Remedy("To start a stopped one", Playbook("start")),
             Remedy("To deploy a new one", Playbook("site")),
         ]
-        return [Problem("nothing-runs", "no node runs, so there is no cluster to change", "", remedies=remedies)]
-    refusal = check_size_change(voters) or _check_nodes_together(plan, voters) or _check_gaps(plan, voters)
+        what = "voting node" if any(node["running"] for node in nodes.values()) else "node"
+        return [Problem("nothing-runs", f"no {what} runs, so there is no cluster to change", "", remedies=remedies)]
+    refusal = (
+        _check_roles(plan, gossip)
+        or check_size_change(voters)
+        or _check_nodes_together(plan, voters)
+        or _check_gaps(plan, voters)
+    )
     if refusal:
         return [refusal]
     away = _find_out_of_sync(plan, gossip, nodes, voters)
@@ -209,6 +216,17 @@ def check_scaling(
     way = list(_plan_voter_steps(plan, voters))
     names = [name for name in lost.split(",") if name]
     return [*_check_confirmation(plan, voters, way, confirmed, names), *_check_lost_nodes(plan, gossip, way, names)]
+
+
+def _check_roles(plan: Plan, gossip: GossipFacts) -> Problem | None:
+    """Refuse planned voters that run as read-only replicas. They are not out of sync: they have no vote."""
+    voting = list_voting_nodes(plan)
+    replicas = [member for member in gossip["members"] if member.get("is_replica") and member["answers"]]
+    names = [member["name"] for member in replicas if member["name"] in voting]
+    if not names:
+        return None
+    text = f"the inventory gives a vote to {', '.join(names)}, which run as read-only replicas"
+    return Problem("role-differs", text, "Nothing was changed", remedies=[FINISH_MOVE])
 
 
 def _check_gaps(plan: Plan, voters: t.Sequence[Voter]) -> Problem | None:

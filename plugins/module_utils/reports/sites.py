@@ -11,6 +11,7 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.lineage import read_beginning
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.types import Looks, index_own_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import members
@@ -150,10 +151,10 @@ def _find_apart(planned: t.Sequence[_Node], others: t.Sequence[_Node]) -> list[_
     return [node for node in others if node.state and (node.leads or leaders[0] not in node.leaders)]
 
 
-def _date_history(nodes: t.Iterable[_Node]) -> str | None:
-    """Return the time in the newest history of some nodes, "" for the original one; None if none is known."""
+def _date_history(nodes: t.Iterable[_Node]) -> int | None:
+    """Return when the newest history of some nodes began; None if none is known."""
     histories = {node.history for node in nodes} - {identity.ANY_HISTORY}
-    return max((history.rpartition("@")[2] if "@" in history else "" for history in histories), default=None)
+    return max(map(read_beginning, histories), default=None)
 
 
 def _describe_old_site(plan: Plan, valid: t.Sequence[_Node], old: t.Sequence[_Node], reason: str) -> Problem:

@@ -7,6 +7,7 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.lineage import find_promotion, is_before
 from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import (
     check_running_versions,
     warn_of_close_reboots,
@@ -19,6 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.clients import describe_connection
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.lost import LOST, advise_on_lost, list_lost
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.promote_advice import advise_return
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan, list_voting_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import group_by_statement
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import unfinished
@@ -147,12 +149,17 @@ def report_two_databases(nodes: t.Mapping[str, t.Mapping[str, t.Any]], plan: Pla
     for description, names in groups.items():
         logs = ", ".join(f"{name} (log up to {nodes[name]['log_end']})" for name in names)
         history = identity.extract_history(description)
-        is_restored = history not in (identity.ORIGINAL, identity.ANY_HISTORY)
-        shown.append(f"{logs}, with the history of the restore {history}" if is_restored else logs)
+        origin = history if find_promotion([history]) else f"of the restore {history}"
+        shown.append(
+            logs if history in (identity.ORIGINAL, identity.ANY_HISTORY) else f"{logs}, with the history {origin}"
+        )
     described = [name for names in groups.values() for name in names]
     kept = sorted(groups.values(), key=lambda names: not _is_majority(names, plan))
     hint = "Keep the one with the events that clients need"
     remedies = [_advise_to_keep(names, nodes, described, plan) for names in kept]
+    returning = _advise_on_old_site(groups, plan)
+    if returning:
+        hint, remedies = "That of the promotion is the valid one", [returning]
     if any(node.get("restore") for node in nodes.values()):
         hint = "A restore has replaced the data of some nodes only"
         remedies = [
@@ -165,6 +172,20 @@ def report_two_databases(nodes: t.Mapping[str, t.Mapping[str, t.Any]], plan: Pla
         hint,
         remedies=remedies,
     )
+
+
+def _advise_on_old_site(groups: t.Mapping[str, t.Sequence[str]], plan: Plan) -> Remedy | None:
+    """Return the way back for nodes that have missed a promotion; None if the newest history is no promotion's."""
+    histories = {
+        name.partition("/")[0]: identity.extract_history(description)
+        for description, names in groups.items()
+        for name in names
+    }
+    promotion = find_promotion(histories.values())
+    old = [host for host, history in histories.items() if is_before(history, promotion)]
+    valid = [host for host, history in histories.items() if history == promotion]
+    is_newest = all(host in (*old, *valid) or history == identity.ANY_HISTORY for host, history in histories.items())
+    return advise_return(plan, valid, old) if old and is_newest else None
 
 
 def _group_by_database(nodes: t.Mapping[str, t.Mapping[str, t.Any]]) -> dict[str, list[str]]:

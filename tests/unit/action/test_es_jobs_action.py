@@ -33,6 +33,15 @@ def test_ages_and_failures_are_shown_without_a_manager_or_an_exporter() -> None:
     assert "access denied" in result["problems"][1]["text"]
 
 
+def test_the_backups_of_an_old_site_do_not_count() -> None:
+    def seen(history: str, hours: int) -> dict[str, t.Any]:
+        noted = {"last": {"backup": {"name": "b", "age": hours * 3600}}, "jobs": {}}
+        return {**SCHEDULE, "found": {"noted": noted, "nodes": [{"name": "database", "history": history}]}}
+
+    result = run({"es1": seen("original", 2), "es4": seen("promotion-900@20261218T120000Z", 9)})
+    assert list_facts(result)[0] == "Last backup: 9 h ago on es4"
+
+
 def test_a_machine_that_was_not_read_is_named_and_a_cluster_without_backups_has_one_line() -> None:
     assert list_facts(run({"es1": SCHEDULE}))[::3] == ["Last backup: unknown", "Not read: es1"]
     (line,) = list_facts(run({"es1": {"found": {"last": {}, "jobs": {}}}}))

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, store
-from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import spans, task
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import inspecting, spans, task
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import format_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import open_log
@@ -227,6 +227,27 @@ def test_a_time_means_the_history_of_that_time(machine: Machine, forked: tuple[P
     assert "Dropped: 5 events in 1 stream" in lines
     assert "Comes back" in lines
     assert machine.list_spans() == [f"{at(1)[:19]}Z to {at(9)[:19]}Z", f"{at(71)[:19]}Z to {at(75)[:19]}Z"]
+
+
+def test_what_an_old_site_has_written_after_a_promotion_is_not_restored(tmp_path: Path) -> None:
+    old = logs.Writer(tmp_path / "old")
+    old.elect()
+    old.write(b"common")
+    new = old.fork(tmp_path / "new")
+    new.time, old.time = NOON + 70 * SECOND, NOON + int(70.5 * SECOND)
+    new.elect()
+    written = [new.write(b"new") for _count in range(4)]
+    for _count in range(20):
+        old.write(b"old")
+    promoted, cut_off = Machine(tmp_path / "es4"), Machine(tmp_path / "es1")
+    promoted.give(new.close(), of_history=f"promotion-{written[0]}@20261218T120105Z")
+    cut_off.give(old.close(), of_history="original")
+    backup = cut_off.back_up(old.directory, "original")
+    for until in (at(72.7), written[2]):
+        assert cut_off.choose(until, promoted)["offer"]["kept"]["last"]["stream"] == "new"
+    assert cut_off.choose(at(72.7), promoted, backup=backup.name)["offer"]["kept"]["last"]["stream"] == "old"
+    asked = {"backup": None, "aside": None}
+    assert inspecting.locate(promoted.params | asked)["rank"] > inspecting.locate(cut_off.params | asked)["rank"]
 
 
 def test_a_time_of_a_lost_history_is_refused(machine: Machine, forked: tuple[Path, Path, Path]) -> None:

@@ -148,6 +148,13 @@ def test_nodes_found_by_dns_are_asked_by_address(version, more):
     assert made["hosts"]["node2"]["certificates"]["names"] == ["192.168.1.12"]
 
 
+def test_each_exporter_is_told_the_number_of_replicas_if_there_are_any():
+    group = {**SEEDS, "eventstore_exporter_port": 9400}
+    for role, told in (("read_only", 2), ("voting", None)):
+        made = planned("25.1.4", count=5, group=group, node4={"eventstore_role": role}, node5={"eventstore_role": role})
+        assert {machine["exporter"]["options"].get("Replicas") for machine in made["hosts"].values()} == {told}
+
+
 def test_only_voting_nodes_count_and_are_seeds():
     group = {**SEEDS, "eventstore_database_options": {"Archive": {"Enabled": False}}}
     made = planned(

@@ -132,6 +132,13 @@ def test_no_step_is_taken(code, facts, sizes):
     assert [problem.code for problem in scaling.check_scaling(planned(**INSECURE), facts, seen(*sizes))] == [code]
 
 
+def test_a_planned_voter_that_runs_as_a_replica_is_left_to_promote_and_not_called_out_of_sync():
+    facts = gossip(away="es2")
+    facts["members"][1] |= {"is_replica": True, "answers": True}
+    (problem,) = scaling.check_scaling(planned(**INSECURE), facts, seen(3, 3, 3, 0, 0))
+    assert (problem.code, problem.remedies[0].commands[0].name) == ("role-differs", "promote")
+
+
 def test_without_a_step_there_are_its_reasons_and_no_way():
     told = es_steps(gossip(""), planned(**INSECURE), HOSTS, {host: {} for host in HOSTS})
     assert (bool(told["problems"]), told["way"]) == (True, [])

@@ -8,6 +8,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import parse_time_stamp
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports import overview
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports.sites import review_sites
+from ansible_collections.eventstore.cluster.plugins.module_utils.reports.summary import report_two_databases
 from tests.doubles.gossip import two_sites
 from tests.doubles.gossip.answers import AWAY, REFUSED, codes, judge, problem
 from tests.doubles.gossip.two_sites import FENCED, FIRST, LEADERLESS, PROMOTED, SECOND, ask, make_plan, place, sweep
@@ -86,6 +87,15 @@ def test_an_old_site_is_named_also_if_its_nodes_are_stopped_or_it_is_the_only_on
     assert overview.format_quorum_verdict(stopped) == "has quorum"
     only = review_sites(judge(*ask(FIRST, FENCED), *ask(SECOND, REFUSED)), make_plan(SECOND), MARKED)
     assert problem(only, "old-site-runs")["text"].startswith("the valid site is es4, es5, es6")
+
+
+@pytest.mark.parametrize("voting", [FIRST, SECOND])
+def test_a_start_beside_the_old_site_is_refused_with_promote_as_the_only_way(voting):
+    nodes = {f"{host}/database": {**seen["nodes"][0], "database": "one", "log_end": 9} for host, seen in MARKED.items()}
+    found = report_two_databases(nodes, make_plan(voting)).facts()
+    assert list_commands(found) == [RETURN]
+    assert "restore" not in found["text"]
+    assert ("inventory is from before the promotion" in found["hint"]) == (voting == FIRST)
 
 
 def test_two_leaders_with_one_history_are_an_ordinary_split_brain():

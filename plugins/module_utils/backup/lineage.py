@@ -1,0 +1,45 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Tells the logs of a promoted cluster from those of its old site, which can go on writing and making backups."""
+
+from __future__ import annotations
+
+import re
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.identity import ANY_HISTORY
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import read_time
+
+_PROMOTION = re.compile(r"promotion-(\d{1,18})@\w+")
+
+
+def read_fork(history: str) -> int | None:
+    """Return the position at which a promotion has begun this history; None for any other history."""
+    found = _PROMOTION.fullmatch(history)
+    return int(found[1]) if found else None
+
+
+def read_beginning(history: str) -> int:
+    """Return when a restore or a promotion has begun this history, in ticks; 0 for the first history of a cluster."""
+    return read_time(history.rpartition("@")[2]) or 0
+
+
+def find_promotion(of_nodes: t.Iterable[str], of_copies: t.Iterable[str] = ()) -> str:
+    """Return the history of the last promotion; empty if there was none, or if no node has gone on from it.
+
+    ``of_nodes``: the histories of the nodes that have the database now. ``of_copies``: those of backups and old data.
+    """
+    present = [history for history in of_nodes if history not in ("", ANY_HISTORY)]
+    promotions = [history for history in (*present, *of_copies) if read_fork(history) is not None]
+    if present:
+        newest = max(map(read_beginning, present))
+        promotions = [history for history in promotions if read_beginning(history) <= newest]
+    return max(promotions, key=read_beginning, default="")
+
+
+def is_before(history: str, promotion: str) -> bool:
+    """Tell whether a history is known to be one that a promotion has ended."""
+    return bool(promotion) and history not in ("", ANY_HISTORY) and read_beginning(history) < read_beginning(promotion)
+
+
+__all__ = ["find_promotion", "is_before", "read_beginning", "read_fork"]
