@@ -133,6 +133,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.eventstore.cluster.plugins.module_utils.checks.dotnet import get_planned_version
 from ansible_collections.eventstore.cluster.plugins.module_utils.checks.preflight import inspect_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.reading import read_record
+from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.types import follow_configs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish, require_yaml
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.lacking import date_replicas
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import lost_log
@@ -150,6 +151,10 @@ def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
         found = search_servers(params["ip"], search=params["search"])
         return {"changed": False, **found, "stopped": report_stopped_services()}
     machine: t.Any = {"nodes": nodes, **nodes[0]} if nodes else {}
+    record = read_record(machine, get_planned_version(machine), {}) if "software" in machine else None
+    if record:
+        machine = follow_configs(machine, record)
+        nodes = machine["nodes"]
     inspected: list[dict[str, t.Any]] = [dict(node) for node in inspect_nodes(machine)] if nodes else []
     voters = {
         node["name"]: node["options"]["Db"] for node in nodes if params.get("replicas") and node["role"] == "voting"
@@ -158,7 +163,7 @@ def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
         if node["name"] in voters:
             node["replicated_until"] = date_replicas(voters[node["name"]], params["replicas"])
     return {
-        **({"deployed": read_record(machine, get_planned_version(machine), {})} if "software" in machine else {}),
+        **({"deployed": record} if record else {}),
         "changed": False,
         "problems": [problem.facts() for problem in find_second_services(nodes)],
         "lost_logs": [lost._asdict() for node in nodes for lost in lost_log.find_of_node(node["config"])],

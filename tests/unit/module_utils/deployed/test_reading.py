@@ -18,7 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.readin
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.services import build_service_entries
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import planned, process_tree, systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data, unfinished
 from ansible_collections.eventstore.cluster.plugins.modules import es_servers
 from tests.doubles.database import Database
 
@@ -157,6 +157,7 @@ def test_status_names_a_node_that_it_asks_at_an_address_that_is_only_planned(tmp
     action = ActionModule(MagicMock(args={"nodes": machine["nodes"]}), *(MagicMock() for _number in range(5)))
     action.variables = {"inventory_hostname": "es1"}
     action.plan = {"hosts": {"es1": machine}, "provider": "process", "version": version, "cluster_name": "orders"}
+    action.plan["cluster"] = {"endpoints": []}
     action.run_module, action.run_step, action._inspect = es_servers.run, MagicMock(), lambda look: look()
     texts = [problem["text"].partition(", which")[0] for problem in action.run_on_posix()["problems"]]
     assert texts == ["database is deployed at 10.0.0.1:2113, and was asked at 10.0.0.1:2213"] * (number == 2213)
@@ -181,3 +182,12 @@ def test_the_notes_of_a_node_count_while_its_configuration_gets_another_director
     assert "is_exchanged" not in preflight.inspect(moving)["nodes"][0]
     (tmp_path / "orders/data_dir/log-history").unlink()
     assert preflight.inspect(moving)["nodes"][0]["is_exchanged"]
+
+
+def test_status_sees_a_hold_while_the_configuration_gets_another_directory(tmp_path):
+    before, moving = plan_machine(tmp_path), plan_machine(tmp_path, config_dir=str(tmp_path / "new"))
+    deploy(before)
+    unfinished.acquire(before["nodes"][0]["config"], "restore", "ann")
+    shared = {key: moving[key] for key in ("manager", "run_dir", "provider", "software", "service_name")}
+    (node,) = es_servers.run({"nodes": [{**moving["nodes"][0], **shared}]})["nodes"]
+    assert node["hold"]["operation"] == "restore"
