@@ -19,6 +19,8 @@ from pathlib import Path
 
 STREAM = "/streams/writer"
 EVENTS = "application/vnd.eventstore.events+json"
+# Without Accept, a real node of 3.4.0 answers a read with 406.
+HEADERS = {"Content-Type": EVENTS, "Accept": "application/json", "Connection": "close"}
 TIMEOUT_S = 5.0
 PAGE = 500
 
@@ -27,7 +29,7 @@ def request(node: str, method: str, path: str, body: str | None = None) -> tuple
     """Status and body; status 0 where no answer came."""
     connection = http.client.HTTPConnection(node, timeout=TIMEOUT_S)
     try:
-        connection.request(method, path, body, {"Content-Type": EVENTS, "Connection": "close"})
+        connection.request(method, path, body, HEADERS)
         response = connection.getresponse()
         return response.status, response.read()
     except (OSError, http.client.HTTPException):
@@ -56,10 +58,10 @@ def read(node: str) -> list[str]:
     """The ids of all events that a node has."""
     events: list[str] = []
     while True:
-        status, body = request(node, "GET", f"{STREAM}?from={len(events)}&count={PAGE}")
+        status, body = request(node, "GET", f"{STREAM}/{len(events)}/forward/{PAGE}?embed=body")
         if status != 200:
             raise OSError(f"http://{node}{STREAM} answered {status or 'nothing'} in place of 200")
-        page = [event["eventId"] for event in json.loads(body)["events"]]
+        page = [event["eventId"] for event in reversed(json.loads(body)["entries"])]  # the newest is first
         if not page:
             return events
         events += page

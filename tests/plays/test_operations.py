@@ -95,7 +95,7 @@ def test_a_backup_is_of_a_slave_and_the_next_one_copies_what_is_new(cluster: Sit
     line = rf"^{slave}/database: backup up to position (\d+), .*B of them new, in .* s: ({directory}/cluster1/\S+)$"
     ((_number, path),) = re.findall(line, run(cluster, "backup", *where), re.MULTILINE)
     assert Path(path, "db/writer.chk").read_bytes() == (cluster.lab / slave / "data/writer.chk").read_bytes()
-    chunk = "chunk-000000.000000"
+    chunk = min(Path(path, "db").glob("chunk-000000.*")).name  # a scavenge of a real node counts its version up
     assert Path(path, "db", chunk).read_bytes() == (cluster.lab / slave / "data" / chunk).read_bytes()
     fetched = ("-e", "eventstore_backup_fetch=fetched")
     ((_number, second),) = re.findall(line, run(cluster, "backup", *where, *fetched), re.MULTILINE)
@@ -129,7 +129,7 @@ def test_a_node_starts_with_a_backup_and_has_the_last_event(cluster: Site) -> No
     )
     (path,) = (directory / "cluster1").glob("[!.]*")
     assert cluster.state() == before  # and the node has ended
-    chunk = path / "db/chunk-000000.000000"
+    (chunk,) = path.glob("db/chunk-000000.*")
     content = bytearray(chunk.read_bytes())
     content[500] ^= 1
     chunk.write_bytes(content)
