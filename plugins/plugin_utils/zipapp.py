@@ -25,6 +25,10 @@ TIMESTAMP = (1980, 1, 1, 0, 0, 0)
 MAIN = """\
 import sys
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.payload import use_source_importer
+
+use_source_importer()
+
 from {module} import {function}
 
 sys.exit({function}())

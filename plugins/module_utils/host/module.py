@@ -11,6 +11,7 @@ from ansible.module_utils.basic import AnsibleModule, missing_required_lib
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import secret
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.payload import skip_last_collection
 
 try:
     from ansible.module_utils.secrets import register_secrets  # type: ignore[import-not-found]
@@ -53,6 +54,7 @@ def finish(module: AnsibleModule, work: t.Callable[[], dict[str, t.Any]], **prog
 
     ``progress``: containers that ``work`` fills, which are returned with an error.
     """
+    skip_last_collection()
     try:
         result = work()
     except EventStoreError as error:

@@ -9,6 +9,7 @@ of its imports by a third: about 0.2 s of processor time for es_machine and 0.14
 
 from __future__ import annotations
 
+import atexit
 import gc
 import os
 import sys
@@ -27,9 +28,15 @@ class _SourceImporter(zipimport.zipimporter):
 
 
 def compile_once() -> None:
-    """Let the packages that this process has not imported yet be compiled only once."""
-    sys.path_hooks.insert(0, _SourceImporter)
+    """Let the files that this process has not imported yet be compiled only once."""
+    use_source_importer()
     collect_garbage_rarely()
+
+
+def use_source_importer() -> None:
+    """Do the half of ``compile_once`` that also suits a daemon."""
+    sys.path_hooks.insert(0, _SourceImporter)
+    sys.path_importer_cache.clear()  # it has Python's importer for the packages above this file
 
 
 def collect_garbage_rarely() -> None:
@@ -37,4 +44,9 @@ def collect_garbage_rarely() -> None:
     gc.set_threshold(OBJECTS_BETWEEN_SEARCHES)
 
 
-__all__ = ["collect_garbage_rarely", "compile_once"]
+def skip_last_collection() -> None:
+    """Save the search for cycles among all objects with which Python ends: 0.06 s of es_service."""
+    atexit.register(gc.freeze)
+
+
+__all__ = ["collect_garbage_rarely", "compile_once", "skip_last_collection", "use_source_importer"]

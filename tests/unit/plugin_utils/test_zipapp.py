@@ -67,3 +67,14 @@ def test_an_equal_file_is_not_written_again(package, tmp_path):
 def test_a_main_of_another_package_is_refused(package, tmp_path, main):
     with pytest.raises(ValueError, match="is not package"):
         build(tmp_path / "program.pyz", package=package, main=main)
+
+
+def test_the_files_of_the_program_are_compiled_once(package, tmp_path):
+    target = tmp_path / "program.pyz"
+    build(target, package=package, main=MAIN)
+    watched = (
+        "import runpy, sys; sys.addaudithook(lambda event, details: event == 'compile' and print(details[1]));"
+        "runpy.run_path(sys.argv[1])"
+    )
+    done = subprocess.run([sys.executable, "-I", "-c", watched, target], capture_output=True, text=True, check=False)
+    assert [done.stdout.count(name) for name in ("/part.py", "/endpoint.py")] == [1, 1]
