@@ -24,6 +24,8 @@ except ImportError:  # before ansible-core 2.19
 # Some computers forbid compiled files to all programs. Without them a third of the time of a play is compilation.
 sys.dont_write_bytecode = False
 os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
+# For each play of a test, unless it drops Ansible's variables.
+os.environ["ANSIBLE_CALLBACK_PLUGINS"] = os.path.join(os.path.dirname(__file__), "doubles", "callback_plugins")
 
 # A computer that does other things meanwhile is no defect of the code.
 settings.register_profile("patient", deadline=None, max_examples=50, suppress_health_check=[HealthCheck.too_slow])

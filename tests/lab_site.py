@@ -22,6 +22,7 @@ from scripts import vendor
 
 ROOT = pathlib.Path(__file__).parents[1]
 BIN = pathlib.Path(sys.executable).parent
+PLUGINS = ROOT / "tests/doubles/callback_plugins"  # the one that halves the time of a play
 HOSTS = ("node1", "node2", "node3")
 # No play may make Ansible say this, whatever its result. 2.16.20 deprecates its own task that validates a role.
 ANSIBLE_COMPLAINS = re.compile(
@@ -56,7 +57,7 @@ class Site:
     ) -> None:
         self.folder = folder
         self.net = net
-        self._plugins = {"ANSIBLE_CALLBACK_PLUGINS": str(ROOT / "tests/doubles/callback_plugins")} if compiled else {}
+        self._plugins = PLUGINS if compiled else folder / "no-plugins"
         self.lab = folder / ".lab" / family
         self.inventory = folder / "inventory"
         self.deployed: dict[str, bytes] = {}  # the files that the inventory alone has led to
@@ -175,8 +176,8 @@ class Site:
         ``within``: a program and its arguments, which runs ansible-playbook.
         """
         environment = {
-            **self._plugins,
             **os.environ,
+            "ANSIBLE_CALLBACK_PLUGINS": str(self._plugins),
             "ANSIBLE_NOCOLOR": "1",
             "PWD": str(self.folder),  # as a shell there has it
             "ANSIBLE_CONFIG": str(ROOT / "ansible.cfg"),

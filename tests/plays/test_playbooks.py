@@ -15,7 +15,7 @@ import typing as t
 import pytest
 import yaml
 
-from tests.lab_site import BIN, ROOT
+from tests.lab_site import BIN, PLUGINS, ROOT
 
 
 def cluster(net: str, *names: str, **variables: object) -> dict[str, t.Any]:
@@ -42,6 +42,7 @@ def play(tmp_path: pathlib.Path) -> Play:
         named = {name: value for name, value in os.environ.items() if not name.startswith("ANSIBLE_")}
         variables = {
             "ANSIBLE_NOCOLOR": "1",
+            "ANSIBLE_CALLBACK_PLUGINS": str(PLUGINS),
             "ANSIBLE_COLLECTIONS_PATH": str(ROOT / "collections"),
             "PWD": str(tmp_path),
         }

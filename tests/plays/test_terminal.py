@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import NOTES
-from tests.lab_site import BIN, ROOT, Site, changed
+from tests.lab_site import BIN, PLUGINS, ROOT, Site, changed
 
 STATUS, AGAIN, IDLE = 24, 32, 40  # a roll: test_rolling.py
 
@@ -25,6 +25,7 @@ def play(site: Site, playbook: str, *arguments: str) -> list[str]:
         cwd=site.folder,
         env={
             **{name: value for name, value in os.environ.items() if not name.startswith("ANSIBLE_")},
+            "ANSIBLE_CALLBACK_PLUGINS": str(PLUGINS),
             "ANSIBLE_CONFIG": str(config),
             "ANSIBLE_COLLECTIONS_PATH": str(ROOT / "collections"),
             "ANSIBLE_HOME": str(site.folder / "controller"),

@@ -56,6 +56,8 @@ COPYING = "LAB_COPYING_S"
 # Of 13 leaders of 23.10.6 that resigned with the priority of the others, 3 were elected again.
 RETURNS = 0.25
 RETURNING = "LAB_RESIGNS_IN_VAIN"
+# Each request of a peer shows its certificate.
+_parse_certificate = functools.lru_cache(certificate.parse)
 # A replica whose leader is gone keeps its state for 7 s, and lists that leader as alive for 12 s. The lab is faster.
 LEADERLESS_S, UNCHANGED_SHARE = 3.0, 7 / 12
 LEADERLESS = "LAB_LEADERLESS_S"
@@ -332,7 +334,7 @@ class ModernNode(Node):
         """
         if self.identity is None or not shown:
             return self.identity is None
-        parsed = certificate.parse(shown)
+        parsed = _parse_certificate(shown)
         known_as = next((name for name in self._names_of(named) if tls.carries(parsed, name)), named)
         why = tls.denial(parsed, self.identity.reserved, known_as)
         if why:

@@ -8,6 +8,7 @@ parent's memory.
 
 from __future__ import annotations
 
+import atexit
 import gc
 import hashlib
 import importlib.machinery
@@ -93,6 +94,7 @@ class CallbackModule(CallbackBase):
 
     def v2_playbook_on_start(self, _playbook: object) -> None:
         gc.disable()
+        atexit.register(gc.freeze)  # or Python searches once more as it ends
         # As in ansible.cfg, which not every test reads.
         vars(constants)["DEFAULT_INTERNAL_POLL_INTERVAL"] = 0.02
         use_pycache()
