@@ -141,12 +141,25 @@ class ActionModule(HostAction):
             hint = "The old nodes are kept stopped, so the fence can be opened for these addresses now"
             fences.refuse([Problem(keeping.CLOSED, text, hint, self.host, [remedy])])
         own = looks.get(self.host, {})
-        unreached = [peer["host"] for peer in own.get("unreached_peers", ()) if peer["host"] in looks]
-        if unreached and any(each and each["kind"] == record.NETWORK for each in (fence, record.get_own_fence(own))):
-            text = f"cannot reach {', '.join(unreached)}, which are to be in the cluster"
-            hint = f"The old nodes on {', '.join(record.list_outside(looks, fence)) or 'these machines'} are stopped"
-            remedy = Remedy("Open the firewall of the network for them, and for no machine that is still lost", Again())
-            fences.refuse([Problem(keeping.CLOSED, text, hint, self.host, [remedy])])
+        kinds = [each["kind"] for each in (fence, record.get_own_fence(own)) if each]
+        if record.NETWORK in kinds and record.is_outside(own, fence):
+            self._require_reached(fence, looks)
+
+    def _require_reached(self, fence: Fence | None, looks: record.Looks) -> None:
+        """Fail if this machine, which returns, cannot connect to the nodes that run inside the fence."""
+        running = {
+            f"{host}/{node['name']}"
+            for host, look in looks.items()
+            for node in record.list_own_nodes(look)
+            if node["running"] and not record.is_outside(look, fence)
+        }
+        peers = [endpoint["address"] for endpoint in self.plan["endpoints"] if endpoint["name"] in running]
+        closed = fences.require_success(self._ask(peers=peers))["closed"] if peers else []
+        if closed:
+            returning = ", ".join(record.list_outside(looks, fence))
+            remedy = Remedy(f"Open the firewall of the network for {returning}, and for no other lost machine", Again())
+            text = f"cannot connect to {', '.join(closed)}"
+            fences.refuse([Problem(keeping.CLOSED, text, "The old nodes are kept stopped now", self.host, [remedy])])
 
     def _report(self) -> Result:
         fence = fences.find_fence(self)

@@ -101,10 +101,12 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
 
 
 def run(work: dict[str, t.Any], *, check_mode: bool) -> dict[str, t.Any]:
-    """Do what the keys of ``work`` ask for: read the rules or a certificate, or read or replace the record."""
+    """Do what the keys of ``work`` ask for: look at rules, peers or a certificate, or read or replace the record."""
     if "addresses" in work:
         rules = firewall.read_rules()
         return {"blocked": {address: firewall.count_directions(rules, address) for address in work["addresses"]}}
+    if "peers" in work:
+        return {"closed": [address for address in work["peers"] if not firewall.is_reached(address)]}
     if "certificate" in work:
         return {"common_name": installed.read_common_name(work["certificate"], work["password"])}
     if "fence" not in work:

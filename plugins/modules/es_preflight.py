@@ -183,6 +183,8 @@ deployed:
     - Each has C(name), C(service), C(config), C(running), C(starts_at_boot) and C(version), and what its next start
       would read, C(options) without defaults and secrets, C(address), C(internal), C(role), C(db), C(index), C(log) and
       C(archive). Null means unknown; if the options cannot be read, C(unknown) says why.
+    - On Linux it has C(common_name) if the nodes have a certificate in PEM form, and after a promotion C(fence), with
+      C(kind), C(value), C(time), and the lost machines as C(against).
   returned: always
   type: dict
   version_added: 2.3.0

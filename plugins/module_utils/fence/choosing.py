@@ -139,7 +139,9 @@ def _list_known_names(plan: Plan, looks: Looks, fence: Fence) -> set[str]:
     # The variables of a lost machine itself are the only trace of an option that it alone has.
     staying = {node["options"].get(OPTION) for node in _list_planned_nodes(plan, looks)}
     for node in _list_planned_nodes(plan, fence["against"].keys() & plan["hosts"].keys()):
-        names.update({node["options"].get(OPTION) or None} - staying - {None})
+        name = node["options"].get(OPTION)
+        if name and name not in staying:
+            names.add(name)
     return names
 
 
@@ -194,8 +196,9 @@ def _refuse(plan: Plan, looks: Looks, fence: Fence, names: set[str], ports: set[
         remedies.append(Remedy(purpose, Again({"eventstore_node_port": port})))
     if all(fence["against"].values()):
         rules = firewall.build_commands(record.list_blocked(fence), add=True)
-        commands = [*(Shell(host, rules) for host in looks), Again({"fence": record.FIREWALL})]
-        remedies.append(Remedy("For a firewall on the machines, whose rules must also survive a boot", *commands))
+        commands: list[Shell | Again] = [*(Shell(host, rules) for host in looks), Again({"fence": record.FIREWALL})]
+        purpose = "For rules on the machines, which must survive a boot (the same rules in nft count too)"
+        remedies.append(Remedy(purpose, *commands))
     lost = ", ".join(fence["against"])
     purpose = f"If a firewall in the network drops all packets from and to {lost}, and will go on doing so"
     remedies.append(Remedy(purpose, Again({"fence": record.NETWORK})))

@@ -9,10 +9,13 @@ import ipaddress
 import os
 import re
 import shutil
+import socket
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import programs
 
+CONNECT_S = 2.5  # a lost packet is sent again after 1 s
 # Both directions: a node that finds an old one by DNS calls it, and most firewalls let the answers in.
 _FLAGS = {"INPUT": "-s", "OUTPUT": "-d"}
 _LISTINGS = (("iptables-save",), ("ip6tables-save",), ("nft", "list", "ruleset"))
@@ -39,6 +42,13 @@ def read_rules() -> str:
     return "\n".join(programs.said(program, *arguments) for program, arguments in found if program)
 
 
+def is_reached(address: str) -> bool:
+    """Tell whether this machine can connect to a node that runs: a firewall can also answer with a reset."""
+    with contextlib.suppress(OSError), socket.create_connection(Endpoint.parse(address, names=True), CONNECT_S):
+        return True
+    return False
+
+
 def count_directions(rules: str, address: str) -> int:
     """Return in how many of the two directions the rules drop all packets of an address."""
     return len({side for side, networks in _parse_rules(rules) if any(_covers(each, address) for each in networks)})
@@ -62,4 +72,4 @@ def _covers(network: str, address: str) -> bool:
     return False
 
 
-__all__ = ["build_commands", "count_directions", "read_rules"]
+__all__ = ["build_commands", "count_directions", "is_reached", "read_rules"]

@@ -14,7 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types impo
 
 _OF_NETWORK = (
     "This was NOT checked. Keep it closed, and let only the controller reach those machines: when they return, "
-    "playbook promote stops their nodes, and then says that you can open it."
+    "playbook promote stops their nodes, and asks you to open it only then."
 )
 
 

@@ -20,13 +20,14 @@
   run_once: true
   no_log: true # the plan holds every option, secret ones too
 
+- name: Choose the first step
+  ansible.builtin.import_tasks: choose.yml
+
+# After the look at the machines, whose fence says which common name counts.
 - name: Check the certificates of all machines
   ansible.builtin.import_role:
     name: eventstore.cluster.certificates
     tasks_from: check
-
-- name: Choose the first step
-  ansible.builtin.import_tasks: choose.yml
 
 - name: Check that no change of all nodes waits
   ansible.builtin.fail:

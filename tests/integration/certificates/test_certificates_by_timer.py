@@ -12,10 +12,12 @@ from pathlib import Path
 import pytest
 import yaml
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.fence.record import write_fence
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import results
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations.settings import find_certificate_files
 from es_manager import jobs
 from tests.doubles.certificates import Pair, authority, leaf, rsa_key
+from tests.doubles.sites import promote
 from tests.integration.lab.modern_nodes import ModernNodes, build, until
 
 IPS = ["127.0.91.1", "127.0.91.2", "127.0.91.3"]
@@ -114,3 +116,16 @@ def test_a_node_loads_a_pkcs12_file(nodes: ModernNodes, tmp_path: Path, monkeypa
     assert "Install openssl" in run_job(tmp_path)
     write_job(nodes, {"CertificateStoreName": "My"}, tmp_path, monkeypatch)
     assert run_job(tmp_path).startswith("1 es1/database: the job knows no certificate file")
+
+
+@pytest.mark.slow  # the names of a fence: unit/module_utils/fence
+def test_the_timer_keeps_a_fence(nodes: ModernNodes, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The second node is one of the lost site: it would accept the old name, and refuses that of the fence."""
+    write_job(nodes, nodes.files(1), tmp_path, monkeypatch)
+    write_fence(str(tmp_path), {**promote()[1], "name": "site-b", "against": {"es2": [IPS[1]]}})
+    first, new = served(), leaf(IPS[0], key=rsa_key(5), common_name="site-b")
+    nodes.lay(1, leaf(IPS[0], key=rsa_key(4)))
+    assert "has the common name eventstoredb-node, expected site-b" in run_job(tmp_path)
+    assert served() == first
+    nodes.lay(1, new)
+    assert run_job(tmp_path).startswith("0 es1/database: loaded the certificate CN=site-b")

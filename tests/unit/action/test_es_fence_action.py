@@ -1,0 +1,181 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The tasks that write certificates and files keep the fence; es_fence checks a machine before it gets one."""
+
+from __future__ import annotations
+
+import json
+import typing as t
+from pathlib import Path
+from unittest.mock import MagicMock
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.action import es_certificates, es_fence, es_machine
+from ansible_collections.eventstore.cluster.plugins.module_utils.certificates.sets import read_leaf_name
+from ansible_collections.eventstore.cluster.plugins.module_utils.fence.record import OPTION
+from ansible_collections.eventstore.cluster.plugins.plugin_utils import runs
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import TaskFailure
+from tests.doubles.certificates import authority, leaf, rsa_key
+from tests.doubles.sites import FIRST, SECOND, choose, look_at, plan_sites, promote
+
+INSECURE = {"tls": "insecure"}
+Calls = list[tuple[str, t.Any]]
+
+
+@pytest.fixture(autouse=True)
+def held(monkeypatch: pytest.MonkeyPatch) -> set[str]:
+    """The machines whose nodes this run holds."""
+    hosts: set[str] = set()
+    monkeypatch.setattr(runs.notes, "read", lambda key: {"service": "me"} if key.split()[-1] in hosts else None)
+    return hosts
+
+
+def run(plugin: t.Any, arguments: t.Any, host: str, plan: t.Any, looks: t.Any, answer: t.Any = None, **more) -> Calls:
+    """Run an action on a machine, and return the modules that it calls. Each of them returns ``answer``."""
+    calls: Calls = []
+
+    def call(name: str, given: t.Any, **_how: object) -> t.Any:
+        calls.append((name, json.loads(given["work"]) if "work" in given else given))
+        return dict(answer or {})
+
+    task = MagicMock(args=arguments, check_mode=False, async_val=0)
+    action = plugin.ActionModule(task, MagicMock(), MagicMock(), MagicMock(), MagicMock(template=lambda value: value))
+    action.run_step, action.run_module = call, lambda given: call("module", given)
+    action._find_needle, action.read_file = lambda _kind, path: path, lambda path: Path(path).read_bytes()
+    hostvars = {name: {"preflight_look": look} for name, look in looks.items()}
+    action.variables = {"inventory_hostname": host, "preflight_plan": plan, "hostvars": hostvars, **more}
+    action.variables |= {"ansible_play_hosts_all": list(looks), **hostvars.get(host, {})}
+    (action.act if plugin is es_machine else action.run_on_posix)()
+    return calls
+
+
+def refuse(*given: t.Any, **more: t.Any) -> str:
+    with pytest.raises(TaskFailure) as raised:
+        run(*given, **more)
+    return str(raised.value)
+
+
+def deciding(fence: t.Any, playbook: str = "promote") -> dict[str, t.Any]:
+    return {"preflight_playbook": playbook, "promotion_fence": {"fence": fence, "is_new": True}}
+
+
+FILES = {"parts": ["files"]}
+
+
+def test_files_get_the_name_and_a_new_machine_gets_the_record_first():
+    plan, fence, looks = promote()
+    ((name, given),) = run(es_machine, FILES, "es4", plan, looks)
+    assert (name, given["files"][0]["options"][OPTION]) == ("es_config", fence["name"])
+    looks["es1"] = {"deployed": {"nodes": [], "managers": []}}
+    record, files = run(es_machine, FILES, "es1", plan, looks)
+    assert (record[0], files[1]["files"][0]["options"][OPTION]) == ("es_fence", fence["name"])
+
+
+def test_a_play_that_has_not_checked_the_machines_asks_for_the_fence():
+    plan, fence, _looks = promote()
+    _asked, files = run(es_machine, FILES, "es4", plan, {}, {"fence": fence})
+    assert files[1]["files"][0]["options"][OPTION] == fence["name"]
+    fence = promote(INSECURE, {**INSECURE, "node_port": 2114})[1]
+    assert "fence-lost" in refuse(es_machine, FILES, "es4", plan_sites(SECOND, **INSECURE), {}, {"fence": fence})
+
+
+@pytest.mark.parametrize(("plugin", "arguments"), [(es_machine, FILES), (es_certificates, {}), (es_fence, {})])
+@pytest.mark.parametrize(("playbook", "is_held"), [("site", True), ("promote", False)])
+def test_an_old_node_gets_nothing_unless_promote_holds_it(held, plugin, arguments, playbook, is_held):
+    plan, fence, looks = promote()
+    looks |= look_at(plan_sites(FIRST), FIRST)
+    held.update(FIRST if is_held else ())
+    assert "outside-fence: es1" in refuse(plugin, arguments, "es1", plan, looks, **deciding(fence, playbook))
+
+
+def test_a_machine_that_joins_a_side_without_a_fence_loses_its_record(held):
+    looks = promote()[2]
+    held.update(SECOND)
+    calls = run(es_fence, {}, "es4", plan_sites(FIRST), looks, {"blocked": {}}, **deciding(None))
+    assert calls[-1][1] == {"directory": "/etc/eventstore", "fence": None}
+
+
+@pytest.fixture
+def folder(tmp_path: Path) -> Path:
+    """Certificates of all machines with the name from before the fence, without the key of their CA."""
+    files = {"ca/ca.crt": authority().certificate_pem}
+    for number in range(1, 7):
+        pair = leaf(f"10.0.0.{number}", key=rsa_key(1))
+        files |= {f"es{number}/node.crt": pair.certificate_pem, f"es{number}/node.key": pair.key_pem()}
+    for name, content in files.items():
+        (tmp_path / name).parent.mkdir(exist_ok=True)
+        (tmp_path / name).write_bytes(content)
+    return tmp_path
+
+
+NOTHING_THERE = {"present": {"authorities": {}, "bundle": ""}, "is_usable": False}
+
+
+def test_an_older_folder_is_refused_or_signed_anew(folder):
+    given = {"certificates": str(folder)}
+    plan, fence, looks = promote(given, given)
+    assert "es4, es5, es6 do not have the common name" in refuse(es_certificates, {}, "es4", plan, looks)
+    (folder / "ca/ca.key").write_bytes(authority().key_pem())
+    installed = run(es_certificates, {}, "es4", plan, looks, NOTHING_THERE)[-1][1]
+    assert read_leaf_name(installed["certificate"]) == fence["name"]
+    assert [peer["name"] for peer in installed["peers"]] == ["es5/database", "es6/database"]
+
+    # With the fence given up, its certificate is not kept for being valid.
+    there = {"present": {"authorities": {}, "bundle": installed["certificate"]}, "is_usable": True}
+    for host in (*FIRST, *SECOND):
+        (folder / host / "node.crt").unlink()
+    again = run(es_certificates, {}, "es4", plan, look_at(plan, FIRST + SECOND), there)[-1][1]
+    assert read_leaf_name(again["certificate"]) == "eventstoredb-node"
+
+
+def test_no_common_name_changes_while_a_second_site_is_not_seen(folder):
+    plan = plan_sites(FIRST, certificates=str(folder))
+    assert "outside-fence" in refuse(es_certificates, {}, "es1", plan, look_at(plan, FIRST, common_name="old"))
+    assert run(es_certificates, {}, "es1", plan, look_at(plan, FIRST + SECOND, common_name="old"))
+    assert run(es_certificates, {}, "es1", plan, look_at(plan, FIRST))
+
+
+def test_a_certificate_on_the_machine_must_have_the_name():
+    own = {
+        "CertificateFile": "/tls/a.crt",
+        "CertificatePrivateKeyFile": "/tls/a.key",
+        "TrustedRootCertificatesPath": "/ca",
+    }
+    looks = look_at(plan_sites(FIRST, database_options=own), SECOND)
+    assert (
+        "name them in CertificateFile" in choose(plan_sites(SECOND, database_options=own), looks, can_sign=True)[0].hint
+    )
+    plan = plan_sites(SECOND, database_options={**own, OPTION: "site-b"})
+    given = (es_fence, {"state": "checked"}, "es4", plan, looks)
+    decided = deciding(choose(plan, looks))
+    assert "expected the common name site-b in /tls/a.crt, found a" in refuse(*given, {"common_name": "a"}, **decided)
+    assert len(run(*given, {"common_name": "site-b"}, **decided)) == 1
+
+
+def test_each_machine_needs_the_rules_also_a_new_one():
+    plan, looks = plan_sites(SECOND, **INSECURE), look_at(plan_sites(FIRST, **INSECURE), SECOND)
+    fence = choose(plan, looks, kind="firewall")
+    given, half = (es_fence, {"state": "checked"}, "es4", plan, looks), {"blocked": {"10.0.0.1": 2, "10.0.0.2": 1}}
+    assert "on es4 `iptables -I INPUT -s 10.0.0.2 -j DROP;" in refuse(*given, half, **deciding(fence))
+    assert run(*given, {"blocked": {"10.0.0.1": 2}}, **deciding(fence))
+    looks = look_at(plan, SECOND[:2], fence) | {"es6": {"deployed": {"nodes": [], "managers": []}}}
+    assert "no-fence: es6" in refuse(es_fence, {}, "es6", plan, looks, half)
+
+
+@pytest.mark.parametrize(
+    ("kind", "host", "answer", "advice"),
+    [
+        ("firewall", "es4", {"blocked": {"10.0.0.1": 2}}, "iptables -D INPUT -s 10.0.0.1"),
+        ("network", "es1", {"blocked": {}, "closed": ["10.0.0.4:2113"]}, "of the network for es1, es2, es3"),
+    ],
+)
+def test_the_operator_is_told_to_open_a_firewall_only_when_all_old_nodes_are_held(held, kind, host, answer, advice):
+    before, plan = plan_sites(FIRST, **INSECURE), plan_sites(SECOND, **INSECURE)
+    looks = look_at(plan, SECOND, choose(plan, look_at(before, SECOND), kind=kind)) | look_at(before, FIRST)
+    looks["es4"]["deployed"]["nodes"][0]["running"] = True
+    given = (es_fence, {}, host, plan, looks, answer)
+    decided = deciding(choose(plan, looks, lost=()))
+    held.update(FIRST[:2])
+    assert run(*given, **decided)
+    held.update(FIRST)
+    assert advice in refuse(*given, **decided)
