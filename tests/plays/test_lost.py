@@ -21,5 +21,6 @@ def test_recover_starts_the_others_once_the_lost_node_cannot_start(cluster: Site
     assert "its node could start" in cluster.refused("playbooks/recover.yml", "-e", "lost=node3")
     cluster.done("playbooks/remove.yml", "-e", "stop_cluster=cluster1", "--limit", "node3")
     assert "LOST: node3" in cluster.done("playbooks/recover.yml", "-e", '{"lost": ["node3"]}')
-    assert len(cluster.node_processes()) == 2
+    commands = " ".join(word for process in cluster.node_processes() for word in process.cmdline())
+    assert [host for host in HOSTS if f"/{host}/" in commands] == ["node1", "node2"]
     wait_for(lambda: all(event in stored(address) for address in cluster.nodes[:2]))
