@@ -77,7 +77,8 @@ class Connection(ConnectionBase):
 
     def _run(self, command: str, **stdin: t.Any) -> tuple[int, bytes, bytes]:
         self._connect()
-        done = subprocess.run([self._enter, "/bin/sh", "-c", command], capture_output=True, check=False, **stdin)
+        script = f"{shlex.join(LOGIN)} || exit 255\n{command}"  # the machine may have rebooted since the last command
+        done = subprocess.run([self._enter, "/bin/sh", "-c", script], capture_output=True, check=False, **stdin)
         if done.returncode:
             # Says so if it was the machine that ended.
             self._connected = False
