@@ -142,6 +142,15 @@ class Site:
         data["eventstore"]["vars"].update(variables)
         path.write_text(yaml.safe_dump(data))
 
+    def set_host(self, host: str, **variables: object) -> None:
+        """Give variables of one machine other values; a new one, such as node4, is like the first."""
+        path = self.inventory / "hosts.yml"
+        data = yaml.safe_load(path.read_text())
+        hosts = data["eventstore"]["hosts"]
+        like_first = yaml.safe_load(yaml.safe_dump(hosts["node1"]).replace(f"{self.net}.11", f"{self.net}.1{host[-1]}"))
+        hosts[host] = {**hosts.get(host, like_first), **variables}
+        path.write_text(yaml.safe_dump(data))
+
     def files(self, folder: str = "config") -> dict[str, bytes]:
         """The files in a folder of each machine, without the backups of former ones."""
         found = (path for path in self.lab.glob(f"node*/{folder}/**/*") if path.is_file())

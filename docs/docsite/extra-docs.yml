@@ -32,6 +32,7 @@ sections:
       - guide_restore
       - guide_undo
       - guide_recovery
+      - guide_second_site
   - title: Reference
     toctree:
       - playbooks

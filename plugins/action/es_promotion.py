@@ -163,7 +163,7 @@ class ActionModule(HostAction):
             "stops": [node.host for node in (everyone if is_full_stop else sites.returning)],
             "current": [node.host for node in sites.current],
             "returning": [node.host for node in sites.returning],
-            "returned": [node.host for node in list_returned(sites)],
+            "returned": [] if fork else [node.host for node in list_returned(sites)],
             "new": [node.host for node in everyone if node.file_votes is None],
             "is_full_stop": is_full_stop,
             "fork": {**fork, "hosts": [node.host for node in sites.current if node.log["end"]]} if fork else {},

@@ -6,7 +6,6 @@ from __future__ import annotations
 import json
 
 import pytest
-import yaml
 
 from tests.lab_site import Site, curl, wait_for
 
@@ -19,21 +18,12 @@ pytestmark = pytest.mark.slow
 def site(tmp_path_factory: pytest.TempPathFactory):
     modern = {"eventstore_version": "24.10.4", "eventstore_tls": "insecure", "eventstore_discovery": "seeds"}
     made = Site(tmp_path_factory.mktemp("pending"), NET, **modern)
-    set_host(made, "node4", eventstore_role="read_only")
+    made.set_host("node4", eventstore_role="read_only")
     try:
         made.deploy()
         yield made
     finally:
         made.remove()
-
-
-def set_host(site: Site, host: str, **variables: object) -> None:
-    path = site.inventory / "hosts.yml"
-    inventory = yaml.safe_load(path.read_text())
-    hosts = inventory["eventstore"]["hosts"]
-    like_first = yaml.safe_load(yaml.safe_dump(hosts["node1"]).replace(f"{NET}.11", f"{NET}.1{host[-1]}"))
-    hosts[host] = {**hosts.get(host, like_first), **variables}
-    path.write_text(yaml.safe_dump(inventory))
 
 
 def read_state(number: int, key: str = "state") -> str:
@@ -42,11 +32,11 @@ def read_state(number: int, key: str = "state") -> str:
 
 
 def test_a_voter_and_a_replica_exchange_their_roles_only_while_both_are_stopped(site: Site) -> None:
-    set_host(site, "node1", eventstore_role="read_only")
-    set_host(site, "node4", eventstore_role="voting")
+    site.set_host("node1", eventstore_role="read_only")
+    site.set_host("node4", eventstore_role="voting")
     said = site.refused("playbooks/site.yml")
     assert "role-changes" in said
-    assert "stop --limit node1,node4" in said
+    assert "eventstore.cluster.promote" in said
     site.done("playbooks/stop.yml", "--limit", "node1,node4")
     site.done("playbooks/site.yml")
     wait_for(lambda: read_state(1) == "readonlyreplica" and read_state(4) in ("follower", "leader"), 60)

@@ -1,6 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Tells the logs of a promoted cluster from those of its old site, which can go on writing and making backups."""
+"""Tells the logs of a promoted cluster from those of its old site, which can go on writing and making backups.
+
+A promotion begins a history such as ``promotion-73418@20261218T140500Z``: with the position at which the new site goes
+on, and with its time at the end, as the history of a restore has it.
+"""
 
 from __future__ import annotations
 
@@ -8,9 +12,15 @@ import re
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.identity import ANY_HISTORY
-from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import read_time
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import SECOND, format_second, read_time
 
 _PROMOTION = re.compile(r"promotion-(\d{1,18})@\w+")
+
+
+def name_promotion(fork: int, now: int, former: t.Iterable[str]) -> str:
+    """Name a new history. It is later than the ``former`` ones, whatever the clocks of their controllers said."""
+    time = max([now, *(read_beginning(history) + SECOND for history in former)])
+    return f"promotion-{fork}@{re.sub('[-:]', '', format_second(time))}"
 
 
 def read_fork(history: str) -> int | None:
@@ -42,4 +52,4 @@ def is_before(history: str, promotion: str) -> bool:
     return bool(promotion) and history not in ("", ANY_HISTORY) and read_beginning(history) < read_beginning(promotion)
 
 
-__all__ = ["find_promotion", "is_before", "read_beginning", "read_fork"]
+__all__ = ["find_promotion", "is_before", "name_promotion", "read_beginning", "read_fork"]

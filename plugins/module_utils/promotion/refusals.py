@@ -7,11 +7,11 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity, server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.lineage import read_beginning
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import SEE_STATUS, Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import COPYING
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import format_second
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.lost import LOST, list_lost
-from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.history import read_beginning
 from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.nodes import PLAYBOOK, Node, join_hosts
 from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.sites import Sites
 from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.steps import (

@@ -11,8 +11,8 @@ import typing as t
 from dataclasses import dataclass
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.lineage import read_beginning, read_fork
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import ASIDE
-from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.history import read_beginning, read_fork
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.nodes import Node

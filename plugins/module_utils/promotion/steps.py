@@ -12,7 +12,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, field
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.history import name_history
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.lineage import name_promotion
 from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.nodes import Node, join_hosts
 from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.sites import Sites, is_only_marked
 from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import quorum
@@ -74,7 +74,7 @@ def plan_fork(sites: Sites, now: int) -> Fork | None:
     if best is None or all(node.file_votes for node in sites.current if node.is_to_vote):
         return None
     highest = max(max(node.log["epoch_number"] or 0, node.log["proposal"]) for node in nodes)
-    history = name_history(best.log["end"], now, (node.log["history"] for node in nodes))
+    history = name_promotion(best.log["end"], now, (node.log["history"] for node in nodes))
     return Fork(history=history, proposal=highest + EPOCH_LEAD)
 
 

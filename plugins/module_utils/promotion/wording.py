@@ -6,12 +6,12 @@ from __future__ import annotations
 
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.lineage import read_fork
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import format_byte_size
 from ansible_collections.eventstore.cluster.plugins.module_utils.log import wording
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.clients import describe_connection
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.lost import list_lost
-from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.history import read_fork
 from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.nodes import PLAYBOOK, join_hosts
 from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.sites import Sites, rank
 from ansible_collections.eventstore.cluster.plugins.module_utils.tables import align_columns
@@ -89,15 +89,20 @@ def format_end(plan: Plan, history: str) -> list[str]:
     ]
     if fork is None or not old:
         return lines
-    back = Remedy("When its machines answer again, keep the roles as they are now", Playbook(PLAYBOOK))
-    alone = "A cluster of one has no replicas: set eventstore_leaving: true for them"
+    back = Playbook(PLAYBOOK, {"stop_cluster": plan["cluster_name"]})
+    alone = (
+        "A cluster of one has no replicas: set eventstore_leaving: true for the lost machines. When they answer again, "
+        "take that off, and give two of them a vote"
+    )
     present = [host for host in plan["hosts"] if host not in list_lost(plan)]
     return [
         *lines,
         f"The old site ({', '.join(old)}) can still acknowledge writes, until all clients are moved. The cluster never "
         "gets these events",
         f"Positions from {fork} on are used again: reset each subscriber whose checkpoint is there or later",
-        alone if plan["cluster_size"] == 1 else str(back),
+        str(
+            Remedy(alone if plan["cluster_size"] == 1 else "When its machines answer again, with the same roles", back)
+        ),
         str(Remedy("To begin the backups of the new history", Playbook("backup", limit=present))),
     ]
 

@@ -9,9 +9,10 @@ from dataclasses import replace
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import lineage
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import read_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.promotion import history, refusals, steps
+from ansible_collections.eventstore.cluster.plugins.module_utils.promotion import refusals, steps
 from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.nodes import Node
 from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.sites import divide, list_returned
 
@@ -154,8 +155,8 @@ def test_the_new_history_begins_at_the_best_log_and_its_epochs_far_above_all() -
 
 
 def test_a_history_is_later_than_the_former_one_whatever_the_clock_says() -> None:
-    assert history.name_history(7, 0, ["original", PROMOTED]) == "promotion-7@20261218T140501Z"
-    assert (history.read_fork(PROMOTED), history.read_fork("night@20261218T140500Z")) == (500, None)
+    assert lineage.name_promotion(7, 0, ["original", PROMOTED]) == "promotion-7@20261218T140501Z"
+    assert (lineage.read_fork(PROMOTED), lineage.read_fork("night@20261218T140500Z")) == (500, None)
 
 
 def test_a_run_that_was_killed_between_two_marks_still_lets_the_best_log_lead() -> None:
