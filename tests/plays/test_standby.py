@@ -57,6 +57,7 @@ def test_status_and_the_exporter_say_what_a_loss_would_cost(site: Site) -> None:
 def test_the_backup_of_a_replica_takes_the_voters_back_to_a_time(site: Site) -> None:
     events = [write(site), write(site)]
     assert "node4/database: backup up to position" in site.done("playbooks/backup.yml", "--limit", "node4")
+    (site.folder / "going-back").mkdir()  # for the export
     time = export_times(site, "--limit", "node4")[events[1]]
     site.done("playbooks/restore.yml", "-e", f"restore_until={time}", "-e", "stop_cluster=cluster1")
     wait_for(lambda: has_full_cluster(NET))

@@ -21,11 +21,13 @@ def advise_promotion(plan: Plan, lost: t.Sequence[str]) -> Remedy:
     voting = {name.partition("/")[0] for name in list_voting_nodes(plan)}
     successors = [host for host, machine in plan["hosts"].items() if host not in lost and machine["nodes"]]
     purpose = f"If {', '.join(lost)} never return{'s' if len(lost) == 1 else ''}, "
-    if voting.isdisjoint(lost) and voting.issuperset(successors):
+    if voting and voting.isdisjoint(lost):
         purpose += "promote the replicas"
     else:
+        are_all_needed = voting.isdisjoint(successors) and len(successors) <= len(lost)
+        rising = ", ".join(successors) if are_all_needed else "a replica for each lost voter"
         purpose += (
-            f"first exchange the roles in the inventory, so that eventstore_role is voting on {', '.join(successors)} "
+            f"first exchange the roles in the inventory, so that eventstore_role is voting on {rising} "
             "and read_only on the lost machines. Then promote the replicas"
         )
     command = Playbook("promote", {"lost": ",".join(lost), "stop_cluster": plan["cluster_name"]})

@@ -87,6 +87,7 @@ def review_sites(gossip: ClusterFacts, plan: Plan, looks: Looks) -> ClusterFacts
     others = [problem for problem in gossip["problems"] if problem["code"] not in replaced]
     is_advice = found.code in ADVICE
     problems = [*others, found.facts()] if is_advice else [found.facts(), *others]
+    problems.sort(key=lambda problem: problem["code"] != "no-quorum")  # which points to those below it
     return {**gossip, "problems": problems, "healthy": gossip["healthy"] and is_advice}
 
 

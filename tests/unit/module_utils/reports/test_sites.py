@@ -6,6 +6,7 @@ from __future__ import annotations
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import parse_time_stamp
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.promote_advice import advise_promotion
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports import overview
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports.sites import review_sites
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports.summary import report_two_databases
@@ -45,6 +46,20 @@ def test_after_the_loss_of_the_voters_it_names_the_promotion(voting):
     assert found["remedies"][0]["discards"] == "" != found["remedies"][-1]["discards"]
     assert ("first exchange the roles in the inventory" in found["hint"]) == (voting == FIRST)
     assert "no-master" not in codes(gossip)
+    assert [each["code"] for each in gossip["problems"][:2]] == ["no-quorum", "only-replicas"]
+
+
+@pytest.mark.parametrize(
+    ("voting", "machines", "lost", "words"),
+    [
+        (FIRST, range(1, 7), "es1 es2 es3", "voting on es4, es5, es6 and"),
+        (FIRST, range(1, 7), "es1 es2", "voting on a replica for each lost voter"),
+        (FIRST, range(1, 8), "es1 es2 es3", "voting on a replica for each lost voter"),
+        (SECOND, range(1, 8), "es1 es2 es3", "never return, promote the replicas"),
+    ],
+)
+def test_the_advised_roles_do_not_make_the_cluster_larger(voting, machines, lost, words):
+    assert words in advise_promotion(make_plan(voting, machines), lost.split()).purpose
 
 
 def test_a_silent_replica_is_lost_too_unless_its_machine_answers():
