@@ -1638,6 +1638,13 @@ codes:
     remedy: >-
       Run playbook `status` again after a minute. If it persists, run playbook `move_leader`.
 
+  promote-archive:
+    severity: [refusal]
+    meaning: >-
+      The nodes have an archive, and its archiver may be on a lost machine. At each start a node takes from the archive
+      what its log lacks.
+    remedy: >-
+      Take the right to write to the archive from the lost machines, and add `-e archive_closed=<cluster name>`.
   promote-better-log:
     severity: [refusal]
     meaning: >-

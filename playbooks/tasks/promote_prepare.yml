@@ -17,6 +17,7 @@
       stop_cluster: "{{ stop_cluster }}"
       start_empty: "{{ start_empty | default('') }}"
       fence: "{{ fence | default('') }}"
+      archive_closed: "{{ archive_closed | default('') }}"
   when: inventory_hostname in promotion.stops and inventory_hostname not in promotion.new
 
 # A replica may have found the leader again before its stop.

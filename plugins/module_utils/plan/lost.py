@@ -32,6 +32,7 @@ TYPED = (
     "start_empty",
     "release_hold",
     "fence",
+    "archive_closed",
     "replace_lost",
     "upgrade_accept",
     "upgrade_from",
@@ -126,7 +127,7 @@ def _check_silent(plan: Plan, request: Request, probes: Probes) -> Problem | Non
     hint, lost = "Nothing was changed. Switch the machines on, and run the playbook again", [*request.lost, *silent]
     majority = _check_majority(plan, request, lost)
     if majority:
-        hint += "" if _has_replicas_left(plan, lost) else f". If they never return: {majority.hint}"
+        hint += "" if _may_promote(plan, request, lost) else f". If they never return: {majority.hint}"
         return Problem("machine-unreachable", text, hint, remedies=majority.remedies)
     remedy = Remedy("If they never return", request.repeat(lost), discards=f"the data on {', '.join(silent)}")
     return Problem("machine-unreachable", text, hint, remedies=[remedy])
@@ -193,7 +194,7 @@ def _check_majority(plan: Plan, request: Request, lost: t.Sequence[str]) -> Prob
         f"without {', '.join(lost)}, {len(left)} of {plan['cluster_size']} voting nodes are left, and a leader needs "
         f"{plan['quorum_size']}"
     )
-    if _has_replicas_left(plan, lost):
+    if _may_promote(plan, request, lost):
         return Problem("majority-lost", text, "Nothing was changed", remedies=[advise_promotion(plan, lost)])
     remedies = [Remedy("With new machines, to see which data are left and how to go on", Playbook("recover"))]
     if any(machine["leaving"] and host not in lost for host, machine in plan["hosts"].items()):
@@ -203,9 +204,12 @@ def _check_majority(plan: Plan, request: Request, lost: t.Sequence[str]) -> Prob
     return Problem("majority-lost", text, hint, remedies=remedies)
 
 
-def _has_replicas_left(plan: Plan, lost: t.Sequence[str]) -> bool:
+def _may_promote(plan: Plan, request: Request, lost: t.Sequence[str]) -> bool:
+    """Tell whether replicas are left. For playbook promote, the inventory may call them voters already."""
     left = [machine for host, machine in plan["hosts"].items() if host not in lost]
-    return any(node["role"] != "voting" for machine in left for node in machine["nodes"])
+    return any(
+        node["role"] != "voting" or request.playbook == "promote" for machine in left for node in machine["nodes"]
+    )
 
 
 def _check_limit(plan: Plan, request: Request, lost: t.Sequence[str]) -> Problem | None:

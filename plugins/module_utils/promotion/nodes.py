@@ -25,6 +25,7 @@ class Node:
 
     ``state``: by its own answer; empty without one. ``leader``: the machine, or the address, of the live leader that
     it lists. ``is_held``: promote has stopped it together with others, and has not started it yet.
+    ``uses_archive``: also where that cannot be read.
     """
 
     host: str
@@ -36,6 +37,8 @@ class Node:
     state: str = ""
     leader: str = ""
     is_held: bool = False
+    uses_archive: bool = False
+    is_archiver: bool = False
 
     @property
     def is_leader(self) -> bool:
@@ -79,6 +82,8 @@ def describe_nodes(plan: Plan, looks: Looks, logs: t.Mapping[str, LogFacts], clu
                 state=server.state if server and server.answers else "",
                 leader=_find_leader(server, cluster) if server else "",
                 is_held=bool(hold and hold.operation == PLAYBOOK and "stop_cluster" in hold.arguments),
+                uses_archive=any(node["archive"] is not False for node in own),
+                is_archiver=any(node["role"] == "archiver" for node in own),
             )
         )
     return nodes

@@ -224,6 +224,33 @@ def _the_voters_cannot_go_on(sites: Sites, request: Request) -> Problems:
         yield Problem("promote-no-leader", text, UNCHANGED, remedies=remedies)
 
 
+def _the_lost_have_no_vote(sites: Sites, request: Request) -> Problems:
+    """Refuse an inventory in which the replicas have got their votes, and some lost machines have kept theirs."""
+    size, planned = max(node.size for node in sites.current), [*sites.current, *sites.returning]
+    if request.size > max(size, sum(node.is_to_vote for node in planned)) and size > 1:
+        yield Problem(
+            "cluster-size-changes",
+            f"the inventory has {request.size} voters, lost machines among them, and the cluster had {size}",
+            f"{UNCHANGED}. Set eventstore_role: read_only for {', '.join(request.lost)}",
+            remedies=[Remedy("Then", repeat(request))],
+        )
+
+
+def _no_lost_archiver_writes(sites: Sites, request: Request) -> Problems:
+    """Refuse an archive to which the old site may write: at each start a node takes from it what its log lacks."""
+    using = [node for node in sites.current if node.uses_archive]
+    is_safe = request.typed.get("archive_closed") == request.cluster or any(node.is_archiver for node in sites.current)
+    if using and request.lost and list_promoted(sites) and not is_safe:
+        yield Problem(
+            "promote-archive",
+            "the nodes have an archive, and the archiver is not among them. If it is only cut off, it goes on to "
+            "archive the old site's log, which then replaces the end of the new one",
+            f"{UNCHANGED}. Take the right to write to the archive from the lost machines",
+            join_hosts(using),
+            [Remedy("When they cannot write there", repeat(request, archive_closed=request.cluster))],
+        )
+
+
 def _the_best_log_votes(sites: Sites, request: Request) -> Problems:
     first = next((node for node in sites.current if node.is_to_vote), None)
     better = [node for node in sites.current[: sites.current.index(first) if first else None] if node.log["end"]]
@@ -244,6 +271,8 @@ WITHOUT_A_LEADER: tuple[t.Callable[[Sites, Request], Problems], ...] = (
     _all_voters_are_accounted_for,
     _each_running_node_answers,
     _the_voters_cannot_go_on,
+    _the_lost_have_no_vote,
+    _no_lost_archiver_writes,
     _the_best_log_votes,
 )
 

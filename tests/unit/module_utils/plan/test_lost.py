@@ -170,6 +170,11 @@ def test_promote_leaves_no_node_running_that_could_be_stopped(probe, answers, co
     assert [problem["code"] for problem in made["problems"]] == codes
 
 
+def test_roles_that_are_exchanged_only_halfway_are_named():
+    (problem,) = decide("promote", "es1,es2,es3", made=plan_sites(1, 2, 3, 4, 5, 6))["problems"]
+    assert "read_only on the lost machines" in problem["hint"]
+
+
 def test_a_cluster_of_one_is_planned_although_the_lost_nodes_could_not_be_its_replicas():
     made, lost = plan_sites(4), ["es1", "es2", "es3", "es5", "es6"]
     assert es_plan_for(made, "promote", [], lost)["problems"] == []
