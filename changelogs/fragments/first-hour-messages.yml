@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 minor_changes:
-  - The HTML report shows the free disk space and the days left of each certificate.
+  - The HTML report shows the free disk space and the days left of each certificate. It fits a tablet, and counts missing backups as work to do.
   - Playbook ``site`` and the upgrades name the end of support and the known defects of the version that they bring.
 bugfixes:
   - An empty ``eventstore_cluster_name`` is refused in YAML too; it gave ``cluster1``. For another empty variable, the default that applies is named.

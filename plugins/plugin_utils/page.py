@@ -89,7 +89,7 @@ def view(
         "verdict": overview.format_quorum_verdict(gossip).capitalize(),
         "tone": healthy if gossip["has_quorum"] else BAD,
         "counts": overview.format_node_counts(gossip),
-        "facts": list(_list_facts(gossip, names, master)),
+        "facts": list(_list_facts(gossip, names, master, backups)),
         "failure": failure.splitlines(),
         "outcome": list(outcome),
         "problems": _describe_problems(gossip),
@@ -111,18 +111,18 @@ def view(
     }
 
 
-def _list_facts(gossip: ClusterFacts, names: Names, word: str) -> t.Iterator[tuple[str, str, str]]:
+def _list_facts(
+    gossip: ClusterFacts, names: Names, word: str, backups: t.Sequence[t.Mapping[str, str]]
+) -> t.Iterator[tuple[str, str, str]]:
     """Yield (name, value, tone) for the strip under the verdict: leader, problems, standby, versions, clocks."""
-    master, problems = gossip["master"], gossip["problems"]
+    master = gossip["master"]
     is_hidden = overview.is_hidden(gossip)
     yield (
         word.capitalize(),
         names[master["name"]] if master else "unknown" if is_hidden else "none",
         GOOD if master else BAD,
     )
-    worst = BAD if any(problem["code"] not in ADVICE for problem in problems) else DOUBTFUL
-    count = f"{len(problems)} problem{'s' if len(problems) != 1 else ''}"
-    yield "To do", count if problems else "nothing", worst if problems else GOOD
+    yield "To do", *_sum_up_work(gossip, backups)
     cost = overview.describe_standby(gossip)
     if cost:
         yield "A loss of the voters would cost", cost.text, cost.tone
@@ -131,6 +131,14 @@ def _list_facts(gossip: ClusterFacts, names: Names, word: str) -> t.Iterator[tup
     skew = gossip["clock_skew_s"]
     if not is_hidden:
         yield "Clocks", f"{skew:.1f} s apart", DOUBTFUL if skew > ALLOWED_SKEW_S else PLAIN
+
+
+def _sum_up_work(gossip: ClusterFacts, backups: t.Sequence[t.Mapping[str, str]]) -> Cell:
+    problems = gossip["problems"]
+    if problems:
+        worst = BAD if any(problem["code"] not in ADVICE for problem in problems) else DOUBTFUL
+        return f"{len(problems)} problem{'s' if len(problems) != 1 else ''}", worst
+    return ("backups", DOUBTFUL) if any(fact["tone"] == DOUBTFUL for fact in backups) else ("nothing", GOOD)
 
 
 def _describe_problems(gossip: ClusterFacts) -> list[View]:

@@ -19,8 +19,9 @@ BROWSER = shutil.which("chromium") or shutil.which("chromium-browser") or shutil
 FLAGS = (
     *("--headless", "--no-sandbox", "--disable-gpu", "--disable-background-networking", "--disable-component-update"),
     *("--disable-sync", "--no-first-run", "--virtual-time-budget=5000", "--dump-dom"),
+    "--host-resolver-rules=MAP * ~NOTFOUND",
 )
-PHONE, DESKTOP = 360, 1280
+PHONE, TABLET, DESKTOP = 360, 740, 1280
 
 # Measures each page within a frame of its own; the frame's content security policy is the page's.
 MEASURE = """
@@ -33,6 +34,7 @@ onload = () => {
       name: frame.id, width: frame.width, scroll: page.scrollingElement.scrollWidth,
       back: style("body").backgroundColor,
       head: style("thead").display, title: page.title, verdict: page.querySelector("h1").getBoundingClientRect().bottom,
+      narrowest: Math.min(...[...page.querySelectorAll(".node > :first-child")].map(label => label.offsetWidth)),
       scripts: page.scripts.length, images: page.images.length,
     };
   }));
@@ -48,7 +50,7 @@ def measured(folder: Path, scheme: int) -> list[dict[str, t.Any]]:
     frames = [
         f'<iframe id="{name}" width="{width}" height="800" srcdoc="{html.escape(page)}"></iframe>'
         for name, page in pages.pages().items()
-        for width in (PHONE, DESKTOP)
+        for width in (PHONE, TABLET, DESKTOP)
     ]
     (folder / "measure.html").write_text(MEASURE + "\n".join(frames), encoding="utf-8")
     profile = folder / f"profile{scheme}"
@@ -62,10 +64,11 @@ def measured(folder: Path, scheme: int) -> list[dict[str, t.Any]]:
 
 def test_every_page_fits_a_phone_and_a_desktop_in_light_and_dark(tmp_path):
     light, dark = measured(tmp_path, 1), measured(tmp_path, 0)
-    assert len(light) == len(dark) == 10
+    assert len(light) == len(dark) == 3 * len(pages.pages())
     for frame in [*light, *dark]:
         assert frame["scroll"] <= int(frame["width"]), frame
-        assert (frame["head"] == "none") is (int(frame["width"]) == PHONE), frame
+        assert (frame["head"] == "none") is (int(frame["width"]) < DESKTOP), frame
+        assert frame["narrowest"] >= 30, frame  # no label is squeezed to a letter a line
         assert (frame["scripts"], frame["images"]) == (0, 0)
         # With a usual name the verdict is on the first screen of a phone, without scrolling.
         assert frame["verdict"] < 640 or frame["name"] == "hostile", frame

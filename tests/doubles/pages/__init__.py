@@ -18,6 +18,11 @@ FAILURE = (
     "host2 has failed at the task 'Restart': es-orders of orders: restarted, but /opt/eventstore/3.4.0/eventstored "
     "--config /etc/eventstore/database.yaml was started 4 times and exited again [not-back]"
 )
+NO_BACKUP = {
+    "name": "Last backup",
+    "value": "never. Set eventstore_backup_schedule, or run a backup",
+    "tone": "doubtful",
+}
 HOSTILE = "<script>alert('n')</script>\"'&<img src=x onerror=alert(1)>{{ 7*7 }}"
 
 
@@ -47,6 +52,13 @@ def nine(name: str = "prod-eventstore-euc1-{}.internal.example.net") -> ClusterF
     silent = [node(n, AWAY if n == 8 else REFUSED) for n in (7, 8, 9)]
     facts = judge(*nodes, *silent, *[manager(n, words) for n in range(1, 9)], manager(9, REFUSED), size=9)
     return renamed(facts, name)
+
+
+def with_health(facts: ClusterFacts) -> ClusterFacts:
+    """The facts with free disk space and certificates."""
+    members = [{**member, "free_bytes": 40 * 2**30} for member in facts["members"]]
+    views = [{**view, "certificate": {"not_after": "2027-11-28T04:00:00Z"}} for view in facts["views"]]
+    return t.cast("ClusterFacts", {**facts, "members": members, "views": views})
 
 
 def failed() -> ClusterFacts:
@@ -106,6 +118,7 @@ def pages() -> dict[str, str]:
             failure=FAILURE,
             outcome=["es1: a restart is pending"],
         ),
+        "status": render(with_health(nine()), {**plan(*hosts), "version": "26.0.4"}, asked=ASKED, backups=[NO_BACKUP]),
         "no-quorum": render(no_quorum(), plan(*hosts[:3]), asked=ASKED),
         "hostile": render(
             renamed(healthy(), HOSTILE + "{}"),
@@ -117,4 +130,16 @@ def pages() -> dict[str, str]:
     }
 
 
-__all__ = ["ASKED", "HOSTILE", "healthy", "nine", "no_quorum", "pages", "plan", "renamed", "roll", "watched"]
+__all__ = [
+    "ASKED",
+    "HOSTILE",
+    "NO_BACKUP",
+    "healthy",
+    "nine",
+    "no_quorum",
+    "pages",
+    "plan",
+    "renamed",
+    "roll",
+    "watched",
+]

@@ -102,6 +102,12 @@ def test_of_a_cluster_that_is_not_reached_the_leader_is_unknown():
     assert "Clocks" not in [name for name, _value, _tone in shown["facts"]]
 
 
+def test_a_cluster_without_a_backup_has_something_to_do():
+    assert view(healthy(), PLAN, asked=ASKED, backups=[pages.NO_BACKUP])["facts"][1] == ("To do", "backups", "doubtful")
+    fresh = {"name": "Last backup", "value": "2 min ago", "tone": "good"}
+    assert view(healthy(), PLAN, asked=ASKED, backups=[fresh])["facts"][1] == ("To do", "nothing", "good")
+
+
 def test_each_problem_has_its_code_and_what_to_do():
     shown = view(nine(), PLAN, asked=ASKED)["problems"]
     assert [problem["code"] for problem in shown] == [*["no-answer"] * 4, "lagging", "clock-skew"]
