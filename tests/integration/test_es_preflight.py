@@ -467,6 +467,17 @@ def test_a_stray_file_next_to_the_data_is_no_problem_and_one_of_the_database_is_
     )
 
 
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root, to give files away")
+def test_the_volume_of_a_container_gets_no_advice_to_run_as_a_number(machine, look, tmp_path):
+    (tmp_path / "data").mkdir()
+    (tmp_path / "data/writer.chk").touch()
+    for path in (tmp_path / "data", tmp_path / "data/writer.chk"):
+        os.chown(path, 54321, -1)
+    result = look(machine(eventstore_user="daemon"))
+    assert "belongs to 54321" in only(result, "foreign-data")
+    assert result["problems"][0]["hint"].startswith("To give it to the services: on this machine `chown daemon: ")
+
+
 def test_an_index_that_is_a_link_to_the_data_is_refused(machine, look, tmp_path):
     (tmp_path / "data").mkdir()
     (tmp_path / "index").symlink_to(tmp_path / "data")

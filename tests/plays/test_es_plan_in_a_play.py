@@ -48,6 +48,7 @@ def test_templates_are_resolved(plan_of):
         {
             "eventstore_data_dir": "{{ base }}/{{ inventory_hostname }}",
             "eventstore_int_http_port": "{{ 2000 + 113 }}",
+            "eventstore_environment": {"FIRST": "{{ hostvars['node1'].ansible_host }}"},
             "eventstore_ext_http_port": "{{ 2000 + 114 }}",
             "eventstore_database_options": {"StatsPeriodSec": "{{ 10 * 6 }}"},
         }
@@ -56,6 +57,7 @@ def test_templates_are_resolved(plan_of):
     assert made["problems"] == []
     options = made["hosts"]["node2"]["nodes"][0]["options"]
     assert (options["Db"], options["IntHttpPort"], options["StatsPeriodSec"]) == ("/srv/es/node2", 2113, 60)
+    assert made["hosts"]["node2"]["manager"]["environment"]["FIRST"] == "192.168.1.11"
 
 
 @pytest.mark.slow  # unit/filter/test_es_plan_filter.py

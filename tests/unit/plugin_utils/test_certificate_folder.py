@@ -59,3 +59,16 @@ def test_a_ca_with_name_constraints_signs_only_what_the_nodes_need(root):
     limited = certificates.format_pem([builder.sign(key, hashes.SHA256())]).encode()
     folder = open_folder(root, "es1", lambda path: limited if path.endswith(".crt") else Path(path).read_bytes())
     assert list_names(folder.sign("es1").certificate) == ["10.0.0.1"]
+
+
+@pytest.mark.parametrize(
+    ("given", "is_on"),
+    [
+        ({}, False),
+        ({"eventstore_database_options": {"DisableClientAuthEkuValidation": True}}, True),
+        ({"eventstore_environment": {"KURRENTDB_DISABLE_CLIENT_AUTH_EKU_VALIDATION": "true"}}, True),
+        ({"eventstore_environment": {"EVENTSTORE_DISABLE_CLIENT_AUTH_EKU_VALIDATION": "false"}}, False),
+    ],
+)
+def test_the_switch_for_certificates_without_client_auth_counts_in_the_environment_too(root, given, is_on):
+    assert open_folder(root, "es1", **given)._describe_node("es1", "").server_only is is_on

@@ -11,6 +11,7 @@ import subprocess
 import sys
 import typing as t
 from pathlib import Path
+from unittest.mock import MagicMock
 
 import pytest
 
@@ -222,6 +223,23 @@ def test_a_backup_can_be_proved_where_the_disk_has_no_links(source: Database, st
     monkeypatch.setattr(os, "link", refuse)
     verify.fill(store.path / ".proof", new, (os.getuid(), os.getgid()))
     copying.require_sound(Backup(**{**vars(new), "path": store.path / ".proof"}))
+
+
+def test_a_verification_without_links_does_not_fill_the_disk(source: Database, store: Store, monkeypatch) -> None:
+    new, _copied = take(source, store, "1")
+    monkeypatch.setattr(os, "link", MagicMock(side_effect=PermissionError))
+    monkeypatch.setattr(copying.LOCAL, "measure_space", lambda _directory: Space("", copying.RESERVE_BYTES))
+    with pytest.raises(ServiceError, match="are free"):
+        verify.fill(store.path / ".proof", new, (os.getuid(), os.getgid()))
+
+
+def test_the_verifying_node_gets_the_variables_that_open_the_log_and_no_archive() -> None:
+    needed = {"KURRENTDB_ENCRYPTION_AT_REST__ENABLED": "true", "EVENTSTORE_LICENSING__LICENSE_KEY": "key"}
+    environment = {**needed, "KURRENTDB_ARCHIVE__ENABLED": "true", "KURRENTDB_DB": "/live"}
+    given = verify._build_environment(verify.Software("kurrentd", "26.0.4", environment=environment))
+    assert needed.items() <= given.items()
+    assert (given["KURRENTDB_ARCHIVE__ENABLED"], given["KURRENTDB_CONNECTORS__ENABLED"]) == ("false", "false")
+    assert "KURRENTDB_DB" not in given
 
 
 def test_without_links_the_space_of_a_full_copy_is_needed(source: Database, store: Store, monkeypatch) -> None:
