@@ -5,8 +5,9 @@
 #   -e upgrade_accept=<version>    confirms that the prerequisites are met and the irreversible changes are accepted
 #   -e upgrade_shortest=true       takes the route with the fewest hops, even if it stops all nodes
 #   -e upgrade_from=<version>      the version of stopped nodes, if no machine shows it
-# If a machine fails in the new version, it is started in the old one, and the upgrade stops.
+#   -e upgrade_abandon=<version>   takes the nodes of a half-done upgrade to this version back to eventstore_version
 #   -e lost=<hosts>                machines that never return; they are left out
+# If a machine fails in the new version, it is started in the old one, and the upgrade stops.
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
   vars:
@@ -73,4 +74,5 @@
         quorum_until: steady
         quorum_settle: 5
         quorum_version: true
-        quorum_done: "{{ 'upgraded to ' ~ preflight_plan.version if upgrade_hop | length > 0 else 'checked, with nothing to upgrade,' }}"
+        quorum_done: "{{ ('taken back to ' if upgrade_abandon | default('') else 'upgraded to ') ~ preflight_plan.version
+          if upgrade_hop | length > 0 else 'checked, with nothing to upgrade,' }}"

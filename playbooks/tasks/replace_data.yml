@@ -65,6 +65,7 @@
   eventstore.cluster.es_restore:
     <<: *restore
     path: "{{ eventstore_backup_dir | default(omit) }}"
+    outvote: "{{ preflight_plan.lost | default([]) | length > 0 }}"
     state: restored
   loop: *nodes
   when: *there

@@ -43,6 +43,11 @@ options:
     description: Whether the play runs in check mode, C(ansible_check_mode).
     type: bool
     default: false
+  abandon:
+    description: The version of a half-done rolling upgrade, typed by an operator who wants its nodes to go back.
+    type: str
+    default: ""
+    version_added: 2.3.0
   start:
     description: As for P(eventstore.cluster.es_upgrade_plan#filter).
     type: str

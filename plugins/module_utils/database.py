@@ -17,6 +17,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import S
 # Numbers of 8 bytes, little-endian, in the database's directory: where the newest epoch begins, where the log ends.
 EPOCH, WRITER = "epoch.chk", "writer.chk"
 CHASER, TRUNCATE = "chaser.chk", "truncate.chk"
+# From 20.10 on, the next epoch's number is above this file's. With such a lead, nodes won 4 of 4 elections (measured).
+PROPOSAL, EPOCH_LEAD = "proposal.chk", 1000
 INDEX_MAP = "indexmap"
 # Files in the directory of a database, each with the time at which something was last done with it, for metrics.
 NOTES = "last-"
@@ -172,6 +174,7 @@ __all__ = [
     "CHUNK",
     "COPY",
     "EPOCH",
+    "EPOCH_LEAD",
     "FORMER",
     "INDEX_DIRECTORY",
     "INDEX_FILE",
@@ -183,6 +186,7 @@ __all__ = [
     "MARK",
     "NOTES",
     "OUR_FILE",
+    "PROPOSAL",
     "TRUNCATE",
     "WRITER",
     "Data",

@@ -84,6 +84,13 @@ options:
         restored again, whatever it has written since.
     type: str
     version_added: 2.1.0
+  outvote:
+    description:
+      - With O(history), raises the number of the next epoch far above that of the replaced data. A node that was not
+        restored then loses each election, and deletes its own later events. Has an effect from 20.10 on.
+    type: bool
+    default: false
+    version_added: 2.3.0
   options:
     description: The options that are planned for the node. Like those in O(config), they must have no archive.
     type: dict
@@ -168,6 +175,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "index": {"type": "path"},
     "config": {"type": "path"},
     "history": {"type": "str"},
+    "outvote": {"type": "bool", "default": False},
     "options": {"type": "dict", "default": {}},
     "environment": {"type": "dict", "default": {}},
     "home": {"type": "path"},

@@ -6,14 +6,18 @@ from __future__ import annotations
 
 import re
 import typing as t
+from dataclasses import replace
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import versions
+from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.types import index_own_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, ProblemFacts, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.identity import index_seen_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import sizes
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import group_by_statement
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import encryption
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.last_version import advise_on_other_version
+from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.routes import advise_on_half_done_upgrade
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import is_release
 
 Facts = t.Mapping[str, t.Any]
@@ -57,7 +61,33 @@ def check_all_machines(
         found += (problem.facts() for problem in encryption.check_tls_change(plan, looks))
     if not sizes_change:
         found += (problem.facts() for problem in _check_sizes(gossip, plan, looks, writes_files=not only_version))
-    return found
+    return [_advise_on_both_versions(problem, gossip, plan, looks) for problem in found]
+
+
+def _advise_on_both_versions(
+    problem: ProblemFacts, gossip: Facts, plan: Plan, looks: t.Mapping[str, Facts]
+) -> ProblemFacts:
+    """Replace the advice to keep a version in a half-done upgrade: the nodes with the other one would refuse that."""
+    half_done = report_half_done_upgrade(gossip, plan, looks) if problem["code"] == versions.OTHER_VERSION else None
+    if not half_done:
+        return problem
+    return replace(half_done, code=problem["code"], text=problem["text"], where=problem.get("where", "")).facts()
+
+
+def report_half_done_upgrade(gossip: Facts, plan: Plan, looks: t.Mapping[str, Facts]) -> Problem | None:
+    """Report nodes that run, or last ran, the two versions of a rolling upgrade."""
+    found = {name: str(node["version"]) for name, node in index_own_nodes(looks).items() if node["version"]}
+    for member in gossip["members"]:
+        if version := versions.parse_release(member["es_version"]):
+            found[member["name"]] = str(version)
+    way_out = advise_on_half_done_upgrade(found, plan["version"], (gossip.get("master") or {}).get("name", ""))
+    if not way_out:
+        return None
+    groups = group_by_statement((version, name) for name, version in found.items())
+    shown = "; ".join(f"{version} on {', '.join(names)}" for version, names in sorted(groups.items()))
+    return Problem(
+        "versions-differ", f"a rolling upgrade has not finished: {shown}", way_out.hint, "", way_out.remedies
+    )
 
 
 def _collect_problems(looks: t.Mapping[str, Facts], *, is_upgrade: bool) -> Problems:
@@ -142,4 +172,10 @@ def _parse_minutes(time: str) -> int:
     return int(found[1]) * 60 + int(found[2]) if found else 6 * 60 + 30
 
 
-__all__ = ["check_all_machines", "check_running_versions", "collect_preflight_results", "warn_of_close_reboots"]
+__all__ = [
+    "check_all_machines",
+    "check_running_versions",
+    "collect_preflight_results",
+    "report_half_done_upgrade",
+    "warn_of_close_reboots",
+]

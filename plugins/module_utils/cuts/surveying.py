@@ -9,6 +9,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import joining
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.sources import BACKUP, Source
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import PROPOSAL
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, FormatError
 from ansible_collections.eventstore.cluster.plugins.module_utils.log import finding
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import Point, format_time
@@ -19,7 +20,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.log.summary imp
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
 
-PROPOSAL = "proposal.chk"
 KEPT_EPOCHS = 200
 
 

@@ -8,7 +8,7 @@ import os
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import identity
+from ansible_collections.eventstore.cluster.plugins.module_utils import database, identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import (
     choice,
     copying,
@@ -20,9 +20,15 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup import (
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.disk import Disk
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import Settings, read_settings
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import SEE_STATUS, Playbook, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    SEE_STATUS,
+    EventStoreError,
+    Playbook,
+    ServiceError,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import index_directory
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election, query, view
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import read_checkpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations.backup import require_readable
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data, unfinished
@@ -172,10 +178,33 @@ def put(restorer: restoring.Restorer, params: t.Mapping[str, t.Any], disk: Disk)
         # If the operator copies the old data back, this mark replaces the new one.
         last_data.record(config, db, last_data.make_mark(identity.ORIGINAL, params["version"]))
     disk.flush()
+    highest = _read_proposal(db, disk) if params["outvote"] else None
     previous = restorer.put()
+    if params["outvote"]:
+        _raise_proposal(db, highest, disk)
     last_data.record(config, db, last_data.make_mark(name, params["version"]))
     disk.flush()
     return previous
+
+
+def _read_proposal(db: str, disk: Disk) -> int | None:
+    """Read the highest epoch number that a node has seen proposed; None if it has no such file, or a damaged one."""
+    disk.look_at_file(Path(db, database.PROPOSAL))
+    try:
+        return read_checkpoint(Path(db), database.PROPOSAL)
+    except EventStoreError:  # damaged data are a reason for a restore
+        return None
+
+
+def _raise_proposal(db: str, before: int | None, disk: Disk) -> None:
+    """Let the next epoch outrank those of the replaced data, so that a lost node which returns wins no election.
+
+    Lost nodes are a minority, and begin no epoch by themselves. Servers have the file from 20.10 on.
+    """
+    restored = _read_proposal(db, disk)
+    if restored is not None:
+        number = max(restored, before or 0) + database.EPOCH_LEAD
+        disk.write(Path(db, database.PROPOSAL), number.to_bytes(8, "little", signed=True), like=Path(db))
 
 
 def require_stopped(node: Target, backup: store.Backup) -> None:

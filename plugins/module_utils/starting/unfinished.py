@@ -13,6 +13,7 @@ import contextlib
 import json
 import time
 import typing as t
+from datetime import datetime, timezone
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
@@ -29,7 +30,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input
 HOLD_SUFFIX, RESTORE_SUFFIX = ".hold", ".restore"
 HELD, HOLD_LOST, RESTORE_UNFINISHED = "held", "hold-lost", "restore-unfinished"
 UNKNOWN = "unknown"  # each field of a damaged hold
-FULL_STOP = "full_stop_upgrade"
+FULL_STOP, PROMOTE = "full_stop_upgrade", "promote"
+
+_NO_WAY_BACK = {FULL_STOP: "a node may have opened its data in the new version, or the former one is not recorded"}
 
 # Machine/name -> the node as es_preflight has seen it.
 Seen = t.Mapping[str, t.Mapping[str, t.Any]]
@@ -48,6 +51,11 @@ class Hold(t.NamedTuple):
     limit: str = ""
     version: str = ""
 
+    @property
+    def may_be_released(self) -> bool:
+        """False in a promotion that has stopped all nodes: started in another order, they lose events (measured)."""
+        return not (self.operation == PROMOTE and self.arguments.get("stop_cluster"))
+
     def __str__(self) -> str:
         if self.operation == UNKNOWN:
             return "it is held, and the file that says by which playbook is damaged"
@@ -55,14 +63,18 @@ class Hold(t.NamedTuple):
 
 
 class Unfinished(t.NamedTuple):
-    """The operation that has not ended on a node. ``restore``: the name of a restore that has begun on its data."""
+    """The operation that has not ended on a node. ``restore``: the name of a restore that has begun on its data.
+
+    ``restored_at``: when it began on them, in UTC. That is after the stop of all nodes, and before any start.
+    """
 
     hold: Hold | None = None
     restore: str = ""
+    restored_at: str = ""
 
     def facts(self) -> dict[str, t.Any]:
         """Return the record as es_preflight has it among the facts of a node."""
-        found = {"hold": self.hold and self.hold._asdict(), "restore": self.restore}
+        found = {"hold": self.hold and self.hold._asdict(), "restore": self.restore, "restored_at": self.restored_at}
         return {name: value for name, value in found.items() if value}
 
 
@@ -70,7 +82,11 @@ class Unfinished(t.NamedTuple):
 
 
 def read(config: str) -> Unfinished:
-    return Unfinished(read_hold(config), read_restore(config))
+    restore, restored_at = read_restore(config), ""
+    with contextlib.suppress(FileNotFoundError):
+        written = datetime.fromtimestamp(locate_restore(config).stat().st_mtime, timezone.utc)
+        restored_at = f"{written:%Y-%m-%dT%H:%M:%S.%f}Z"
+    return Unfinished(read_hold(config), restore, restored_at)
 
 
 def locate_hold(config: str) -> Path:
@@ -152,7 +168,8 @@ def check_own(hold: Hold | None, owner: str, where: str) -> Problem | None:
 def explain(hold: Hold, node: str = "", machine: str = "") -> Problem:
     """Say who holds a node, where no other node is known."""
     machine = machine or "".join(hold.owner.split(":", 2)[2:]) or "<host>"
-    return _report_hold(hold, node, [Remedy("To abandon it", Playbook("start", {"release_hold": machine}))])
+    release = Remedy("To abandon it", Playbook("start", {"release_hold": machine}))
+    return _report_hold(hold, node, [release] if hold.may_be_released else _advise_to_abandon(hold, {}))
 
 
 def find_holds(
@@ -169,7 +186,8 @@ def find_holds(
     """
     in_the_way: dict[str, dict[str, Hold]] = {}
     for name, hold in _select_holds(nodes).items():
-        if _get_machine(name) not in released and (hold.operation != operation or is_running(hold.owner)):
+        is_released = _get_machine(name) in released and hold.may_be_released
+        if not is_released and (hold.operation != operation or is_running(hold.owner)):
             in_the_way.setdefault(hold.operation, {})[name] = hold
     problems = []
     for holds in in_the_way.values():
@@ -191,7 +209,7 @@ def find_operations(nodes: Seen, cluster: str) -> list[Problem]:
     backup, _tilde, until = restore.rpartition("@")[0].partition("~")
     variables = {"backup_name": "" if until and backup == "log" else backup, "restore_until": until}
     finish = Playbook("restore", {**{name: text for name, text in variables.items() if text}, "stop_cluster": cluster})
-    remedies = [Remedy("To finish it", finish), *_advise_to_abandon(Hold("restore", "", ""), nodes)]
+    remedies = [Remedy("To finish it", finish), *_advise_to_abandon(Hold("restore", "", "", finish.variables), nodes)]
     text = f"the restore {restore} has not finished"
     return [Problem(RESTORE_UNFINISHED, text, "Wait for it, if it still runs", ", ".join(restores), remedies)]
 
@@ -201,16 +219,22 @@ def list_held_machines(nodes: Seen) -> list[str]:
 
 
 def _report_hold(hold: Hold, where: str, abandon: t.Sequence[Remedy]) -> Problem:
-    again = Playbook(hold.operation, hold.arguments, [hold.limit] if hold.limit else ())
-    finish = [] if hold.operation == UNKNOWN else [Remedy("To finish it", again)]
+    finish = [] if hold.operation == UNKNOWN else [Remedy("To finish it", _repeat(hold))]
     hint = "Wait for that run, unless it was killed"
     if not abandon:
-        hint += ". It has come too far to be abandoned by one command"
+        hint += f". It cannot be abandoned: {_NO_WAY_BACK.get(hold.operation, 'a majority has its new data already')}"
     return Problem(HELD, str(hold), hint, where, [*finish, *abandon])
+
+
+def _repeat(hold: Hold) -> Playbook:
+    return Playbook(hold.operation, hold.arguments, [hold.limit] if hold.limit else ())
 
 
 def _advise_to_abandon(hold: Hold, nodes: Seen) -> list[Remedy]:
     """Return the command that starts the cluster as it was before the operation; nothing if there is none."""
+    if not hold.may_be_released:
+        again = Playbook(PROMOTE, {"stop_cluster": hold.arguments["stop_cluster"]})
+        return [Remedy("To abandon it, set the roles back in the inventory, and then", again)]
     replaced = [name for name, node in nodes.items() if node.get("restore")]
     held = _select_holds(nodes)
     variables = {"release_hold": ",".join(_list_machines([*held, *replaced]))}
@@ -223,9 +247,23 @@ def _advise_to_abandon(hold: Hold, nodes: Seen) -> list[Remedy]:
     size = max(node.get("cluster_size") or len(nodes) for node in nodes.values())
     emptied = _list_machines(replaced)
     if sum(_get_machine(name) not in emptied for name in nodes) < quorum(size):
-        return []
+        return _advise_to_go_back(hold, nodes)
     variables["start_empty"] = ",".join(emptied)
     return [Remedy("To abandon it, and go on with the data from before", Playbook("start", variables))]
+
+
+def _advise_to_go_back(hold: Hold, nodes: Seen) -> list[Remedy]:
+    """Return the restore that brings back the data which another one has put aside on a majority.
+
+    A time is found only in logs that go beyond it, so held nodes have to be started first.
+    """
+    replaced_at = max(node.get("restored_at", "") for node in nodes.values())
+    typed = {name: hold.arguments[name] for name in ("stop_cluster", "lost") if hold.arguments.get(name)}
+    if not replaced_at or "stop_cluster" not in typed:
+        return []
+    first = [_repeat(hold)] if _select_holds(nodes) else []
+    back = Playbook("restore", {"restore_until": replaced_at, **typed})
+    return [Remedy("To abandon it, and go back to the data from before", *first, back, discards="events written since")]
 
 
 def _select_holds(nodes: Seen) -> dict[str, Hold]:

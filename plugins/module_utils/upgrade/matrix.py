@@ -45,7 +45,7 @@ class Crossing:
 
     ``one_way``: what cannot be undone then, ``going_back``: the cost of a rollback; neither from ``prepared``.
     ``windows``: of machines with Windows. ``managers``: of clusters with managers. ``clusters``: of more than one
-    node.
+    node. ``by_leader``: only a leader of the later version makes the change; a follower changes none of its own files.
     """
 
     reached: Span
@@ -58,6 +58,7 @@ class Crossing:
     windows: bool = False
     managers: bool = False
     clusters: bool = False
+    by_leader: bool = False
 
 
 # Up to 5.0.6 the release notes are posts on eventstore.org, the later ones on eventstore.com/blog; the guides are the
@@ -198,6 +199,7 @@ CROSSINGS: tuple[Crossing, ...] = (
         _4_0_0,
         one_way="versions older than 3.9.4 treat its records as a corrupt database",
         going_back="to 3.9.4 only; the vendor documents no rollback to older versions",
+        by_leader=True,
     ),
     Crossing(
         span("4.1.0", _ANY),
@@ -271,6 +273,7 @@ CROSSINGS: tuple[Crossing, ...] = (
         "subscription began at event 0 again. A machine that fails in the upgrade after a node of 24.10 became leader "
         "stays stopped",
         prepared=span("23.10.8", "24.0.0"),
+        by_leader=True,
         note="A node whose index has files of 3.8 or older (PTable 1) does not start",
     ),
     Crossing(
@@ -285,6 +288,7 @@ CROSSINGS: tuple[Crossing, ...] = (
         one_way="older versions misread events that a client appends to several streams at once (inferred from the "
         "source code)",
         going_back="while no client has done that; 24.10.4 read all that 26.1.0 had written by other appends",
+        by_leader=True,
         note="Secondary indexes are on by default. Nodes build them at their first start, with much IO. With them, "
         "copied files of a running node are not a safe backup, except those of playbook backup, which leaves them out",
     ),

@@ -25,6 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server imp
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import encryption, report
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.matrix import STOP_ALL
+from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.routes import ABANDON
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.status import (
     is_full_stop_interrupted,
     list_left_out_machines,
@@ -46,6 +47,7 @@ class Asked:
     check: bool = False
     start: str = ""
     shortest: bool = False
+    abandon: str = ""
     to: str = ""  # upgrade_to, which belongs to playbook upgrade_plan
 
 
@@ -70,9 +72,10 @@ def check(gossip: ClusterFacts, plan: Plan, looks: t.Mapping[str, Facts], asked:
         stopped=last,
         start=asked.start,
         shortest=asked.shortest,
+        abandon=asked.abandon,
     )
     way = plan_route()
-    only_tls = {} if way["hops"] or way["problems"] else encryption.plan_tls_hop(plan, looks)
+    only_tls = {} if way["hops"] or way["problems"] or asked.abandon else encryption.plan_tls_hop(plan, looks)
     if only_tls:
         first = f"{plan['cluster_name']} {'gets' if plan['tls'] else 'loses'} TLS, {report.MODES[STOP_ALL]}"
         way = {"hops": [only_tls], "lines": [first, *report.format_hop_lines(only_tls, plan)], "problems": []}
@@ -112,6 +115,7 @@ def _repeat(plan: Plan, asked: Asked, playbook: str = "", **more: str) -> Playbo
         "upgrade_from": asked.start,
         "upgrade_shortest": "true" if asked.shortest else "",
         LOST: ",".join(list_lost(plan)),
+        **({"eventstore_version": plan["version"], ABANDON: asked.abandon} if asked.abandon else {}),
         **more,
     }
     playbook = playbook or ("full_stop_upgrade" if asked.stop_all else "rolling_upgrade")

@@ -48,12 +48,14 @@ def plan_upgrade_route(
     start: str = "",
     shortest: bool = False,
     brief: bool = False,
+    abandon: str = "",
 ) -> dict[str, t.Any]:
     """Return the route as ``hops`` and as ``lines`` to read; if it is refused, both are empty next to ``problems``.
 
     ``stopped``: machines whose nodes need not answer -> service -> the version that it ran last. Where that is not
     known, it is ``start``; without it, the oldest one of all. ``shortest``: fewer hops, though more of them stop all
     nodes. ``brief``: for an upgrade that begins, without the sources and what the operator has accepted.
+    ``abandon``: the version of a half-done upgrade, whose nodes are to return to ``target``.
     """
     stopped, target = stopped or {}, read(target)
     planned = {endpoint["name"] for endpoint in plan["endpoints"]}
@@ -67,7 +69,10 @@ def plan_upgrade_route(
         running = _find_versions(plan, members, stopped, start, target)
         if isinstance(running, Problem):
             return _refuse(running.facts())
-        route = routes.plan_route(running, target, down=[member["name"] for member in silent], shortest=shortest)
+        if abandon:
+            route = routes.plan_way_back(running, target, abandon, gossip["master"]["name"] if gossip["master"] else "")
+        else:
+            route = routes.plan_route(running, target, down=[member["name"] for member in silent], shortest=shortest)
     except UpgradeError as error:
         return _refuse(error.as_problem("no-upgrade").facts())
     return _describe_route(route, members, gossip, plan, brief=brief)

@@ -5,27 +5,38 @@
 from __future__ import annotations
 
 import typing as t
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Remedy, UpgradeError
+from ansible_collections.eventstore.cluster.plugins.module_utils.server_traits import is_known
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import matrix
-from ansible_collections.eventstore.cluster.plugins.module_utils.versions import Version
+from ansible_collections.eventstore.cluster.plugins.module_utils.versions import Version, parse_release, series
 
 _ASK = "Ask the vendor, or plan another version"
+_NO_DOCUMENT = "no document describes a way back; it was measured from 23.10.6, 24.10.4 and 26.1.0"
+ABANDON = "upgrade_abandon"
+
+
+class WayOut(t.NamedTuple):
+    """What an operator is told of a half-done upgrade."""
+
+    hint: str
+    remedies: list[Remedy]
 
 
 @dataclass(frozen=True)
 class Hop:
-    """One step of all ``nodes``: those that do not run ``end`` yet."""
+    """One step of all ``nodes``: those that do not run ``end`` yet. ``risks``: of a step back to an older version."""
 
     start: Version
     end: Version
     edge: matrix.Edge
     nodes: tuple[str, ...]
+    risks: tuple[matrix.Crossing, ...] = ()
 
     @property
     def crossings(self) -> tuple[matrix.Crossing, ...]:
-        return tuple(matrix.find_crossings(self.start, self.end))
+        return (*matrix.find_crossings(self.start, self.end), *self.risks)
 
     @property
     def stops_all(self) -> bool:
@@ -59,7 +70,7 @@ def plan_route(
     nodes = {name: Version.parse(version, where=name) for name, version in running.items()}
     newer = {name: version for name, version in nodes.items() if version > end}
     if newer:
-        raise _refuse_downgrade(newer, end)
+        raise _refuse_downgrade(newer, end, advise_on_half_done_upgrade(running, target))
     if set(nodes.values()) != {end} and not matrix.is_known(end):
         raise UpgradeError(f"no known upgrade document leads to {end}{_name_newest(end)}", hint=_ASK)
     versions = sorted(set(nodes.values()))
@@ -77,6 +88,82 @@ def plan_route(
         interrupted=bool(interrupted),
         alternative=fewest if len(fewest) < len(best) and not shortest else (),
     )
+
+
+def plan_way_back(running: t.Mapping[str, str], target: str, abandoned: str, leader: str) -> Route:
+    """Plan the return of the nodes that a half-done rolling upgrade has taken to ``abandoned``; or raise UpgradeError.
+
+    ``leader``: the name of the leader, if there is one. Followers went back one by one without a loss from 23.10.6,
+    24.10.4 and 26.1.0 (measured).
+    """
+    old, new = Version.parse(target, where="eventstore_version"), Version.parse(abandoned, where=ABANDON)
+    nodes = {name: Version.parse(version, where=name) for name, version in running.items()}
+    if old < new and set(nodes.values()) == {old}:
+        return Route(nodes, old, ())
+    if not old < new or set(nodes.values()) != {old, new}:
+        way_out = advise_on_half_done_upgrade(running, target, leader)
+        raise UpgradeError(
+            f"{ABANDON} is {new}, but no upgrade from eventstore_version {old} to it is half done: "
+            f"{_describe_versions(nodes)}",
+            hint=way_out.hint if way_out else "No playbook takes back an upgrade that all nodes have",
+            remedies=way_out.remedies if way_out else (),
+        )
+    obstacle = _explain_no_way_back(old, new)
+    if obstacle:
+        raise UpgradeError(f"the upgrade to {new} cannot be abandoned: {obstacle}", remedies=[_advise_to_finish(new)])
+    risks = _list_risks(old, new)
+    if nodes.get(leader) == old:  # it goes last in an upgrade, so there is nothing to accept
+        notes = (f"If a node of {new} was leader at any time: {risk.one_way}" for risk in risks)
+        risks = [matrix.Crossing(risk.reached, risk.source, note=note) for risk, note in zip(risks, notes)]
+    edge = matrix.Edge(series(new.series), series(old.series), matrix.MASTER_LAST, inferred=_NO_DOCUMENT)
+    return Route(nodes, old, (Hop(new, old, edge, _list_nodes_of(nodes, new), tuple(risks)),))
+
+
+def advise_on_half_done_upgrade(running: t.Mapping[str, str], planned: str, leader: str = "") -> WayOut | None:
+    """Return how to finish and how to abandon a rolling upgrade; None unless the nodes have the two versions of one."""
+    nodes = {name: version for name, text in running.items() if (version := parse_release(text))}
+    if len(set(nodes.values())) != 2:
+        return None
+    old, new = sorted(set(nodes.values()))
+    edge = matrix.find_edge(old, new)
+    if not edge or edge.mode == matrix.STOP_ALL:
+        return None
+    hint, finish = "Afterwards, eventstore_version must be the version that runs", _advise_to_finish(new, planned)
+    obstacle = _explain_no_way_back(old, new)
+    if obstacle:
+        return WayOut(f"It cannot be abandoned: {obstacle}", [finish])
+    typed = {"eventstore_version": str(old), ABANDON: str(new)}
+    risks = [] if nodes.get(leader) == old else _list_risks(old, new)
+    if risks:
+        typed["upgrade_accept"] = str(old)
+    cost = f"what only {new} can read, if one of its nodes was leader: {'; '.join(risk.one_way for risk in risks)}"
+    abandon = Remedy("To abandon it", Playbook("rolling_upgrade", typed), discards=cost if risks else "")
+    return WayOut(hint, [finish, abandon])
+
+
+def _advise_to_finish(new: Version, planned: str = "") -> Remedy:
+    version = {} if planned == str(new) else {"eventstore_version": str(new)}
+    return Remedy("To finish the upgrade", Playbook("rolling_upgrade", {**version, "upgrade_accept": str(new)}))
+
+
+def _explain_no_way_back(old: Version, new: Version) -> str:
+    """Say why a node that has run the new version cannot open its files in the old one; empty if it can."""
+    edge = matrix.find_edge(old, new)
+    if not edge or edge.mode == matrix.STOP_ALL:
+        return f"nodes of {old} and {new} cannot run side by side"
+    if not is_known(str(new)):
+        return f"this collection does not know what {new} changes"
+    changes = [crossing for crossing in matrix.find_crossings(old, new) if crossing.one_way and not crossing.by_leader]
+    return ". ".join(
+        f"from {change.reached.first} on {change.one_way}; the way back by hand: {change.going_back}"
+        for change in changes
+    )
+
+
+def _list_risks(old: Version, new: Version) -> list[matrix.Crossing]:
+    """List what the old version cannot read if a leader of the new one has written it."""
+    changes = (crossing for crossing in matrix.find_crossings(old, new) if crossing.one_way)
+    return [replace(change, before="", note="") for change in changes]
 
 
 def find_oldest_version(versions: t.Iterable[str]) -> str:
@@ -151,7 +238,7 @@ def _name_newest(version: Version) -> str:
     return f"; of {version.series} it knows {newest}" if newest else ""
 
 
-def _refuse_downgrade(newer: t.Mapping[str, Version], end: Version) -> UpgradeError:
+def _refuse_downgrade(newer: t.Mapping[str, Version], end: Version, way_out: WayOut | None) -> UpgradeError:
     passed = (
         crossing
         for crossing in matrix.CROSSINGS
@@ -163,7 +250,10 @@ def _refuse_downgrade(newer: t.Mapping[str, Version], end: Version) -> UpgradeEr
     known = f". Known rollbacks: {'. '.join(costs)}" if costs else ""
     return UpgradeError(
         f"{end} would be a downgrade, which is never planned: {_describe_versions(newer)}{known}",
-        hint="Plan a version that is not older than any running one, or ask the vendor",
+        hint="An upgrade is half done"
+        if way_out
+        else "Plan a version that is not older than any running one, or ask the vendor",
+        remedies=way_out.remedies if way_out else (),
     )
 
 
@@ -174,4 +264,13 @@ def _refuse_unreachable(start: Version, end: Version) -> UpgradeError:
     return UpgradeError(f"no upgrade document allows the step from {start} to {end}; {known}", hint=_ASK)
 
 
-__all__ = ["Hop", "Route", "find_oldest_version", "plan_route"]
+__all__ = [
+    "ABANDON",
+    "Hop",
+    "Route",
+    "WayOut",
+    "advise_on_half_done_upgrade",
+    "find_oldest_version",
+    "plan_route",
+    "plan_way_back",
+]

@@ -7,6 +7,10 @@ argument_specs:
       - Checks every machine, asks every node for its version, and plans with P(eventstore.cluster.es_upgrade_plan#filter). Changes nothing.
       - Sets C(upgrade_hop), the hop, which is empty if all nodes run the version.
     options:
+      upgrade_abandon:
+        description: The version of a half-done rolling upgrade, typed by the operator. Its nodes go back to the version of the inventory.
+        default: ""
+        version_added: 2.3.0
       upgrade_accept:
         description: The target version, typed by the operator to confirm the prerequisites and the irreversible changes of the hop.
         default: ""

@@ -2,7 +2,8 @@
 ---
 - name: Install the version and write its configuration next to the one in use
   eventstore.cluster.es_machine:
-    parts: [software, certificates, files]
+    # On the way back, the archive of the inventory may be that of the abandoned version.
+    parts: "{{ ([] if upgrade_abandon and preflight_look.software_installed else ['software']) + ['certificates', 'files'] }}"
     copy_of: "{{ distribution_copy_of | default(omit, true) }}"
     suffix: ".{{ __upgrade_version }}"
   when: __upgrade_waits

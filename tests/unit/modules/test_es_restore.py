@@ -112,6 +112,23 @@ def test_no_cluster_is_restored_beside_an_archive(tmp_path: Path, run_module, ta
     assert sorted(tmp_path.rglob("*")) == before
 
 
+@pytest.mark.parametrize(
+    ("of_backup", "of_node", "outvote", "expected"),
+    [(3, 70, True, 1070), (3, None, True, 1003), (3, 70, False, 3), (None, None, True, None)],
+)
+def test_beside_lost_machines_the_next_epoch_outranks_theirs(
+    tmp_path: Path, run_module, task, of_backup, of_node, outvote, expected
+) -> None:
+    for name, number in (("source", of_backup), ("data", of_node)):
+        if number:
+            (tmp_path / name / "proposal.chk").write_bytes(number.to_bytes(8, "little"))
+    backup = back_up(tmp_path / "source", tmp_path / "backups", "2", "26.1.0")
+    for is_changed in (True, False):
+        assert run_module("es_restore", {**task, "backup": backup.name, "outvote": outvote})["changed"] is is_changed
+        path = tmp_path / "data/proposal.chk"
+        assert (int.from_bytes(path.read_bytes(), "little") if path.exists() else None) == expected
+
+
 def test_one_node_is_restored_beside_an_archive(tmp_path: Path, run_module, task) -> None:
     append(tmp_path / "node.yaml", "Archive: {Enabled: true}\n")
     assert run_module("es_restore", {**task, "history": None, "state": "copied"})["changed"]

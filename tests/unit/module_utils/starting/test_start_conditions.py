@@ -89,6 +89,10 @@ REFUSED_STARTS = {
     "its hold was released": ("hold-lost", Start(SOUND, {"hold": "patch", "hold_owner": "me"})),
     "another run has taken it over": ("hold-lost", Start(HELD, {"hold": "patch", "hold_owner": "me"})),
     "held": ("held", Start(HELD)),
+    "released in a promotion that has stopped all": (
+        "held",
+        Start(replace(SOUND, hold=Hold("promote", "", "", {"stop_cluster": "c"})), {"release_hold": True}),
+    ),
     "held for another operation": ("held", Start(HELD, {"hold": "restore"}, occasion=Occasion.HOLD)),
     "could not start after the operation": ("cannot-start", Start(SOUND, occasion=Occasion.HOLD, obstacles=["port"])),
     "Index is Db": ("unsafe-index", Start(BAD_INDEX, start_empty=True)),

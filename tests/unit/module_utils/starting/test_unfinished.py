@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import os
 import typing as t
 from pathlib import Path
 
@@ -17,6 +18,9 @@ FINISH = "restore -e backup_name=b -e stop_cluster=orders"
 PUT = Unfinished(RESTORE, "b@1")
 UPGRADE = Unfinished(Hold("full_stop_upgrade", "", "", version="5.0.11"))
 FREE = Unfinished()
+REPLACED = Unfinished(RESTORE, "b@1", "14:05")
+BACK = "restore -e restore_until=14:05 -e stop_cluster=orders"
+PROMOTION = Hold("promote", "", "", {"stop_cluster": "orders", "lost": "es4"})
 
 
 def list_commands(*records: Unfinished) -> list[str]:
@@ -33,6 +37,10 @@ def list_commands(*records: Unfinished) -> list[str]:
         ([PUT, *[Unfinished(RESTORE)] * 2], [FINISH, "start -e release_hold=es1,es2,es3 -e start_empty=es1"]),
         ([PUT, PUT, Unfinished(RESTORE)], [FINISH]),  # the old data have no quorum any more
         ([Unfinished(restore="b@1")] * 3, [FINISH]),
+        ([REPLACED._replace(restored_at="14:04"), REPLACED, Unfinished(RESTORE)], [FINISH, FINISH, BACK]),
+        ([REPLACED._replace(hold=None)] * 3, [FINISH, BACK]),
+        ([Unfinished(PROMOTION)] * 3, ["promote -e stop_cluster=orders -e lost=es4", "promote -e stop_cluster=orders"]),
+        ([Unfinished(Hold("promote", "", "")), FREE, FREE], ["promote", "start -e release_hold=es1"]),
         ([Unfinished(restore="log~4096@1")] * 3, ["restore -e restore_until=4096 -e stop_cluster=orders"]),
         (
             [FREE, Unfinished(Hold("patch", "", "", limit="es2")), FREE],
@@ -50,6 +58,20 @@ def test_the_commands(records: t.Sequence[Unfinished], commands: list[str]) -> N
 def test_a_damaged_hold_holds_and_names_no_playbook(tmp_path: Path, text: str) -> None:
     (tmp_path / "a.yaml.hold").write_text(text)
     assert list_commands(unfinished.read(str(tmp_path / "a.yaml"))) == ["start -e release_hold=es1"]
+
+
+def test_no_operator_releases_the_nodes_that_a_promotion_has_stopped_together() -> None:
+    swapped, stopped = ({"es1/database": Unfinished(hold).facts()} for hold in (Hold("promote", "", ""), PROMOTION))
+    assert unfinished.find_holds(swapped, released=["es1"]) == []
+    (problem,) = unfinished.find_holds(stopped, released=["es1"])
+    assert "release_hold" not in problem.hint + unfinished.explain(PROMOTION, "database", "es1").hint
+
+
+def test_a_restore_is_dated_by_its_note(tmp_path: Path) -> None:
+    config = str(tmp_path / "a.yaml")
+    unfinished.note_restore(config, "b@1")
+    os.utime(unfinished.locate_restore(config), (0, 86400.25))
+    assert unfinished.read(config) == Unfinished(None, "b@1", "1970-01-02T00:00:00.250000Z")
 
 
 def test_a_step_needs_its_own_hold(tmp_path: Path) -> None:
