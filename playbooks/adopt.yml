@@ -24,7 +24,7 @@
   tasks:
     - name: Check that no file would be overwritten
       ansible.builtin.fail:
-        msg: "{{ adopt_path }} exists already. Name another file: -e adopt_inventory=FILE.yml"
+        msg: "{{ adopt_path }} exists already. Name another file in the extra variable adopt_inventory."
       when: adopt_path is exists
       run_once: true
 
@@ -49,7 +49,7 @@
         adopt_unset: No inventory was written. The node of {{ inventory_hostname }} has no address in its options, so it listens on 127.0.0.1 only. Set
           NodeIp and ReplicationIp (before 23.10 ExtIp and IntIp) in its configuration, restart it, then run this again.
         adopt_none: No inventory was written. No server was found on {{ ansible_play_hosts | join(', ') }}. Check that the servers run on these machines,
-          and that Ansible is root there (ansible_become). Playbook eventstore.cluster.site deploys a new cluster.
+          and that Ansible is root there (ansible_become). A new cluster is deployed with `ansible-playbook eventstore.cluster.site`.
       when: adopt_found.stopped + adopt_found.elsewhere != []
         or ansible_play_hosts | map('extract', hostvars, ['adopt_found', 'servers']) | flatten == []
 

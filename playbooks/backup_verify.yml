@@ -28,9 +28,14 @@
       register: backup_proof
 
     - name: Check that there was a backup
-      ansible.builtin.fail:
+      eventstore.cluster.es_refuse:
         msg: >-
           None of these machines has {{ 'backup ' ~ backup_name if backup_name is defined else 'a backup' }} of {{ preflight_plan.cluster_name }} in
-          eventstore_backup_dir. {{ 'Without backup_name, the newest is verified.' if backup_name is defined else 'Run playbook eventstore.cluster.backup.' }}
+          eventstore_backup_dir. {{ 'Without backup_name, the newest is verified.' if backup_name is defined else '' }}
+        remedies:
+          - purpose: To list the backups
+            commands: [{playbook: backups}]
+          - purpose: To make one
+            commands: [{playbook: backup}]
       when: ansible_play_hosts | map('extract', hostvars, ['backup_proof', 'backup']) | select | length == 0
       run_once: true

@@ -38,30 +38,15 @@
         # The plan has no node of a machine that leaves. It counts as having one, as that directory stays.
         check_config: "{{ check_machine.nodes | map(attribute='config') | first | default(check_machine.config_dir) }}"
       block:
-        # The probe needs no Python, and exits with 1 if the machine is known not to have its node's configuration.
         - name: Ask whether each machine answers, and has a node
-          ansible.builtin.raw: test -e {{ check_config | quote }} || test -d {{ check_directory | quote }} -a ! -x {{ check_directory | quote }}
-          vars:
-            check_directory: "{{ check_machine.config_dir }}"
+          eventstore.cluster.es_probe:
+            config: "{{ check_config }}"
+            directory: "{{ check_machine.config_dir }}"
           when:
-            - inventory_hostname in preflight_plan.hosts and check_machine.platform == 'linux'
-            - inventory_hostname in check_lost or check_needs_all | bool
+            - inventory_hostname in preflight_plan.hosts
+            - inventory_hostname in check_lost or (check_needs_all | bool and check_machine.platform == 'linux')
           register: check_probe
-          check_mode: false
-          changed_when: false
-          failed_when: false # the filter es_lost reads the result
-          ignore_unreachable: true
-
-        - name: Ask whether a lost Windows machine answers, and has a node
-          eventstore.cluster.es_config:
-            path: "{{ check_config }}"
-            state: absent
-          when: inventory_hostname in check_lost and inventory_hostname in preflight_plan.hosts and check_machine.platform == 'windows'
-          register: check_windows_probe
-          check_mode: true # so that changed says that the file exists
           diff: false
-          ignore_errors: true # the filter es_lost reads the result
-          ignore_unreachable: true
 
         - name: Ask whether the nodes of lost machines run
           eventstore.cluster.es_gossip_facts:
@@ -79,8 +64,8 @@
           no_log: true # the plan holds every option, secret ones too
 
     - name: Refuse a plan with problems
-      ansible.builtin.fail:
-        msg: "{{ preflight_plan.problems | eventstore.cluster.es_problems }}"
+      eventstore.cluster.es_refuse:
+        problems: "{{ preflight_plan.problems }}"
       when: preflight_plan.problems | length > 0
       run_once: true
       tags: always

@@ -39,8 +39,12 @@
       run_once: true
 
     - name: Require all machines
-      ansible.builtin.fail:
-        msg: Nothing was cloned. All machines of {{ preflight_plan.cluster_name }} must get the same data. Run it without --limit.
+      eventstore.cluster.es_refuse:
+        msg: >-
+          Nothing was cloned. All machines of {{ preflight_plan.cluster_name }} must get the same data.
+        remedies:
+          - purpose: To clone to all of them
+            commands: [{again: true, without_limit: true}]
       when: restore_others | length > 0
       run_once: true
 
@@ -52,8 +56,9 @@
         preflight_only_version: true
 
     - name: Check that the planned directories are those of the nodes
-      ansible.builtin.fail:
-        msg: "Nothing was cloned:\n{{ clone_problems | eventstore.cluster.es_problems }}"
+      eventstore.cluster.es_refuse:
+        msg: "Nothing was cloned:"
+        problems: "{{ clone_problems }}"
       vars:
         clone_problems: "{{ preflight_look.problems | selectattr('code', 'in', ['data-left-behind', 'index-left-behind']) }}"
       when: clone_problems | length > 0
@@ -73,11 +78,14 @@
       when: not restore_step.is_put and not (ansible_check_mode and restore_found.is_away)
 
     - name: Require the name of the cluster
-      ansible.builtin.fail:
-        msg: "{{ ([clone_refusal] + restore_preview.lines | default([]) + [clone_word]) | join('\n') }}"
+      eventstore.cluster.es_refuse:
+        msg: "{{ ([clone_refusal] + restore_preview.lines | default([])) | join('\n') }}"
+        remedies:
+          - purpose: If you want that, type the name of the cluster that loses its data
+            discards: "all events of {{ preflight_plan.cluster_name }}"
+            commands: [{again: true, variables: {stop_cluster: "{{ preflight_plan.cluster_name }}"}}]
       vars:
         clone_refusal: Nothing was cloned. This replaces all data of {{ preflight_plan.cluster_name }} with those of {{ eventstore_clone_of }}.
-        clone_word: "If you want that, type the name of the cluster that loses its data: -e stop_cluster={{ preflight_plan.cluster_name }}"
       when: stop_cluster | default('') != preflight_plan.cluster_name and not ansible_check_mode
       run_once: true
 

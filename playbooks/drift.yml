@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Compares the options of the running nodes with the plan, over HTTP only, and fails if they differ. With eventstore_admin_password, playbook status compares
-# them too, but does not fail.
+# Compares the options of the running nodes with the plan, over HTTP, and fails if they differ. It logs in to the machines only to find a node that does not
+# answer. With eventstore_admin_password, playbook status compares them too, but does not fail.
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
 
@@ -9,18 +9,32 @@
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   strategy: ansible.builtin.linear
   gather_facts: false
-  become: false
+  vars:
+    drift_found: "{{ drift_first if drift_again is skipped else drift_again }}"
   tasks:
     - name: Ask every node for its options
-      eventstore.cluster.es_drift:
+      eventstore.cluster.es_drift: &user
         user: "{{ eventstore_admin_user | default(omit) }}"
         password: "{{ eventstore_admin_password | default(omit) }}"
-      register: drift_found
+      register: drift_first
       run_once: true
 
+    - name: Ask again at the deployed addresses, if a node was not compared
+      when: drift_first.compared | length < preflight_plan.endpoints | selectattr('kind', 'eq', 'database') | length
+      block:
+        - name: Read where the nodes of each machine are deployed
+          eventstore.cluster.es_servers:
+            nodes: "{{ preflight_plan.hosts[inventory_hostname].nodes }}"
+          register: status_services
+
+        - name: Ask every node for its options there
+          eventstore.cluster.es_drift: *user
+          register: drift_again
+          run_once: true
+
     - name: Check that the nodes run as planned
-      ansible.builtin.fail:
-        msg: "{{ drift_found.problems | eventstore.cluster.es_problems }}"
+      eventstore.cluster.es_refuse:
+        problems: "{{ drift_found.problems }}"
       when: drift_found.problems | length > 0
       run_once: true
 

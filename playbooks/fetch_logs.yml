@@ -11,6 +11,11 @@
   strategy: ansible.builtin.linear
   gather_facts: false
   tasks:
+    - name: Read where the nodes of each machine are deployed
+      eventstore.cluster.es_servers:
+        nodes: "{{ preflight_plan.hosts[inventory_hostname].nodes }}"
+      register: status_services
+
     - name: Collect the logs of each machine
       eventstore.cluster.es_collect:
         path: "{{ support_directory | default(lookup('ansible.builtin.env', 'PWD')) }}"

@@ -50,8 +50,8 @@
       run_once: true
 
     - name: Check that no acknowledged write can be lost
-      ansible.builtin.fail:
-        msg: "{{ recover_order.problems | eventstore.cluster.es_problems }}"
+      eventstore.cluster.es_refuse:
+        problems: "{{ recover_order.problems }}"
       when: recover_order.problems | length > 0
       run_once: true
 

@@ -133,6 +133,6 @@
         renew_left: "{{ (renew_files | map(attribute='not_after') | min | to_datetime('%Y-%m-%dT%H:%M:%SZ') - now(utc=true)).days }}"
         renew_nothing: >-
           nothing to renew: {{ renew_left }} days left. To replace certificates earlier, put new ones into eventstore_certificates; those of your own CA
-          are signed again with -e renew_days={{ renew_left | int + 2 }}
+          are signed again by the same command with `-e renew_days={{ renew_left | int + 2 }}`
       when: renew_machines | length > 0
       run_once: true

@@ -19,8 +19,12 @@
     replace_named: "{{ [lost | default('', true), replace_lost | default('', true)] | flatten | select | join(',') | replace(' ', '') }}"
   tasks:
     - name: Check that the lost machine is named
-      ansible.builtin.fail:
-        msg: "Name the lost machine, if its disk is empty, or else the address of the node that never returns: -e lost=<host or address>"
+      eventstore.cluster.es_refuse:
+        msg: >-
+          Set the extra variable lost to the lost machine, if its disk is empty, or else to the address of the node that never returns.
+        remedies:
+          - purpose: To see which node is missing
+            commands: [{playbook: status}]
       when: replace_named == ''
       run_once: true
 

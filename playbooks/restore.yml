@@ -54,11 +54,16 @@
         preflight_only_version: true
 
     - name: Check that the other nodes keep their quorum
-      ansible.builtin.fail:
+      eventstore.cluster.es_refuse:
         msg: >-
           Nothing was restored. Without these machines {{ preflight_plan.cluster_name }} is not known to have quorum, and the nodes of
-          {{ restore_others | join(', ') }} could replace the backup with what they have. Restore all machines at once, without --limit. If these machines never
-          return, replace --limit by -e lost={{ restore_others | join(',') }}
+          {{ restore_others | join(', ') }} could replace the backup with what they have.
+        remedies:
+          - purpose: To restore all machines at once
+            commands: [{again: true, without_limit: true}]
+          - purpose: If the others never return
+            discards: "the data on {{ restore_others | join(', ') }}"
+            commands: [{again: true, without_limit: true, variables: {lost: "{{ (restore_others + preflight_plan.lost | default([])) | join(',') }}"}}]
       vars:
         restore_in_sync: "{{ ansible_facts.es_gossip.members | selectattr('in_sync') | selectattr('host', 'in', ansible_play_hosts_all) }}"
       when:
@@ -81,11 +86,14 @@
       when: clone_backup is not defined and not restore_step.is_put and not (ansible_check_mode and restore_found.is_away)
 
     - name: Require the name of the cluster to restore all of it
-      ansible.builtin.fail:
-        msg: "{{ ([restore_refusal] + restore_preview.lines | default([]) + [restore_word]) | join('\n') }}"
+      eventstore.cluster.es_refuse:
+        msg: "{{ ([restore_refusal] + restore_preview.lines | default([])) | join('\n') }}"
+        remedies:
+          - purpose: If you want that, type the cluster's name
+            discards: all events that the backup lacks
+            commands: [{again: true, variables: {stop_cluster: "{{ preflight_plan.cluster_name }}"}}]
       vars:
         restore_refusal: Nothing was restored. This replaces all data of {{ preflight_plan.cluster_name }} with those of a backup.
-        restore_word: "If you want that, type the cluster's name: -e stop_cluster={{ preflight_plan.cluster_name }}"
       when:
         - restore_others | length == 0
         - stop_cluster | default('') != preflight_plan.cluster_name

@@ -44,10 +44,13 @@
           ansible.builtin.include_tasks: tasks/back_up.yml
       rescue:
         - name: Say how to scavenge without a backup
-          ansible.builtin.fail:
+          eventstore.cluster.es_refuse:
             msg: >-
-              Nothing was scavenged, because the backup before it has failed: {{ ansible_failed_result.msg | default('see above') }} To go on without one, as
-              after an interrupted scavenge, add -e scavenge_backup=false
+              Nothing was scavenged, because the backup before it has failed: {{ ansible_failed_result.msg | default('see above') }}
+            remedies:
+              - purpose: To go on without one, as after an interrupted scavenge
+                discards: the way back to the events that are scavenged
+                commands: [{again: true, variables: {scavenge_backup: "false"}}]
 
 - name: Scavenge all nodes except the leader
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"

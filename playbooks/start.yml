@@ -58,5 +58,6 @@
         tasks_from: end
       vars:
         quorum_done: started
-        quorum_outcome: "{{ ['The staged changes are NOT deployed, because ' ~ services_obstacle ~ '. Run playbook eventstore.cluster.site.']
+        quorum_outcome: "{{ ['The staged changes are NOT deployed, because ' ~ services_obstacle
+          ~ '. To deploy them: `ansible-playbook eventstore.cluster.site`']
           if services_obstacle | default('') else [] }}"

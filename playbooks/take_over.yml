@@ -16,10 +16,12 @@
   any_errors_fatal: true
   tasks:
     - name: Check that take_over_back is not empty
-      ansible.builtin.fail:
+      eventstore.cluster.es_refuse:
         msg: >-
-          take_over_back is empty. Nothing was changed. To return the nodes to the package, type the name of the cluster:
-          -e take_over_back={{ preflight_plan.cluster_name }}. To take them over, leave the variable out.
+          take_over_back is empty. Nothing was changed. To take the nodes over, leave the variable out.
+        remedies:
+          - purpose: To return them to the package, type the name of the cluster
+            commands: [{again: true, variables: {take_over_back: "{{ preflight_plan.cluster_name }}"}}]
       when: take_over_back is defined and take_over_back in ['', none]
       run_once: true
 
@@ -46,8 +48,9 @@
       run_once: true
 
     - name: Check that the cluster can be taken over
-      ansible.builtin.fail:
-        msg: "Nothing was changed:\n{{ take_over_plan.problems | eventstore.cluster.es_problems }}"
+      eventstore.cluster.es_refuse:
+        msg: "Nothing was changed:"
+        problems: "{{ take_over_plan.problems }}"
       when: take_over_plan.problems | length > 0
       run_once: true
 

@@ -21,8 +21,8 @@
       run_once: true
 
     - name: Check that there is a route to the version
-      ansible.builtin.fail:
-        msg: "{{ upgrade_plan.problems | eventstore.cluster.es_problems }}"
+      eventstore.cluster.es_refuse:
+        problems: "{{ upgrade_plan.problems }}"
       when: upgrade_plan.problems | length > 0
       run_once: true
 

@@ -22,8 +22,12 @@
     live_program: es-live-check.txt
   tasks:
     - name: Require windows_live_check=yes
-      ansible.builtin.fail:
-        msg: "Add -e windows_live_check=yes: it reserves {{ live_url }} and writes {{ live_file }} and {{ live_home }}1 and 2 for a moment."
+      eventstore.cluster.es_refuse:
+        msg: >-
+          This check reserves {{ live_url }} and writes {{ live_file }} and {{ live_home }}1 and 2 for a moment.
+        remedies:
+          - purpose: To allow that
+            commands: [{again: true, variables: {windows_live_check: "yes"}}]
       when: windows_live_check | default('') != 'yes'
 
     - name: Test each module, and undo its changes

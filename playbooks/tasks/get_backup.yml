@@ -2,8 +2,8 @@
 ---
 # After find_backup.yml: fails if the backup is nowhere, and brings it to the first machine if it is only in other storage.
 - name: Check that the backup exists
-  ansible.builtin.fail:
-    msg: "{{ restore_found.problems | eventstore.cluster.es_problems }}"
+  eventstore.cluster.es_refuse:
+    problems: "{{ restore_found.problems }}"
   when: restore_found.problems | length > 0
   run_once: true
 

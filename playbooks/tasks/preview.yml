@@ -3,8 +3,12 @@
 # For playbooks restore and clone. Changes nothing. Finds what is kept of restore_backup, or of the logs of restore_cluster before restore_until, and what the
 # nodes lose by that. restore_preview.lines say so.
 - name: Check that all nodes go back together
-  ansible.builtin.fail:
-    msg: Nothing was restored. The other nodes would give these machines all later events again. Use restore_until without --limit.
+  eventstore.cluster.es_refuse:
+    msg: >-
+      Nothing was restored. The other nodes would give these machines all later events again.
+    remedies:
+      - purpose: To take all nodes back
+        commands: [{again: true, without_limit: true}]
   when: restore_until is defined and restore_others | default([]) | length > 0
   run_once: true
 

@@ -11,7 +11,7 @@
   run_once: true
 
 - name: Check that this backup was not restored before
-  ansible.builtin.fail:
-    msg: "{{ restore_step.problems | eventstore.cluster.es_problems }}"
+  eventstore.cluster.es_refuse:
+    problems: "{{ restore_step.problems }}"
   when: restore_step.problems | length > 0
   run_once: true

@@ -17,6 +17,7 @@ from datetime import datetime, timezone
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin import collect, nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin
+from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.following import follow_record
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import facts
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import join
@@ -70,16 +71,17 @@ class ActionModule(HostAction):
     def _begin(self) -> tuple[Result, str]:
         """Return the arguments and the path of the archive, to which the first machine adds the cluster's answers."""
         _valid, params = self.validate_argument_spec(ARGUMENTS)
+        wished, self.plan = self.plan, follow_record(self.plan, self.read_looks(), "support_bundle")
         # The same for all machines of a play: the parent of their workers is ansible-playbook.
         name = f"{self.plan['cluster_name']}-{datetime.now(timezone.utc):%Y%m%d}-{os.getppid()}.zip"
         archive = os.path.join(params["path"], name)
         if params["all"] and self.host == self.variables["ansible_play_batch"][0]:
+            _add(archive, [("plan.json", _encode_json(collect.mask_plan(wished)))])
             _add(archive, self._collect_cluster(self.plan, params))
         return params, archive
 
     def _collect_cluster(self, plan: Plan, params: Result) -> Members:
-        """Yield the plan and the HTTP answers of the cluster, or the error that prevented them."""
-        yield "plan.json", _encode_json(collect.mask_plan(plan))
+        """Yield the HTTP answers of the cluster, or the error that prevented them."""
         try:
             trust = {"ca": self._find_needle("files", plan["tls"]["ca"])} if plan["tls"] else None
             size = plan["cluster_size"]

@@ -8,6 +8,7 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin import nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.drift import find_drift
+from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.following import follow_addresses
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import view
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.starts import compute_effective_options
@@ -25,6 +26,7 @@ class ActionModule(ControllerAction):
     silent: t.Container[str] = ()
 
     def work(self, params: Result) -> Result:
+        self.plan = follow_addresses(self.plan, self.read_looks())
         targets = [
             target for target in nodes.list_database_nodes(self.plan["endpoints"]) if target.name not in self.silent
         ]

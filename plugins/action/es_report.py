@@ -11,14 +11,14 @@ from datetime import datetime, timezone
 from ansible import constants
 
 from ansible_collections.eventstore.cluster.plugins.action import es_drift
+from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.following import follow_addresses
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import format_problem_lines
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import ADVICE
-from ansible_collections.eventstore.cluster.plugins.module_utils.identity import index_seen_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports import overview
+from ansible_collections.eventstore.cluster.plugins.module_utils.reports.half_done import add_half_done_changes
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports.summary import (
     format_machine_notes,
-    report_unfinished_scaling,
     summarise_play,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.support import check_vendor_support
@@ -107,6 +107,8 @@ class ActionModule(ControllerAction):
 
     def _wait_and_summarize(self, params: Result) -> Result:
         """Wait for the cluster, and add its state and the summary of the play to ``params``."""
+        if params["wait"]["status"]:
+            self.plan = follow_addresses(self.plan, self.read_looks())
         plan, wait, check = self.plan, params["wait"], bool(self._task.check_mode)
         asked = {
             "cluster": plan["cluster"],
@@ -129,8 +131,7 @@ class ActionModule(ControllerAction):
             jobs = self.run_step("es_jobs", {"registered": "status_services"})
             params["backups"] = jobs.get("backups", [])
             gossip["problems"] += [*self._find_drift(gossip, wait), *jobs["problems"], *wait["problems"]]
-            looks = {host: known["hostvars"][host].get("status_services") or {} for host in plan["hosts"]}
-            gossip["problems"] += (problem.facts() for problem in report_unfinished_scaling(index_seen_nodes(looks)))
+            gossip["problems"] = add_half_done_changes(gossip, plan, self.read_looks())
         elif wait["version"] and _has_changes(known) and not answer.get("not_met"):
             advice = check_vendor_support([plan["version"]], datetime.now(timezone.utc).date())
             gossip = {**gossip, "problems": [*gossip["problems"], *(problem.facts() for problem in advice)]}

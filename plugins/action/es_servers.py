@@ -97,6 +97,7 @@ class ActionModule(HostAction):
             "changed": False,
             "problems": problems,
             "nodes": found.get("nodes", []),
+            **({"deployed": found["deployed"]} if "deployed" in found else {}),
             "lost_logs": found.get("lost_logs", []),
             "noted": found.get("noted", {}),
             "roles": {

@@ -16,8 +16,7 @@ name: es_lost
 version_added: 2.3.0
 short_description: Internal - Add the machines that the operator declares lost to the plan
 description:
-  - Reads the variable C(lost), and what the machines have answered, registered as C(check_probe) or
-    C(check_windows_probe).
+  - Reads the variable C(lost), and what the machines have answered, registered as C(check_probe).
   - Refuses unknown names, a lost machine whose node runs or could start, a lost majority, and a machine that is silent
     and not declared lost.
 extends_documentation_fragment:
@@ -65,16 +64,9 @@ def es_lost(
 
 
 def _read_probes(plan: Plan, hostvars: HostVars) -> lost.Probes:
-    silent, deployed = {}, []
-    for host, machine in plan["hosts"].items():
-        on_windows = machine["platform"] == "windows"
-        probe = hostvars[host].get("check_windows_probe" if on_windows else "check_probe") or {"skipped": True}
-        is_bare = not (probe.get("changed") or probe.get("failed")) if on_windows else probe.get("rc") == 1
-        if probe.get("unreachable"):
-            silent[host] = " ".join(str(probe.get("msg", "")).removeprefix("Task failed: ").split())
-        elif not probe.get("skipped") and not is_bare:
-            deployed.append(host)
-    return lost.Probes(silent, deployed)
+    probes = {host: hostvars[host].get("check_probe") or {} for host in plan["hosts"]}
+    silent = {host: str(probe["silent"]) for host, probe in probes.items() if probe.get("silent")}
+    return lost.Probes(silent, [host for host, probe in probes.items() if probe.get("has_node")])
 
 
 class FilterModule:

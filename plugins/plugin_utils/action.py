@@ -18,6 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     HostError,
     ProblemFacts,
     Remedy,
+    append_remedies,
     format_problem_lines,
     order_remedies,
     read_problem,
@@ -58,10 +59,11 @@ class TaskFailure(AnsibleActionFail):
         self.result.pop("exception", None)
 
     @classmethod
-    def of(cls, problems: t.Sequence[ProblemFacts], heading: str = "") -> TaskFailure:
-        """Make the failure that lists these problems, with their codes and their remedies."""
-        remedies = order_remedies(remedy for problem in problems for remedy in read_problem(problem).remedies)
-        lines = filter(None, [heading, *format_problem_lines(problems)])
+    def of(cls, problems: t.Sequence[ProblemFacts], heading: str = "", more: t.Sequence[Remedy] = ()) -> TaskFailure:
+        """Make the failure that lists these problems, with their codes and remedies. ``more``: of the heading."""
+        of_problems = (remedy for problem in problems for remedy in read_problem(problem).remedies)
+        remedies = order_remedies([*more, *of_problems])
+        lines = filter(None, [append_remedies(heading, more), *format_problem_lines(problems)])
         return cls("\n".join(lines), [problem["code"] for problem in problems], remedies)
 
 
@@ -128,6 +130,11 @@ class Action(internals.Base):
         """The variable preflight_plan. As an argument callbacks could show it, and it holds secrets."""
         plan = self.variables.get("preflight_plan")
         return self._templar.template(plan) if isinstance(plan, str) else plan  # a string is a template of the play
+
+    def read_looks(self) -> Result:
+        """Return what es_servers has seen on each machine of the plan, registered as status_services."""
+        hostvars = self.variables["hostvars"]
+        return {host: hostvars[host].get("status_services") or {} for host in self.plan["hosts"]}
 
     def run_module(self, arguments: Result | None = None, **how: t.Any) -> Result:
         """Run the module on the host and return its result; by default with the arguments of the task."""

@@ -10,7 +10,7 @@ import uuid
 import pytest
 
 from tests.advice import Advice, read_advice
-from tests.lab_site import Site, append, curl, has_full_cluster, lose_power, stored, wait_for
+from tests.lab_site import Site, append, curl, lose_power, stored, wait_for
 
 OLD, NEW = "24.10.14", "26.1.0"
 STATUS, RESTORE = "playbooks/status.yml", "playbooks/restore.yml"
@@ -73,29 +73,50 @@ def test_a_half_done_rolling_upgrade_is_abandoned(site: Site) -> None:
     assert all(event in stored(address) for address in site.nodes)
 
 
-def test_a_lost_node_undoes_no_restore_which_can_be_abandoned(site: Site) -> None:
+def test_a_restore_that_has_replaced_all_data_is_abandoned(site: Site) -> None:
+    site.done("playbooks/backup.yml", "--limit", "node1")
+    event = write(site)
+    with site.start(RESTORE, "-e", "backup_name=latest", "-e", "stop_cluster=cluster1") as killed:
+        wait_for(lambda: len(list(site.lab.glob("node*/data/before-restore-*/writer.chk"))) == 3)
+        wait_for(lambda: not list(site.lab.glob("node*/data/.restore-*")))
+        killed.kill()
+    follow(site, find_advice(site, "restore_until"))
+    assert all(event in stored(address) for address in site.nodes)
+
+
+def test_status_and_drift_ask_where_the_nodes_are_deployed(site: Site) -> None:
+    pending = ("-e", "eventstore_node_port=2213")
+    said = site.done(STATUS, *pending)
+    assert "3 of 3 nodes in sync" in said
+    assert "pending-change" in said
+    assert "runs with NodePort 2113, planned is 2213" in site.refused("playbooks/drift.yml", *pending)
+
+
+def test_a_lost_node_undoes_no_restore(site: Site) -> None:
     kept = write(site)
     site.done("playbooks/backup.yml", "--limit", "node1")
-    dropped = write(site)
+    for _event in range(5):
+        dropped = write(site)
     wait_for(lambda: dropped in stored(site.nodes[2]))
     node = site.node("node3")
     command, environment = node.cmdline(), node.environ()
     lose_power(site, "node3")
-    config = site.lab / "node3/config"
-    config.rename(config.with_name("away"))
-
+    lost = site.folder / "lost.yml"
+    lost.write_text('{"all": {"hosts": {"node3": {"ansible_connection": "ssh", "ansible_port": 1}}}}')
     typed = ("-e", "backup_name=latest", "-e", "stop_cluster=cluster1", "-e", "lost=node3")
-    site.done(RESTORE, *typed)
+    assert "UNREACHABLE" not in site.done(RESTORE, *typed, "-i", str(lost))
     since = write(site)
-    for host in ("node1", "node2"):
-        assert int.from_bytes((site.lab / host / "data/proposal.chk").read_bytes(), "little") > 1000
+    assert int.from_bytes((site.lab / "node1/data/proposal.chk").read_bytes(), "little") > 1000
 
-    # Alone with one restored node, it has the longer log.
-    lose_power(site, "node2")
-    config.with_name("away").rename(config)
-    with subprocess.Popen(["sh", "-c", 'until [ -e "$0" ]; do "$@"; done', config / "end", *command], env=environment) as boot:
-        try:
-            wait_for(lambda: since in stored(site.nodes[2]), 90)
-            assert [event in stored(site.nodes[0]) for event in (kept, dropped, since)] == [True, False, True]
-        finally:
-            boot.kill()
+    lose_power(site, "node2")  # so that it stands for election against one restored node
+    end = site.folder / "end"
+    boot = subprocess.Popen(["/bin/sh", "-c", 'until [ -e "$0" ]; do "$@"; done', end, *command], env=environment)
+    try:
+        wait_for(lambda: since in stored(site.nodes[2]), 90)
+        assert [event in stored(site.nodes[0]) for event in (kept, dropped, since)] == [True, False, True]
+        site.done("playbooks/start.yml")
+        assert "two-databases" not in site.done(STATUS)
+    finally:
+        end.touch()
+        lose_power(site, "node3")
+        boot.wait()

@@ -53,6 +53,14 @@ def follow_record(plan: Plan, looks: Looks, playbook: str) -> Plan:
     return plan if followed == plan else {**followed, "deployed_for": playbook}
 
 
+def follow_addresses(plan: Plan, looks: Looks) -> Plan:
+    """Return the plan with the addresses at which the nodes are deployed. All else stays the inventory's."""
+    if not find_changes(plan, looks):
+        return plan
+    endpoints = follow_record(plan, looks, "status")["endpoints"]
+    return {**plan, "endpoints": endpoints, "cluster": {**plan["cluster"], "endpoints": endpoints}}
+
+
 def is_half_upgraded(plan: Plan, looks: Looks) -> bool:
     """Tell whether the nodes last ran two versions that may run side by side, one of which is the planned one."""
     versions = {node["version"] for node in index_own_nodes(looks).values()}
@@ -122,4 +130,4 @@ def _drop_repeats(paths: t.Iterable[str | None]) -> list[str]:
     return list(dict.fromkeys(filter(None, paths)))
 
 
-__all__ = ["follow_record", "is_half_upgraded"]
+__all__ = ["follow_addresses", "follow_record", "is_half_upgraded"]

@@ -5,8 +5,9 @@
   ansible.builtin.import_tasks: look.yml
 
 - name: Check that no node runs beside the planned services
-  ansible.builtin.fail:
-    msg: "Nothing was changed:\n{{ preflight_others | eventstore.cluster.es_problems }}"
+  eventstore.cluster.es_refuse:
+    msg: "Nothing was changed:"
+    problems: "{{ preflight_others }}"
   vars:
     preflight_looks: "{{ ansible_play_hosts | map('extract', hostvars, 'preflight_look') }}"
     preflight_harmless: "{{ preflight_looks | selectattr('has_other_node', 'defined') | rejectattr('has_other_node') }}" # Windows does not tell

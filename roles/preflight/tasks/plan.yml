@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Check the plan of the cluster
-  ansible.builtin.fail:
-    msg: "{{ preflight_problems | eventstore.cluster.es_problems }}"
+  eventstore.cluster.es_refuse:
+    problems: "{{ preflight_problems }}"
   vars:
     preflight_problems: "{{ groups | eventstore.cluster.es_group_problems(__preflight_group, ansible_play_hosts_all, only=true)
       or (groups[__preflight_group] | eventstore.cluster.es_plan(hostvars)).problems }}"

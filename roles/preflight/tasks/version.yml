@@ -9,8 +9,8 @@
   run_once: true
 
 - name: Check that no node runs another version
-  ansible.builtin.fail:
-    msg: "{{ preflight_problems | eventstore.cluster.es_problems }}"
+  eventstore.cluster.es_refuse:
+    problems: "{{ preflight_problems }}"
   vars:
     preflight_problems: "{{ ansible_facts.es_gossip | eventstore.cluster.es_machine_problems(preflight_plan, [], hostvars) }}"
   when: preflight_problems | length > 0

@@ -8,11 +8,13 @@
 
 # es_service refuses each stop that would cost the quorum. This check refuses them all before the first one.
 - name: Check that the cluster can lose these nodes
-  ansible.builtin.fail:
+  eventstore.cluster.es_refuse:
     msg: >-
       {{ preflight_plan.cluster_name }} has quorum and can lose {{ ansible_facts.es_gossip.can_lose }} of its nodes in sync, but this play would
-      stop {{ quorum_stopped | length }}: {{ quorum_stopped | map(attribute='name') | join(', ') }}. Nothing was stopped. To stop them on purpose, type
-      the cluster's name: -e stop_cluster={{ preflight_plan.cluster_name }}; or stop fewer machines with --limit.
+      stop {{ quorum_stopped | length }}: {{ quorum_stopped | map(attribute='name') | join(', ') }}. Nothing was stopped. Stop fewer machines with --limit.
+    remedies:
+      - purpose: To stop them on purpose, type the cluster's name
+        commands: [{again: true, variables: {stop_cluster: "{{ preflight_plan.cluster_name }}"}}]
   vars:
     quorum_stopped: "{{ ansible_facts.es_gossip.members | selectattr('in_sync') | selectattr('host', 'in', ansible_play_hosts_all) }}"
   when:

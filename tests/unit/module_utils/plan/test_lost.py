@@ -12,7 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report i
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports.summary import format_play_outcome
 
-SILENT, BARE, DEPLOYED = {"unreachable": True, "msg": "No route\r\nto host"}, {"rc": 1}, {"rc": 0}
+SILENT, BARE, DEPLOYED = {"silent": "No route to host"}, {"has_node": False}, {"has_node": True}
 PLAN = plan({f"es{number}": {"eventstore_int_ip": f"192.168.1.1{number}"} for number in (1, 2, 3)})
 SHRINKING = plan(
     {f"es{n}": {"eventstore_int_ip": f"192.168.1.1{n}", "eventstore_leaving": n > 3} for n in (1, 2, 3, 4, 5)}
@@ -101,16 +101,6 @@ def test_a_wait_is_for_all_nodes_but_the_lost_ones(state, agreed, is_whole):
         for host, its in states.items()
     ]
     assert is_whole_without({"members": members, "has_quorum": True, "agreed": agreed}, ["es3"]) == is_whole
-
-
-@pytest.mark.parametrize(
-    ("probe", "is_refused"),
-    [({"changed": True}, True), ({"failed": True}, True), ({"changed": False}, False), (SILENT, False)],
-)
-def test_a_windows_machine_is_lost_unless_it_may_have_a_node(probe, is_refused):
-    made = {**PLAN, "hosts": {host: {**machine, "platform": "windows"} for host, machine in PLAN["hosts"].items()}}
-    hostvars = {"es1": {"lost": "es3"}, "es2": {}, "es3": {"check_windows_probe": probe}}
-    assert bool(es_lost(made, hostvars, "start", [], list(hostvars))["problems"]) == is_refused
 
 
 def test_the_node_of_a_leaving_machine_is_known_by_its_address():

@@ -11,7 +11,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import scaling
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.scaling import Voter
 from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import quorum
-from ansible_collections.eventstore.cluster.plugins.module_utils.reports.summary import report_unfinished_scaling
+from ansible_collections.eventstore.cluster.plugins.module_utils.reports.half_done import report_unfinished_scaling
 
 
 def cluster(before: int, after: int, master: int = 0) -> tuple[Voter, ...]:

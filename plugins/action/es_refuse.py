@@ -1,0 +1,22 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The whole of es_refuse, on the controller."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import read_remedy
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import ControllerAction, Result, TaskFailure
+
+
+class ActionModule(ControllerAction):
+    """Fails with problems and their remedies."""
+
+    spec: t.ClassVar = {
+        "msg": {"type": "str", "default": ""},
+        "problems": {"type": "list", "elements": "dict", "default": []},
+        "remedies": {"type": "list", "elements": "dict", "default": []},
+    }
+
+    def work(self, params: Result) -> Result:
+        raise TaskFailure.of(params["problems"], params["msg"].strip(), list(map(read_remedy, params["remedies"])))
