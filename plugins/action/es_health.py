@@ -108,8 +108,8 @@ def _find_machine_problems(
     if two and is_one_log:
         two = Problem(
             "history-not-recorded",
-            "all nodes follow one leader, but their records name different restores: an earlier release has refilled a "
-            "node. Its next start would be refused",
+            "all nodes follow one leader, but their records name different restores: a lost node has returned, or an "
+            "earlier release has refilled one. Its next start would be refused",
             "",
             remedies=[Remedy("To correct the record while all nodes run", Playbook("start"))],
         )

@@ -46,7 +46,7 @@ def format_age(seconds: float) -> str:
 def summarize(found: Found, unread: t.Sequence[str], *, is_scheduled: bool) -> list[Fact]:
     """Return the age of the last backup, copy and verification; one fact for a cluster that is not backed up."""
     if not is_scheduled and not any(machine["last"] for machine in found.values()):
-        never = Fact("Last backup", "never. Set eventstore_backup_schedule, or use playbook backup", overview.DOUBTFUL)
+        never = Fact("Last backup", "never. Set eventstore_backup_schedule", overview.DOUBTFUL)
         return [] if unread else [never]
     facts = []
     for kind, (title, old_s) in _KINDS.items():

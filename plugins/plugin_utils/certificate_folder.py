@@ -30,7 +30,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.certificates.se
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import build_settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import is_name
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.fence.keeping import LOST, apply_to_machine
 from ansible_collections.eventstore.cluster.plugins.module_utils.fence.record import NAME_PREFIX, Fence
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic
@@ -111,7 +111,7 @@ class Folder:
             text = f"there is no certificate for {', '.join(missing)}"
             hint = (
                 f"Put {BUNDLE} and {KEY} into a directory for each machine there; or {FOLDER}/{AUTHORITY_KEY}, the key "
-                "of your CA, to have them signed. The playbook eventstore.cluster.certificates can create a CA"
+                "of your CA, to have them signed"
             )
             return [Problem("certificate-missing", text, hint, self._root)]
         if self._unfenced and not self._authority_key:
@@ -123,7 +123,15 @@ class Folder:
                 f"Put certificates of the same CA with that name there; or {FOLDER}/{AUTHORITY_KEY}, the key of the "
                 "CA, to have them signed"
             )
-            return [Problem(LOST, text, hint, self._root)]
+            return [
+                Problem(
+                    LOST,
+                    text,
+                    hint,
+                    self._root,
+                    [Remedy("To create a CA", Playbook("certificates", {"new_ca": "true"}))],
+                )
+            ]
         return checks.find_certificate_problems(self._describe_cluster())
 
     def certificates(self, host: str, own: str = "") -> Certificates:

@@ -16,7 +16,7 @@ PLAYBOOKS = {path.stem for path in (ROOT / "playbooks").glob("*.yml")}
 _NAME = rf"(?:{'|'.join(PLAYBOOKS)})\b"
 PROSE = re.compile(
     rf"(?i:playbooks?|run) eventstore\.cluster\.{_NAME}"
-    rf"|\b(?i:run|with|then) (?:the )?playbooks? {_NAME}"
+    rf"|\b(?i:run|with|use) (?:the )?playbooks? {_NAME}"
     r"|(?<![\w-])-e [\w{}]+="
     r"|\b(?i:run) (?:sudo )?(?:systemctl|chown|chmod|journalctl|sc\.exe) "
     r"|again,? without --limit"

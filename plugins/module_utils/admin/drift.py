@@ -8,7 +8,7 @@ import re
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import values
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.fence import record
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable
 
@@ -16,16 +16,19 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective, Setting
 
 # Of the class of change of an option, see config.options.CHANGES.
+_SITE = Playbook("site")
+_OR_KEEP = "Write into the plan what runs, or change the node"
+# How an option changes -> the hint and the remedy.
 REMEDIES = {
-    "none": "Run playbook eventstore.cluster.site; it has no effect on a node that runs",
-    "reload": "Run playbook eventstore.cluster.site, and send the node SIGHUP or restart it",
-    "restart": "Run playbooks eventstore.cluster.site and rolling_restart; or write into the plan what runs",
-    "cluster": "All nodes need the same value: run playbook eventstore.cluster.site, then stop and start the whole "
-    "cluster; or write into the plan what runs",
+    "none": ("It has no effect on a node that runs", Remedy("To write the file", _SITE)),
+    "reload": ("The node takes the value from its file at a SIGHUP or a restart", Remedy("To write the file", _SITE)),
+    "restart": (_OR_KEEP, Remedy("To restart it with the planned value", _SITE, Playbook("rolling_restart"))),
+    "cluster": (
+        f"All nodes need the same value. {_OR_KEEP}",
+        Remedy("To stage the planned value for a stop and a start of the whole cluster", _SITE),
+    ),
 }
-SEEDS = (
-    "Run playbook eventstore.cluster.site. A node reads its seeds when it starts, so that it needs no restart for them"
-)
+SEEDS = ("A node reads its seeds when it starts, so it needs no restart for them", Remedy("To write the file", _SITE))
 # With another directory, the node would begin without its data or build its index again.
 _DATA = frozenset({"Db", "Index"})
 DATA = "Write into the plan what runs: with the planned directory, the node would start without its data"
@@ -46,8 +49,11 @@ def find_drift(planned: Effective, running: t.Sequence[t.Mapping[str, t.Any]], w
         shown = (
             f"runs with {name} {make_printable(text) or 'unset'}, planned is {make_printable(setting.raw) or 'unset'}"
         )
-        remedy = DATA if name in _DATA else SEEDS if name == "GossipSeed" else REMEDIES[setting.option.change]
-        problems.append(Problem("drift", shown, remedy, where))
+        if name in _DATA:
+            problems.append(Problem("drift", shown, DATA, where))
+            continue
+        hint, remedy = SEEDS if name == "GossipSeed" else REMEDIES[setting.option.change]
+        problems.append(Problem("drift", shown, hint, where, [remedy]))
     return problems
 
 

@@ -16,7 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils import server_t
 from ansible_collections.eventstore.cluster.plugins.module_utils.certificates.sets import is_accepted
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import is_ip
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificate import ENDS_SOON_S
 
 if t.TYPE_CHECKING:
@@ -249,9 +249,9 @@ def _check_unused_cas(cluster: Cluster) -> t.Iterator[Problem]:
             yield Problem(
                 UNUSED,
                 f"the nodes trust the {root.certificate}, which has signed none of their certificates",
-                "When no node has a certificate of this CA any more, remove the file, and run the playbook "
-                "eventstore.cluster.renew_certificates again",
+                "When no node has a certificate of this CA any more, remove the file",
                 path,
+                [Remedy("Then", Playbook("renew_certificates"))],
             )
 
 
@@ -379,7 +379,8 @@ def _check_expiry(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
             yield Problem(
                 ENDS_SOON,
                 f"{int(left_s // 86400)} days are left until the {seen.certificate} expires",
-                "Get a new one, and run the playbook eventstore.cluster.renew_certificates",
+                "Get a new one",
+                remedies=[Remedy("Then", Playbook("renew_certificates"))],
             )
 
 

@@ -196,16 +196,15 @@ def check_pending_changes(playbook: str, plan: Plan, looks: Looks) -> t.Iterator
 
 
 def report_other_addresses(machine: MachinePlan, record: Record, version: str) -> t.Iterator[Problem]:
-    """Report the nodes of a machine that playbook status asks in vain: they are deployed at another address."""
+    """Report the nodes of a machine that are deployed at another address than the inventory has."""
     deployed = {node["name"]: node["address"] for node in record["nodes"] if node["is_ours"]}
     for node in machine["nodes"]:
         now, planned = deployed.get(node["name"]), describe_planned("database", node["name"], node, version)["address"]
         if now and planned and now != planned:
             yield Problem(
                 PENDING,
-                f"{node['name']} is deployed at {now}, and was asked at {planned}, which the inventory has. Its state "
-                "and the quorum are therefore not known",
-                "To see the cluster, take the change out of the inventory",
+                f"{node['name']} is deployed at {now}, and the inventory has {planned}",
+                "",
                 remedies=[Remedy("To make the change", Playbook("site"))],
             )
 

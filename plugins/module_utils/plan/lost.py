@@ -34,6 +34,7 @@ TYPED = (
     "fence",
     "archive_closed",
     "replace_lost",
+    "upgrade_abandon",
     "upgrade_accept",
     "upgrade_from",
     "upgrade_shortest",

@@ -13,7 +13,7 @@ import ntpath
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy, Shell
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import is_within, normalize_path
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import MachinePlan, NodePlan
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import parse_release
@@ -86,8 +86,9 @@ def check_service(where: str, planned: MachinePlan, node: NodePlan, server: Fact
     unit = server["unit"]
     if server["user"] not in services.ACCOUNTS:
         text = f"it runs as {server['user']}, and a service of this collection as {' or '.join(services.ACCOUNTS)}"
-        hint = f'Run sc.exe config "{unit}" obj= LocalSystem, and restart the service, on one machine at a time'
-        yield Problem("other-account", text, hint, where)
+        change = Shell(where.partition("/")[0], f'sc.exe config "{unit}" obj= LocalSystem')
+        hint = "Change its account, and restart the service, on one machine at a time"
+        yield Problem("other-account", text, hint, where, [Remedy("To change it", change)])
     if server["dependent_services"]:
         text = f"Windows would stop {', '.join(server['dependent_services'])} together with {unit}, permanently"
         yield Problem("has-dependants", text, f"Remove {unit} from their dependencies (sc.exe config, depend=)", where)

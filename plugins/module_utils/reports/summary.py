@@ -125,21 +125,6 @@ def format_play_outcome(
     return [*lines, *advise_on_lost(plan)]
 
 
-def report_unfinished_scaling(nodes: t.Mapping[str, Facts]) -> t.Iterator[Problem]:
-    """Report running nodes with different ClusterSizes. ``nodes``: as es_preflight saw them."""
-    sizes = group_by_statement(
-        (node["cluster_size"], name) for name, node in nodes.items() if node.get("running") and node.get("cluster_size")
-    )
-    if len(sizes) > 1:
-        shown = "; ".join(f"{size} on {', '.join(names)}" for size, names in sorted(sizes.items()))
-        hint = (
-            "To abandon the change, first set eventstore_leaving for the new machines, or take it off those that were "
-            "to leave"
-        )
-        text = f"a change of the cluster's size has not finished: the ClusterSize is {shown}"
-        yield Problem("scale-unfinished", text, hint, remedies=[Remedy("To finish or abandon it", Playbook("scale"))])
-
-
 def report_two_databases(nodes: t.Mapping[str, t.Mapping[str, t.Any]], plan: Plan) -> Problem | None:
     """Report two databases with one cluster's name, and how to keep either. ``nodes``: as es_preflight saw them."""
     groups = _group_by_database(nodes)
@@ -229,6 +214,5 @@ __all__ = [
     "format_machine_notes",
     "format_play_outcome",
     "report_two_databases",
-    "report_unfinished_scaling",
     "summarise_play",
 ]

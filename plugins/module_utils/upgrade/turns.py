@@ -12,6 +12,7 @@ from datetime import datetime
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import format_byte_size
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.watch import Rejoined, Watched, describe_watched
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.in_use import advise_to_stop_all
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.promote_advice import FINISH_MOVE
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.tables import align_columns, strip_common_domain
@@ -80,8 +81,8 @@ def _find_refusal(plan: Plan, machines: t.Mapping[str, Facts], typed: str) -> st
         )
     return (
         f"Not restarted: {', '.join(wide)} must change on all nodes together; a node that was restarted alone could not"
-        " join the others. No running node was stopped. Run playbook eventstore.cluster.stop with -e"
-        f" stop_cluster={plan['cluster_name']}, then eventstore.cluster.start: no client can read or write until then."
+        " join the others. No running node was stopped."
+        f" {advise_to_stop_all(plan['cluster_name'])}."
     )
 
 

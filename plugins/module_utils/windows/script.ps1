@@ -229,6 +229,12 @@ function EsProcesses {
     EsSay 'PROCESSES:' (($found | ForEach-Object { '' + $_.ProcessId + ' ' + $_.ParentProcessId + ' ' + $_.CommandLine }) -join [char]0)
 }
 
+function EsTransfers {
+    $found = Get-CimInstance -ClassName 'Win32_Process' -Filter 'ProcessId > 4' -ErrorAction Stop
+    $rows = $found | ForEach-Object { '' + $_.ProcessId + ' ' + $_.ParentProcessId + ' ' + $_.ReadTransferCount + ' ' + $_.WriteTransferCount }
+    EsSay 'PROCESSES:' ($rows -join [char]0)
+}
+
 function EsProcess($condition) {
     $id = (Get-CimInstance -ClassName 'Win32_Service' -Filter $condition -ErrorAction Stop).ProcessId
     Get-Process -Id $id -ErrorAction Stop | ForEach-Object { 'ES1:PROCESS:' + $_.Id + ' ' + $_.StartTime.ToUniversalTime().ToString('s') }

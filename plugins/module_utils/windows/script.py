@@ -263,6 +263,11 @@ def list_processes() -> str:
     return "EsProcesses"
 
 
+def list_transfers() -> str:
+    """List all ``PROCESSES``, with the bytes that each has read and written in the place of its command line."""
+    return "EsTransfers"
+
+
 def list_services() -> str:
     """List the pid, the start mode, the name and the command line of all services, as ``ROWS``."""
     return "EsServices"
@@ -423,6 +428,7 @@ __all__ = [
     "list_processes",
     "list_programs",
     "list_services",
+    "list_transfers",
     "literal",
     "make_directories",
     "move",

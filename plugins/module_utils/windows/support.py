@@ -6,12 +6,12 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy
 
 _SNAPSHOTS = "Restore snapshots of the disks while the nodes are stopped"
 # Those that are not here work, or their first module refuses a Windows host.
 INSTEAD = {
-    "move_data": "Stop one machine at a time, move its directories, and run playbook site with --limit",
+    "move_data": "Stop one machine at a time, move its directories, and deploy that machine",
     "clone": _SNAPSHOTS,
     "promote": "Keep backups in the second site, and restore the newest one there after a loss of the first",
 }
@@ -22,7 +22,13 @@ def check_playbook_support(playbook: str, machines: t.Sequence[str]) -> Problem 
     if not machines or playbook not in INSTEAD:
         return None
     text = f"playbook {playbook} does not run on Windows, so nothing was changed"
-    return Problem("not-for-windows", text, INSTEAD[playbook], ", ".join(machines))
+    steps = [
+        Remedy("To stop the first one", Playbook("stop", limit=machines[:1])),
+        Remedy("When its directories are moved", Playbook("site", limit=machines[:1])),
+    ]
+    return Problem(
+        "not-for-windows", text, INSTEAD[playbook], ", ".join(machines), steps if playbook == "move_data" else []
+    )
 
 
 __all__ = ["INSTEAD", "check_playbook_support"]

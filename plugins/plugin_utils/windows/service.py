@@ -27,6 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     ServiceError,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import order, readiness, states, upgrade
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.activity import wait_while_working
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import Occasion
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import permission
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.conditions import Stop
@@ -41,6 +42,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.windows import 
     services,
 )
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import guard, servers
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.activity import Activity
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.admission import (
     WindowsNodeFiles,
     make_admission,
@@ -365,6 +367,9 @@ class WindowsService:
             return "NSSM restarts the node again and again"
         return f"the service is {state or 'gone'}" if state in (None, services.STOPPED) else ""
 
+    def _watch_work(self) -> t.Callable[[], float]:
+        return Activity(self._host, lambda: self._server.found.pid).count_steps
+
     def _build_start(self) -> list[str]:
         """Return the command that starts the node; NSSM is PAUSED while it waits to do that itself."""
         is_paused = self._server.found.state == services.PAUSED
@@ -485,7 +490,7 @@ class WindowsService:
             self._start(files, wanted)
             if staged:
                 self._verify_version(files, stall_s)
-            self._result.seen = permitted.wait_until_back(self._explain_exit)
+            self._result.seen = permitted.wait_until_back(self._explain_exit, self._watch_work())
         except (ServiceError, HostError) as failure:
             if not staged and (self._is_new or (before.account, before.wrapper) == (wanted.account, wanted.wrapper)):
                 raise
@@ -509,7 +514,7 @@ class WindowsService:
             line = self._registration.planned(self._previous_program if staged else self._program).line
             self._restarts_left = server_traits.traits(self._params["version"]).truncations if self._is_node else 0
             self._start(self._server.files(required=True), old._replace(line=line))
-            permitted.wait_until_back(self._explain_exit)
+            permitted.wait_until_back(self._explain_exit, self._watch_work())
 
         if staged:
             may_revive = self._params["upgrade"]["revive"]
@@ -577,7 +582,12 @@ class WindowsService:
                 ended = self._explain_exit() if self._is_node else ""
                 return error
 
-        waited = wait_until(ask, lambda seen: bool(ended) or not isinstance(seen, GossipError), timeout_s=timeout_s)
+        waited = wait_while_working(
+            ask,
+            lambda seen: bool(ended) or not isinstance(seen, GossipError),
+            timeout_s=timeout_s,
+            work=self._watch_work(),
+        )
         if ended:
             raise self._make_error(f"{ended}: it exited after its start", f"Read {_name_log(effective)}")
         if isinstance(waited.last, GossipError):

@@ -344,9 +344,17 @@ def _processes(machine: Machine) -> list[dict[str, t.Any]]:
             rows.append((node.pid, node.ppid(), said["command"]))
     rows += [(row["pid"], row["parent"], row["command"]) for row in machine.setting("foreign")]
     return [
-        {"processid": pid, "parentprocessid": parent, "commandline": None if hides else command}
+        {"processid": pid, "parentprocessid": parent, "commandline": None if hides else command} | _count_transfers(pid)
         for pid, parent, command in rows
     ]
+
+
+def _count_transfers(pid: int) -> dict[str, int]:
+    try:
+        counted = psutil.Process(pid).io_counters()
+    except psutil.Error:  # one that a test has made up
+        return {"readtransfercount": 0, "writetransfercount": 0}
+    return {"readtransfercount": counted.read_chars, "writetransfercount": counted.write_chars}
 
 
 def _invoke(machine: Machine, given: dict[str, t.Any]) -> dict[str, int]:

@@ -126,7 +126,7 @@ def ended(shown, monkeypatch):
             return {"changed": False, "not_met": not_met, "ansible_facts": {"es_gossip": gossip}, **problems}
 
         monkeypatch.setattr(es_report.ActionModule, "run_step", step)
-        planned = {**plan("host1", "host2", "host3"), "cluster": {}, **wait.pop("planned", {})}
+        planned = {**plan("host1", "host2", "host3"), "cluster": {}, "endpoints": [], **wait.pop("planned", {})}
         for number, (host, machine) in enumerate(planned["hosts"].items(), 1):
             nodes = [{**machine["nodes"][0], "options": {"ExtIp": f"10.0.0.{number}", "ExtHttpPort": 2113}}]
             planned["hosts"][host] = {**machine, "leaving": False, "nodes": nodes}

@@ -126,7 +126,7 @@ def test_no_text_is_made_elsewhere() -> None:
     yaml = [path for room in ("roles", "playbooks") for path in (ROOT / room).rglob("*.yml")]
     assert [path for path in yaml if re.search("win_shell|win_command|powershell", path.read_text())] == []
     # That one asks Linux machines whether they answer.
-    assert [path.name for path in yaml if "builtin.raw" in path.read_text()] == ["check_group.yml"]
+    assert [path.name for path in yaml if "builtin.raw" in path.read_text()] == []
 
 
 @pytest.mark.parametrize(

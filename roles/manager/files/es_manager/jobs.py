@@ -24,7 +24,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client im
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import choice, emptiness, listing, mounts, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import LAST_SCAVENGE
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    SEE_STATUS,
+    EventStoreError,
+    Playbook,
+    Remedy,
+    ServiceError,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.fence.record import read_fence
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import facts
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import tls
@@ -62,7 +68,7 @@ def main(arguments: t.Sequence[str]) -> int:
     """Run a job, and store its result. Return 0 if this or another machine did it, 1 if it was refused or failed."""
     parser = argparse.ArgumentParser(prog="es-manager job", allow_abbrev=False, description="Runs the job of a timer.")
     parser.add_argument("job", choices=(*units.JOBS, units.RESUME))
-    parser.add_argument("--config", metavar="FILE", required=True, help="as playbook eventstore.cluster.site writes it")
+    parser.add_argument("--config", metavar="FILE", required=True, help="as playbook site writes it")
     options = parser.parse_args(arguments)
     settings = {**parse_json(Path(options.config).read_bytes()), "config_dir": str(Path(options.config).parent)}
     if options.job == units.RESUME:
@@ -141,7 +147,7 @@ def back_up(settings: Settings) -> str:
     if own is None:
         raise ServiceError(
             "no backup was made: the node of this machine is not in sync, and no other machine has signalled a backup",
-            hint="Run playbook eventstore.cluster.status",
+            remedies=[SEE_STATUS],
         )
     with contextlib.closing(signals.Beacon(others, _load_trust(settings))) as beacon:
         _mount(settings, own["data"])
@@ -242,8 +248,8 @@ def load_certificates(settings: Settings) -> str:
         raise ServiceError(
             "the job knows no certificate file of this node",
             where=", ".join(unseen),
-            hint="Set CertificateFile, or remove eventstore_certificates_schedule; then run playbook "
-            "eventstore.cluster.site",
+            hint="Set CertificateFile, or remove eventstore_certificates_schedule",
+            remedies=[Remedy("Then", Playbook("site"))],
         )
     done, fence = [], read_fence(settings["config_dir"]) if "config_dir" in settings else None
     for node in filter(lambda node: node["certificate"], settings["nodes"]):

@@ -59,7 +59,7 @@ def test_the_remedy_is_that_of_the_option_s_class_of_change() -> None:
     node: t.Any = {"options": {"ClusterSize": 3}, "config": "/etc/eventstore/node.yaml", "environment": {}}
     answer = [{"name": "ClusterSize", "value": "5"}, {"name": "StatsPeriodSec", "value": "5"}]
     size, stats = find_drift(compute_effective_options("3.4.0", node), answer, "n1")
-    assert "stop and start the whole cluster" in size.hint
+    assert "a stop and a start of the whole cluster" in size.hint
     assert "rolling_restart" in stats.hint
     assert (size.code, size.where) == ("drift", "n1")
 

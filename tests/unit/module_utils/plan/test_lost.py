@@ -45,7 +45,6 @@ def test_without_a_plan_or_a_lost_machine_a_play_has_its_hosts():
         ("replace", "es4", {}, "lost-unknown"),
         ("site", "es3", {}, "lost-unknown"),
         ("start", "es3", {"es3": DEPLOYED}, "lost-node-runs"),
-        ("start", "es3", {"es3": {"msg": "Missing sudo password"}}, "lost-node-runs"),
         ("recover", "es2,es3", {"es2": SILENT, "es3": SILENT}, "majority-lost"),
         ("replace", "es3", {"es3": SILENT}, "machine-unreachable"),
         ("restore", "es2", {"es2": BARE, "es3": SILENT}, "machine-unreachable"),
