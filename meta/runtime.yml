@@ -30,8 +30,10 @@ action_groups:
     - es_move_data
     - es_patch
     - es_preflight
+    - es_probe
     - es_projection
     - es_promotion
+    - es_refuse
     - es_report
     - es_restore
     - es_scavenge

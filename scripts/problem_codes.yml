@@ -767,8 +767,9 @@ codes:
   history-not-recorded:
     severity: [warning]
     meaning: >-
-      All nodes follow one leader, but the record of one names another restore than those of the others. An earlier
-      release of the collection has refilled it. Its next start would be refused as [two-databases].
+      All nodes follow one leader, but the record of one names another restore than those of the others. It has returned
+      after a restore that left it out as lost, or an earlier release of the collection has refilled it. Its next start
+      would be refused as [two-databases].
     remedy: >-
       Run playbook `start` while all nodes run. It corrects the record, and restarts nothing.
   hold-lost:
@@ -1805,8 +1806,8 @@ codes:
     meaning: >-
       Running nodes have different values of `ClusterSize`, because `scale` was interrupted.
     remedy: >-
-      Run `scale` again. To abandon the change, first set `eventstore_leaving` for the new machines, or take it off
-      those that were to leave.
+      Run `scale` again. To abandon a shrink, add `-e eventstore_leaving=false`. To abandon a growth, first set
+      `eventstore_leaving` for the new machines.
   second-service:
     severity: [alert, preflight]
     meaning: >-
@@ -1905,6 +1906,13 @@ codes:
       If the node was replaced, stop and disable its service. To keep it, make it a read-only replica with
       `eventstore_role`, or enlarge the cluster with playbook `scale`.
 
+  take-over-unfinished:
+    severity: [warning]
+    meaning: >-
+      Some nodes run in the services of this collection, and others still in their former ones, because `take_over` was
+      interrupted.
+    remedy: >-
+      Run `take_over` again. To abandon it, run `take_over` with `-e take_over_back=<cluster name>`.
   temporary-disk:
     severity: [preflight]
     meaning: >-
@@ -2079,8 +2087,8 @@ codes:
       The nodes run different versions, which is normal during a rolling upgrade. Playbook `take_over` refuses such a
       cluster.
     remedy: >-
-      Finish the upgrade in the way in which it was begun, for example by running playbook `rolling_upgrade` again.
-
+      Run `rolling_upgrade` again. Playbook `status` shows that command, and the one that abandons the upgrade where the
+      versions allow it.
   watchdog-elsewhere:
     severity: [inventory]
     meaning: >-

@@ -165,6 +165,8 @@ nodes:
       C(operation), C(owner) and C(since), if a playbook keeps the node stopped. C(restore) names a restore that has not
       finished.
     - C(is_exchanged) is there, and true, if the node ran last with other data.
+    - C(lost_mark) has the recorded mark of data that have none. C(restored_at) says when an unfinished restore has
+      replaced the data.
     - C(insecure) is the option Insecure of its configuration file, or null without a file. It tells whether
       nodes from 20.6 on use TLS.
     - On Windows also C(checkpoints), the files V(epoch.chk) and V(writer.chk) in base64, or null.

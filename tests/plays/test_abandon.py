@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import re
 import subprocess
 import uuid
 
@@ -94,7 +95,7 @@ def test_status_and_drift_ask_where_the_nodes_are_deployed(site: Site) -> None:
 
 def test_a_lost_node_undoes_no_restore(site: Site) -> None:
     kept = write(site)
-    site.done("playbooks/backup.yml", "--limit", "node1")
+    (name,) = re.findall(r"backups/node1/cluster1/(\S+)", site.done("playbooks/backup.yml", "--limit", "node1"))
     for _event in range(5):
         dropped = write(site)
     wait_for(lambda: dropped in stored(site.nodes[2]))
@@ -103,7 +104,7 @@ def test_a_lost_node_undoes_no_restore(site: Site) -> None:
     lose_power(site, "node3")
     lost = site.folder / "lost.yml"
     lost.write_text('{"all": {"hosts": {"node3": {"ansible_connection": "ssh", "ansible_port": 1}}}}')
-    typed = ("-e", "backup_name=latest", "-e", "stop_cluster=cluster1", "-e", "lost=node3")
+    typed = ("-e", f"backup_name={name}", "-e", "stop_cluster=cluster1", "-e", "lost=node3")
     assert "UNREACHABLE" not in site.done(RESTORE, *typed, "-i", str(lost))
     since = write(site)
     assert int.from_bytes((site.lab / "node1/data/proposal.chk").read_bytes(), "little") > 1000

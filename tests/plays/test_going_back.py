@@ -82,7 +82,7 @@ def test_a_cluster_goes_back_to_a_time_and_forward_again(cluster: Site, where: t
     delete_softly(cluster)
     assert "soft delete gone" in cluster.done(INSPECT, *where, "-e", f"since={times[events[2]]}")
     back = (*where, "-e", f"restore_until={times[events[1]]}")
-    assert "without --limit" in cluster.refused(RESTORE, *back, "--limit", "node1")
+    assert "without `--limit`" in cluster.refused(RESTORE, *back, "--limit", "node1")
     assert re.search(r"Deletions undone: 1 .* soft delete gone", cluster.refused(RESTORE, *back))
     assert "Reset each client whose checkpoint is at or after position" in cluster.done(RESTORE, *back, *CONFIRMED)
     assert list_present(cluster, *events) == [True, False, False]

@@ -169,7 +169,7 @@ def test_machines_leave_while_events_are_appended(site: Site) -> None:
 
 def test_a_machine_with_an_empty_disk_is_replaced(site: Site) -> None:
     lose(site, "node3")
-    assert "Name the lost machine" in site.refused("playbooks/replace.yml")
+    assert "Set the extra variable lost" in site.refused("playbooks/replace.yml")
     with Writer(nodes(site, 1, 2)) as writer:
         # The nodes of the test before are still in gossip, as dead ones.
         site.done("playbooks/replace.yml", "-e", "lost=node3")

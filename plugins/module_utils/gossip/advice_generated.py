@@ -23,6 +23,7 @@ ADVICE = frozenset(
         "role-differs",
         "scale-unfinished",
         "support-ends",
+        "take-over-unfinished",
         "unreached-seed",
         "versions-differ",
     }

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import shlex
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
@@ -12,10 +13,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_mach
     check_running_versions,
     warn_of_close_reboots,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import MARK
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     Playbook,
     Problem,
     Remedy,
+    Shell,
     format_problem_lines,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.clients import describe_connection
@@ -24,6 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.promote_ad
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan, list_voting_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import group_by_statement
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import unfinished
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.last_data import Mark
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns import REGISTERED, format_restart_table
 
 Facts = t.Mapping[str, t.Any]
@@ -145,6 +149,7 @@ def report_two_databases(nodes: t.Mapping[str, t.Mapping[str, t.Any]], plan: Pla
     returning = _advise_on_old_site(groups, plan)
     if returning:
         hint, remedies = "That of the promotion is the valid one", [returning]
+    remedies[:0] = _advise_to_mark(nodes, plan)
     if any(node.get("restore") for node in nodes.values()):
         hint = "A restore has replaced the data of some nodes only"
         remedies = [
@@ -171,6 +176,22 @@ def _advise_on_old_site(groups: t.Mapping[str, t.Sequence[str]], plan: Plan) -> 
     valid = [host for host, history in histories.items() if history == promotion]
     is_newest = all(host in (*old, *valid) or history == identity.ANY_HISTORY for host, history in histories.items())
     return advise_return(plan, valid, old) if old and is_newest else None
+
+
+def _advise_to_mark(nodes: t.Mapping[str, Facts], plan: Plan) -> t.Iterator[Remedy]:
+    """Yield the way to write a lost mark again, where a marked node with that history has a log of the same length."""
+    logs = [(node.get("database"), node.get("log_end"), node.get("history")) for node in nodes.values()]
+    for name, node in nodes.items():
+        host, lost = name.partition("/")[0], node.get("lost_mark")
+        if not lost or lost["history"] == node["history"] or plan["hosts"][host].get("platform") == "windows":
+            continue
+        if (node["database"], node["log_end"], lost["history"]) in logs:
+            line = Mark(lost["token"], lost["history"], lost["version"]).line.strip()
+            path = shlex.quote(f"{lost['directory']}/{MARK}")
+            write = Shell(host, f"test ! -L {path} && echo {shlex.quote(line)} >{path}")
+            yield Remedy(
+                f"If no one has exchanged the data of {name}, only their mark is lost", write, Playbook("start")
+            )
 
 
 def _group_by_database(nodes: t.Mapping[str, t.Mapping[str, t.Any]]) -> dict[str, list[str]]:

@@ -74,7 +74,10 @@ class LastData(t.NamedTuple):
 
     def facts(self) -> dict[str, t.Any]:
         """Return what es_preflight says of a node that has data."""
-        return {"history": self.history, **({"is_exchanged": True} if self.is_exchanged else {})}
+        facts: dict[str, t.Any] = {"history": self.history, **({"is_exchanged": True} if self.is_exchanged else {})}
+        if self.mark is None and len(self.noted) == 1 and self.directory:
+            facts["lost_mark"] = {**self.noted[0]._asdict(), "directory": self.directory}
+        return facts
 
 
 def read(config: str, directory: str) -> LastData:

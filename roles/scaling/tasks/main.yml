@@ -30,10 +30,15 @@
     tasks_from: check
 
 - name: Check that no change of all nodes waits
-  ansible.builtin.fail:
+  eventstore.cluster.es_refuse:
     msg: >-
       Nothing was changed. A change of all nodes of {{ preflight_plan.cluster_name }} waits in staged files, and a node that got it alone would not find the
-      others. Deploy it with the playbooks eventstore.cluster.stop and start; or take it out of the inventory, and run playbook site.
+      others. Use the inventory with the present machines for either way.
+    remedies:
+      - purpose: To deploy it, while no client can read or write
+        commands: [{playbook: stop, variables: {stop_cluster: "{{ preflight_plan.cluster_name }}"}}, {playbook: start}]
+      - purpose: Or take it out of the inventory, and then
+        commands: [{playbook: site}]
   when: ansible_play_hosts | map('extract', hostvars, 'preflight_look') | map(attribute='staged_files', default=[]) | select | length > 0
   run_once: true
 

@@ -150,3 +150,30 @@ def test_a_node_is_not_started_on_a_read_only_disk(machine, small_disk):
     assert machine.starts() == []
     small_disk("rw")
     eventually(machine.nodes)
+
+
+@pytest.mark.parametrize(
+    ("own", "other", "is_kept_down"),
+    [
+        ("original", "b@20261201T000000Z", True),
+        ("z@20261101T000000Z", "b@20261201T000000Z", True),
+        ("b@20261201T000000Z", "original", False),
+        ("unknown", "b@20261201T000000Z", False),
+    ],
+)
+def test_a_node_from_before_a_restore_stays_down_while_a_restored_one_runs(new_machine, own, other, is_kept_down):
+    lost, restored = new_machine(), new_machine()
+    for each, history, peer in ((restored, other, lost), (lost, own, restored)):
+        data = each.path / "database-data"
+        data.mkdir()
+        (data / "log-history").write_text(f"{'a' * 32} {history} 4.1.4\n")
+        each.configure(each.node(Db=str(data)), GossipSeed=[f"{peer.ip}:30777"])
+    restored.start()
+    eventually(restored.starts)
+    lost.start()
+    if is_kept_down:
+        lost.await_log(f"is not started: its data are from before the restore {other}")
+        assert lost.starts() == []
+        restored.stop()
+    eventually(lost.starts)
+    assert ("is not started" in lost.logged()) is is_kept_down

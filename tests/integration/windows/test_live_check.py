@@ -56,7 +56,7 @@ def play(tmp_path_factory: pytest.TempPathFactory):
 
 def test_without_the_word_nothing_is_sent(play: Play) -> None:
     assert play.refused.returncode == 2
-    assert play.refused.stdout.count(f"Add -e windows_live_check=yes: it reserves {URL}") >= len(play.machines)
+    assert play.refused.stdout.count(f"This check reserves {URL}") >= len(play.machines)
     assert play.sent_then == [[]] * len(play.machines)
 
 

@@ -17,7 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.options 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import Member
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.membership import utc_now
-from es_manager import VERSION, check, exporter, logs, options, retention, rounds
+from es_manager import VERSION, check, exporter, histories, logs, options, retention, rounds
 from es_manager.background_tasks import described, lasting, signalled, until_stopped
 from es_manager.metrics import Metrics
 from es_manager.server import GossipServer
@@ -101,9 +101,16 @@ async def _run(effective: Effective, nodes: list[Node], warnings: list[str]) -> 
             # Set by systemd (systemd.exec(5)); without a unit nothing would start another manager.
             patience=PATIENCE if "INVOCATION_ID" in os.environ else -1,
             on_change=trust.stir,
+            ask_peers=lambda node: histories.find_later_restore(effective, node),
         )
     metrics = Metrics(nodes)
-    server = GossipServer(trust, internal, external, lambda: metrics.text(trust.members.values(), trust.clock_skew_s))
+    server = GossipServer(
+        trust,
+        internal,
+        external,
+        lambda: metrics.text(trust.members.values(), trust.clock_skew_s),
+        lambda: histories.list_running(nodes),
+    )
     await server.start()
     log.info("es-manager %s, pid %d, serves gossip on %s and %s", VERSION, os.getpid(), internal, external)
     for line in warnings:

@@ -23,7 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.http.server imp
     Response,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import lease
-from es_manager import leases, metrics
+from es_manager import histories, leases, metrics
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
@@ -48,7 +48,12 @@ class GossipServer:
     """Serves the membership on both endpoints of the manager; of an exporter, ``internal`` is None."""
 
     def __init__(
-        self, trust: Trust, internal: Endpoint | None, external: Endpoint, metrics_text: t.Callable[[], str] = str
+        self,
+        trust: Trust,
+        internal: Endpoint | None,
+        external: Endpoint,
+        metrics_text: t.Callable[[], str] = str,
+        list_histories: t.Callable[[], list[str]] = list,
     ) -> None:
         self._trust = trust
         self._internal = internal
@@ -60,6 +65,7 @@ class GossipServer:
         self._on_internal: Routes = {
             **both,
             ("POST", "/gossip"): self._receive,
+            ("GET", histories.PATH): lambda _: Response.of_json(list_histories()),
             ("GET", lease.PATH): lambda _: Response.of_json(self._leases.holder().to_wire()),
             ("POST", lease.PATH): self._handle_lease,
         }

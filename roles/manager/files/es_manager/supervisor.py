@@ -94,6 +94,7 @@ class Supervisor:
         time_window_s: int = -1,
         patience: int = -1,
         on_change: t.Callable[[], None] = lambda: None,
+        ask_peers: t.Callable[[Node], t.Awaitable[str]] | None = None,
     ) -> None:
         self.nodes = list(nodes)
         self._state = state
@@ -101,6 +102,7 @@ class Supervisor:
         self._time_window_s = time_window_s
         self._patience = patience
         self._on_change = on_change
+        self._ask_peers = ask_peers  # for a reason against the first start of a node
         self._tasks: list[asyncio.Task[None]] = []
         self._stopping = asyncio.Event()
 
@@ -201,7 +203,8 @@ class Supervisor:
         """Wait until nothing prevents a start, such as a full or unmounted disk. Return whether there was a wait."""
         told = ""
         while not self._stopping.is_set():
-            problem = conditions.obstacle(node, last)
+            of_peers = await self._ask_peers(node) if self._ask_peers and not node.restarts else ""
+            problem = conditions.obstacle(node, last) or of_peers
             if not problem or find_running(node.command):
                 break
             if problem != told:

@@ -151,7 +151,7 @@ def test_a_plain_process_is_found_by_its_file(tmp_path, monkeypatch):
 
 @pytest.mark.parametrize(("version", "port"), [("3.4.0", "ext_http_port"), ("26.1.0", "node_port")])
 @pytest.mark.parametrize("number", [2113, 2213])
-def test_status_names_a_node_that_it_asks_at_an_address_that_is_only_planned(tmp_path, version, port, number):
+def test_status_names_a_node_whose_planned_address_is_pending(tmp_path, version, port, number):
     deploy(plan_machine(tmp_path, version=version))
     machine = plan_machine(tmp_path, version=version, **{port: number})
     action = ActionModule(MagicMock(args={"nodes": machine["nodes"]}), *(MagicMock() for _number in range(5)))
@@ -160,7 +160,7 @@ def test_status_names_a_node_that_it_asks_at_an_address_that_is_only_planned(tmp
     action.plan["cluster"] = {"endpoints": []}
     action.run_module, action.run_step, action._inspect = es_servers.run, MagicMock(), lambda look: look()
     texts = [problem["text"].partition(", which")[0] for problem in action.run_on_posix()["problems"]]
-    assert texts == ["database is deployed at 10.0.0.1:2113, and was asked at 10.0.0.1:2213"] * (number == 2213)
+    assert texts == ["database is deployed at 10.0.0.1:2113, and the inventory has 10.0.0.1:2213"] * (number == 2213)
 
 
 def test_the_notes_of_a_node_count_while_its_configuration_gets_another_directory(tmp_path, monkeypatch):
