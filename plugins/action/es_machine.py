@@ -86,7 +86,7 @@ class ActionModule(Action):
         except TaskFailure as error:  # of an action that works on the controller, as for Windows
             if not self._changed_by:
                 raise
-            known = {name: error.result[name] for name in ("codes", "remedies") if name in error.result}
+            known: Result = {name: value for name, value in error.result.items() if name in ("codes", "remedies")}
             return self._add_changes({**result, **known, "failed": True, "msg": error.message})
         return {**result, **_combine(self._results)}
 

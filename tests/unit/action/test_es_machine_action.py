@@ -153,6 +153,17 @@ def test_a_failure_names_what_was_changed_before(run, failing):
     assert (untouched["changed"], untouched["msg"], untouched["warnings"]) == (False, refused["msg"], ["own"])
 
 
+def test_an_error_of_an_action_on_the_controller_names_the_changes_too(run, monkeypatch):
+    """So a service fails on Windows."""
+    refused = MagicMock(side_effect=es_machine.TaskFailure("it is STOPPED", codes=["cannot-start"]))
+    monkeypatch.setattr(es_machine.ActionModule, "_start_services", refused)
+    result, _calls = run(ALL, {"es_distribution": {"changed": True}})
+    assert (result["failed"], result["changed"]) == (True, True)
+    assert (result["msg"], result["codes"]) == ("it is STOPPED", ["cannot-start"])
+    with pytest.raises(es_machine.TaskFailure):
+        run(ALL)
+
+
 def test_a_failure_of_the_one_process_names_what_it_has_changed(run):
     result, _calls = run(ALL, {TOGETHER: {"failed": True, "msg": "refused", "changed_by": ["es_config"]}}, THERE)
     assert (result["changed"], "changed_by" in result) == (True, False)
