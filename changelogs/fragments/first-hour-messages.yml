@@ -11,3 +11,4 @@ bugfixes:
   - A task of ``site``, ``patch`` or an upgrade that fails after it has changed the machine names these changes, and returns ``changed``.
   - Backups and scavenges show sizes in a unit that fits them. The table of restarts cuts no names.
   - On Windows, the error of a service that does not start names the directory of its log.
+  - An upgrade accepts certificates without ``clientAuth`` also if ``DisableClientAuthEkuValidation`` is set in ``eventstore_environment``.

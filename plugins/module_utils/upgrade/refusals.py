@@ -10,6 +10,7 @@ from dataclasses import dataclass
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.certificates import checks
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import build_settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     Again,
     Playbook,
@@ -287,13 +288,16 @@ def _check_certificates(gossip: ClusterFacts, plan: Plan, hop: Facts) -> t.Itera
     if not server_traits.traits(plan["version"]).key_usages:
         return
     # No node of the previous version looks at usages, so what the new version's option permits is enough.
-    servers = {server.label: server for server, _node in list_planned_servers(plan["hosts"])}
+    settings = {
+        server.label: build_settings(plan["version"], server.options, node["environment"])
+        for server, node in list_planned_servers(plan["hosts"])
+    }
     missing = {
         view["name"]: checks.find_missing_usages(
-            view["certificate"]["usages"], server_only=bool(servers[view["name"]].options.get(checks.SERVER_ONLY))
+            view["certificate"]["usages"], server_only=bool(settings[view["name"]].is_on(checks.SERVER_ONLY))
         )
         for view in gossip["views"]
-        if view["certificate"] and view["name"] in servers
+        if view["certificate"] and view["name"] in settings
     }
     found = [f"{name} (without {' and '.join(usages)})" for name, usages in missing.items() if usages]
     lacking = {usage for usages in missing.values() for usage in usages}

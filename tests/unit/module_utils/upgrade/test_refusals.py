@@ -209,3 +209,11 @@ def test_an_upgrade_that_lacks_a_machine_names_the_way_out(given, commands):
 def test_an_upgrade_goes_on_without_a_lost_machine(can_lose, asked):
     given = begin(looks=TWO, made=WITHOUT_NODE3, gossip={**SICK, "can_lose": can_lose}, asked=asked)
     assert find_upgrade_refusal(*given) == ""
+
+
+@pytest.mark.parametrize(("value", "is_refused"), [("true", False), ("false", True)])
+def test_the_switch_for_certificates_without_client_auth_counts_in_the_environment_too(value, is_refused):
+    environment = {"EVENTSTORE_DISABLE_CLIENT_AUTH_EKU_VALIDATION": value}
+    made = planned(eventstore_version="24.10.12", eventstore_discovery="seeds", eventstore_environment=environment)
+    said = find_upgrade_refusal(*begin(gossip=serving("digitalSignature", "keyAgreement", "serverAuth"), made=made))
+    assert ("without clientAuth" in said) is is_refused
