@@ -25,7 +25,7 @@ def site(tmp_path_factory: pytest.TempPathFactory):
     folder = tmp_path_factory.mktemp("abandon")
     made = Site(
         folder,
-        "127.0.83",
+        "127.0.127",
         eventstore_version=OLD,
         eventstore_tls="insecure",
         eventstore_discovery="seeds",

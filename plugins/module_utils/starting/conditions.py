@@ -227,9 +227,8 @@ def _is_still_held_by_its_operation(case: Case) -> Problems:
 
 def _is_held_by_no_other(case: Case) -> Problems:
     for node in case.nodes:
-        if not node.hold or node.hold.operation == case.operation:
-            continue
-        if not (case.release_hold and node.hold.may_be_released):
+        is_released = case.release_hold and node.hold and node.hold.may_be_released
+        if node.hold and not is_released and node.hold.operation != case.operation:
             yield unfinished.explain(node.hold, node.place.name, case.machine)
 
 

@@ -68,7 +68,7 @@ class _Node:
 
     def __init__(self, mirror: Mirror, params: Params) -> None:
         self._mirror, self._name = mirror, params["name"]
-        self._cluster = (params["cluster"] or {}).get("name")
+        self._cluster = str((params["cluster"] or {}).get("name") or "")
         server = servers.Server(mirror.host, params)
         self.found = server.again()
         self._effective = server.files(required=True).effective
