@@ -42,7 +42,7 @@ CHECKS = {
     "unit": f"{PYTEST} tests/unit {TOOLS.replace('tests', '--ignore tests')} -n 2 --dist worksteal",
     "roll": f"{PYTEST} {ROLL}",
     "tools": f"{PYTEST} {TOOLS}",
-    "sanity": "python scripts/sanity.py",
+    "sanity": "nice -n 19 python scripts/sanity.py",
     "docs": "python scripts/clean_tree.py antsibull-docs lint-collection-docs --plugin-docs .",
     "ansible-lint": "ansible-lint -q",
     "galaxy": "python scripts/galaxy.py",
@@ -58,10 +58,12 @@ PREPARATIONS = {"oldest-core": f"scripts/core_venv {OLDEST_CORE}", "newest-core"
 # Stages, the cheapest first. The checks of one run two at once, so that one computes while the other waits for nodes.
 QUICK = (("lint", "format"), ("types", "yaml", "complexity", "shell", "licences", "changelog"), ("unit", "roll"))
 REST = (
-    ("machines", "sanity", "ansible-lint", "docs", "galaxy", "oldest-core", "newest-core", "tools"),
+    ("machines", "oldest-core", "newest-core", "ansible-lint", "docs", "galaxy", "tools"),
     ("integration",),
     ("plays",),
 )
+# It only computes, so it runs beside the stages of REST, in the time that they leave while they wait for nodes.
+FILLER = "sanity"
 # Where root can have them, tests get processes and a loopback network of their own: what runs on this computer, such as
 # the lab, is not in their way, nor they in its. The shell stays, to collect what a test leaves.
 APART = ["unshare", "--mount", "--pid", "--net", "--ipc", "--fork", "--kill-child", "--mount-proc"]
@@ -74,14 +76,24 @@ def main() -> int:
     if unknown:
         print(f"There is no check {', '.join(unknown)}. There are: {', '.join(CHECKS)}", file=sys.stderr)
         return 2
-    stages = (*QUICK, *REST) if names else REST if "--rest" in sys.argv else QUICK
     summary: list[str] = []
-    for stage in stages:
-        at_once = [name for name in stage if name in names or not names]
-        if at_once and (run_paired(at_once, summary) if len(at_once) > 1 else run(at_once[0], summary)):
-            return 1
-    print("", "== all checks passed", *summary, sep="\n")
-    return 0
+    if names:
+        stages = [[name for name in stage if name in names] for stage in (*QUICK, (FILLER,), *REST)]
+        failed = run_stages(filter(None, stages), summary)
+    elif "--rest" in sys.argv:
+        with ThreadPoolExecutor(1) as pool:
+            filler = pool.submit(run, FILLER, summary, at_its_end=True)
+            failed = run_stages(REST, summary) | filler.result()
+    else:
+        failed = run_stages(QUICK, summary)
+    if not failed:
+        print("", "== all checks passed", *summary, sep="\n")
+    return int(failed)
+
+
+def run_stages(stages: t.Iterable[t.Sequence[str]], summary: list[str]) -> bool:
+    """Run stages until a check of one has failed; whether one has."""
+    return any(run_paired(stage, summary) if len(stage) > 1 else run(stage[0], summary) for stage in stages)
 
 
 @functools.cache
@@ -93,10 +105,12 @@ def apart() -> list[str]:
         return []
 
 
-def run_paired(names: list[str], summary: list[str]) -> bool:
+def run_paired(names: t.Sequence[str], summary: list[str]) -> bool:
     """Run checks two at once, each shown when it has ended; whether one has failed."""
     print(f"\n== {', '.join(names)}: two at once", flush=True)
-    with ThreadPoolExecutor(2) as pool:
+    # Both run one test, with fixed addresses.
+    would_collide = {"oldest-core", "newest-core"} <= set(names) and not apart()
+    with ThreadPoolExecutor(1 if would_collide else 2) as pool:
         return any(list(pool.map(lambda name: run(name, summary, at_its_end=True), names)))
 
 

@@ -25,8 +25,9 @@ FAULTS = re.compile(r"lab-refuses|LAB_[A-Z_]+")
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """The tests that share a cluster come first: they take longest."""
-    items.sort(key=lambda item: not is_shared(item))
+    """The files that deploy clusters come first: they take longest, and short ones keep all workers busy to the end."""
+    deploying = {item.path for item in items if "site" in getattr(item, "fixturenames", ())}
+    items.sort(key=lambda item: (not is_shared(item), item.path not in deploying))
     for item in items if os.environ.get("ARCHIVE") else ():
         fault = FAULTS.search(inspect.getsource(item.function)) if isinstance(item, pytest.Function) else None
         if fault:

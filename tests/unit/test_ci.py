@@ -66,7 +66,18 @@ def test_another_user_installs_nothing_and_may_skip(clone: Path) -> None:
 
 def test_make_test_and_test_all_run_each_check_once() -> None:
     staged = [name for stage in (*checks.QUICK, *checks.REST) for name in stage]
-    assert sorted(staged) == sorted(checks.CHECKS)
+    assert sorted([*staged, checks.FILLER]) == sorted(checks.CHECKS)
+
+
+@pytest.mark.parametrize("failing", ["", checks.FILLER, "machines", "plays"])
+def test_test_all_fails_if_one_check_does_also_beside_the_stages(failing: str, monkeypatch, capsys) -> None:
+    ran = []
+    monkeypatch.setattr(checks, "run", lambda name, _summary, **_how: ran.append(name) or name == failing)
+    monkeypatch.setattr("sys.argv", ["test.py", "--rest"])
+    assert checks.main() == bool(failing)
+    assert ("all checks passed" in capsys.readouterr().out) == (not failing)
+    assert checks.FILLER in ran
+    assert ("plays" in ran) == (failing != "machines")
 
 
 def test_the_oldest_core_is_the_one_that_the_collection_requires() -> None:
