@@ -6,6 +6,8 @@ from __future__ import annotations
 import json
 import shutil
 
+import pytest
+
 from tests.lab_site import Site, append, curl, has_full_cluster, stored, wait_for
 from tests.plays.test_restore import added, works
 
@@ -19,7 +21,9 @@ def forget_former_data(cluster: Site) -> None:
         shutil.rmtree(aside)
 
 
-def test_a_cluster_becomes_a_copy_of_another_one_without_its_passwords(cluster: Site) -> None:
+# test_restore.py kills the same plays, which clone imports.
+@pytest.mark.parametrize("interrupted", [False, pytest.param(True, marks=pytest.mark.slow)])
+def test_a_cluster_becomes_a_copy_of_another_one_without_its_passwords(cluster: Site, interrupted: bool) -> None:
     cluster.need_managers()  # later nodes have no users without TLS
     folder, users = cluster.folder, f"http://{cluster.nodes[0]}/users"
     forget_former_data(cluster)
@@ -41,13 +45,14 @@ def test_a_cluster_becomes_a_copy_of_another_one_without_its_passwords(cluster: 
     before = cluster.state()
     cluster.done(CLONE, *named, *task, "--check", "--diff")
     assert cluster.state() == before
-    with cluster.start(CLONE, *named, *task) as killed:
-        wait_for(lambda: list(cluster.lab.glob("node*/data/before-restore-*")))
-        killed.kill()
-    wait_for(lambda: not works("es_restore"))
+    if interrupted:
+        with cluster.start(CLONE, *named, *task) as killed:
+            wait_for(lambda: list(cluster.lab.glob("node*/data/before-restore-*")))
+            killed.kill()
+        wait_for(lambda: not works("es_restore"))
     said = cluster.settled(CLONE, *named, *task)
     # The killed run may have put its copy on all machines; then none is made again.
-    assert "cluster1: user ops: disabled" in said or "restored by the interrupted run" in said
+    assert "cluster1: user ops: disabled" in said or (interrupted and "restored by the interrupted run" in said)
     wait_for(lambda: has_full_cluster(cluster.net))
     for address in cluster.nodes:
         assert old in stored(address)

@@ -46,6 +46,7 @@ def others(lost: str) -> dict[str, str]:
     return {host: address for host, address in HOSTS.items() if host != lost}
 
 
+@pytest.mark.slow  # the next test waits for an election too, and test_site_over_tls.py replaces a machine
 def test_the_machine_of_the_master_is_replaced(site: Site, lost: str) -> None:
     shutil.rmtree(site.lab / lost)
     site.done("playbooks/replace.yml", "-e", f"replace_lost={lost}")

@@ -77,20 +77,6 @@ def test_roles_alone_start_a_new_cluster(cluster: Site) -> None:
     wait_for(lambda: has_full_cluster(cluster.net))
 
 
-def test_two_empty_machines_make_no_new_cluster_while_the_third_has_the_data(cluster: Site) -> None:
-    event = str(uuid.uuid4())
-    wait_for(lambda: append(cluster.nodes[0], event) == 201)
-    wait_for(lambda: event in stored(cluster.nodes[2]))
-    renew(cluster, "node1", "node2")
-    lose_power(cluster, "node3")
-    away = out_of_reach(cluster, "node3")
-    assert "whether node3/database has data is not known" in cluster.refused(SITE, *away)
-    assert "whether node3/database has data is not known" in cluster.refused(SITE, "--limit", "node1,node2")
-    assert not cluster.node_processes()
-    typed = cluster.play(SITE, *away, "-e", "new_cluster=cluster1")
-    assert "cluster1 has quorum, 2 of 3 nodes in sync" in typed.stdout
-
-
 def test_new_machines_copy_what_the_last_one_has_by_the_way_that_recover_names(cluster: Site) -> None:
     event = str(uuid.uuid4())
     wait_for(lambda: append(cluster.nodes[0], event) == 201)

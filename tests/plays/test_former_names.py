@@ -15,14 +15,24 @@ from tests.lab_site import BIN, HOSTS, ROOT, Site
 from tests.watcher import Watcher
 
 
-@pytest.mark.parametrize("cluster", ["managers", pytest.param("nodes", marks=pytest.mark.slow)], indirect=True)
-def test_roles_under_their_former_names(cluster: Site) -> None:
+@pytest.mark.parametrize(
+    ("cluster", "machines"),
+    [
+        ("managers", HOSTS[:1]),
+        pytest.param("managers", HOSTS, marks=pytest.mark.slow),  # as the first case, which uses each entry point
+        pytest.param("nodes", HOSTS, marks=pytest.mark.slow),
+    ],
+    indirect=["cluster"],
+)
+def test_roles_under_their_former_names(cluster: Site, machines: tuple[str, ...]) -> None:
+    """``machines``: those that are stopped, started and restarted by themselves. The roll takes all."""
     ran = cluster.pids()
+    variables = json.dumps({"rolling_all": "cluster1", "machines": ",".join(machines)})
     with Watcher(cluster.nodes) as watcher:
-        output = cluster.done("tests/plays/former_names.yml", "-e", "rolling_all=cluster1")
+        output = cluster.done("tests/plays/former_names.yml", "-e", variables)
     assert watcher.worst == 1, watcher.worst_nodes
     assert all(pid != ran[host] for host, pid in cluster.pids().items())
-    assert len(set(re.findall(r"stopped (node\d), now pid \d+", output))) == len(HOSTS)
+    assert set(re.findall(r"stopped (node\d), now pid \d+", output)) == set(machines)
 
 
 def test_a_cluster_in_a_group_of_another_name(tmp_path: Path) -> None:

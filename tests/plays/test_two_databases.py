@@ -19,13 +19,20 @@ OLD = "cluster1: one on node1/database (log up to"
 
 
 def part(site: Site) -> tuple[str, str]:
-    """An event of the old database, which only node3 has, and one of that of node1 and node2; node3 is off."""
+    """An event of the old database, which only node3 has, and one of that of node1 and node2; node3 is off.
+
+    The two empty machines make a new cluster only when its name is typed.
+    """
     old, new = str(uuid.uuid4()), str(uuid.uuid4())
     wait_for(lambda: append(site.nodes[0], old) == 201)
     wait_for(lambda: old in stored(site.nodes[2]))
     renew(site, "node1", "node2")
     lose_power(site, "node3")
-    site.play(SITE, *out_of_reach(site, "node3"), "-e", "new_cluster=cluster1")
+    away = out_of_reach(site, "node3")
+    for arguments in (away, ("--limit", "node1,node2")):
+        assert "whether node3/database has data is not known" in site.refused(SITE, *arguments)
+    assert not site.node_processes()
+    assert "cluster1 has quorum, 2 of 3 nodes in sync" in site.play(SITE, *away, "-e", "new_cluster=cluster1").stdout
     wait_for(lambda: append(site.nodes[0], new) == 201)
     return old, new
 
