@@ -41,7 +41,7 @@ def test_a_cluster_becomes_a_copy_of_another_one_without_its_passwords(cluster: 
     assert "does not say that cluster1 is a copy" in cluster.refused(CLONE, *named, "-e", json.dumps(where))
     task = ("-e", json.dumps(copy))
     assert "-e stop_cluster=cluster1" in cluster.refused(CLONE, *named, *task, "-e", "stop_cluster=orders")
-    assert "without --limit" in cluster.refused(CLONE, *named, *task, "--limit", "node1")
+    assert "without `--limit`" in cluster.refused(CLONE, *named, *task, "--limit", "node1")
     before = cluster.state()
     cluster.done(CLONE, *named, *task, "--check", "--diff")
     assert cluster.state() == before

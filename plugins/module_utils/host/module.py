@@ -49,7 +49,7 @@ class DiscreetModule(AnsibleModule):
         super()._return_formatted(secret.redact_secrets(kwargs, self.no_log_values))
 
 
-def finish(module: AnsibleModule, work: t.Callable[[], dict[str, t.Any]], **progress: object) -> None:
+def finish(module: AnsibleModule, work: t.Callable[[], dict[str, t.Any]], **progress: t.Any) -> None:
     """End the module with the result of ``work``, or with its error. The result may have a list ``warnings``.
 
     ``progress``: containers that ``work`` fills, which are returned with an error.
