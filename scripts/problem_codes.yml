@@ -1737,13 +1737,12 @@ codes:
     remedy: >-
       Check the disk and the network of that machine. Meanwhile, back up a voter.
   replica-leaderless:
-    severity: [unhealthy]
+    severity: [unhealthy, refusal]
     meaning: >-
       The cluster has a leader, but a read-only replica does not follow it. This is normal for some seconds after an
-      election.
+      election. A backup of such a replica is refused if it lacks writes.
     remedy: >-
       If it persists, read the replica's log, and check its network connection to the leader.
-
   restore-archive:
     severity: [refusal]
     meaning: >-

@@ -11,7 +11,6 @@ import pytest
 
 from tests.lab_site import HOSTS, Site, append, curl, has_full_cluster, lose_power, stored, wait_for
 from tests.plays.test_going_back import export_times
-from tests.plays.test_pending_changes import set_host
 
 NET = "127.0.215"
 PROMOTE = "promote -e lost=node1,node2,node3 -e stop_cluster=cluster1"
@@ -31,7 +30,7 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> t.Iterator[Site]:
         eventstore_database_options={"EnableAtomPubOverHttp": True},
         eventstore_backup_dir=f"{folder}/backups/{{{{ inventory_hostname }}}}",
     )
-    set_host(made, "node4", eventstore_role="read_only", eventstore_int_ip=f"{NET}.14", eventstore_exporter_port=9400)
+    made.set_host("node4", eventstore_role="read_only", eventstore_exporter_port=9400)
     try:
         made.deploy()
         yield made

@@ -90,19 +90,20 @@ class Exclusive:
             return is_voter or meter.measure_lag(node) is not None
 
         waited = wait_until(observe, is_current, timeout_s=CATCH_UP_S, longest_pause_s=1.0)
-        if waited.ok:
-            return
-        cluster, node = waited.last
-        if not cluster.has_quorum:
-            code, why = "no-quorum", "the cluster has no quorum"
-        elif node.own and node.own.state == REPLICA:
-            code, why = "replica-lagging", f"it is {cluster.lag_bytes(node)} bytes behind, or has another epoch"
-        else:
-            code, why = "replica-leaderless", f"it is {node.state if node.answers else 'silent'}"
-        text = f"{self._refused}: within {CATCH_UP_S:g} s this read-only replica did not get the leader's log: {why}"
+        if not waited.ok:
+            raise ServiceError.of(self._report_stale(*waited.last))
+
+    def _report_stale(self, cluster: view.ClusterView, node: view.ServerView) -> Problem:
+        text = f"{self._refused}: within {CATCH_UP_S:g} s this read-only replica did not get the leader's log"
         remedies = [Remedy("To see why", Playbook("status"))]
-        remedies += [Remedy("To back up a voter meanwhile", Playbook("backup"))] if cluster.has_quorum else []
-        raise ServiceError.of(Problem(code, text, "", target.name, remedies))
+        if not cluster.has_quorum:
+            return Problem("no-quorum", f"{text}: the cluster has no quorum", "", node.name, remedies)
+        remedies.append(Remedy("To back up a voter meanwhile", Playbook("backup")))
+        if node.own and node.own.state == REPLICA:
+            text += f": it is {cluster.lag_bytes(node)} bytes behind, or has another epoch"
+            return Problem("replica-lagging", text, "", node.name, remedies)
+        text += f": it is {node.state if node.answers else 'silent'}"
+        return Problem("replica-leaderless", text, "", node.name, remedies)
 
     def require_spare(self, target: view.Target) -> None:
         """Raise ServiceError unless the cluster would keep its quorum if this node failed now."""
