@@ -115,8 +115,7 @@ def test_a_lost_node_undoes_no_restore(site: Site) -> None:
     try:
         wait_for(lambda: since in stored(site.nodes[2]), 90)
         assert [event in stored(site.nodes[0]) for event in (kept, dropped, since)] == [True, False, True]
-        site.done("playbooks/start.yml")
-        assert "two-databases" not in site.done(STATUS)
+        assert "start -e start_empty=node3" in site.refused("playbooks/start.yml")  # its mark is still the old one
     finally:
         end.touch()
         lose_power(site, "node3")
