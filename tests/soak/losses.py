@@ -74,24 +74,10 @@ def _lose_one_for_now(cluster: Cluster, host: Host) -> None:
 
 
 def _lose_in_an_upgrade(cluster: Cluster, _host: Host) -> None:
-    versions = VERSIONS[cluster.setup]
-    version = versions[min(versions.index(cluster.variables["eventstore_version"]) + 1, len(versions) - 1)]
-    if version == cluster.variables["eventstore_version"]:
-        return
-    cluster.use_version(version)
-    upgrade = Command("rolling_upgrade", ("-e", f"upgrade_accept={version}"))
-    leader = cluster.find_host("leader")
-    second = [host for host in cluster.hosts.values() if host is not leader][-1]
-    run = cluster.begin(upgrade.playbook, *upgrade.arguments, gate=Gate("services of this machine are", second.name))
-    if not run.await_gate():
-        raise Undecided(f"the upgrade does not come to {second.name}: {run.folder}")
-    run.kill()
-    _reinstall(cluster, [second])
-
-    def is_upgraded() -> bool:
-        return all(f"/{version}/" in host.find_node() for host in cluster.hosts.values()) and _are_in_sync(cluster)()
-
-    get_out(cluster, upgrade, is_upgraded)
+    if second := _kill_upgrade(cluster):
+        upgrade = cluster.runs[-1].command
+        _reinstall(cluster, [second])
+        get_out(cluster, upgrade, _are_in_version(cluster, cluster.variables["eventstore_version"]))
 
 
 def _lose_majority(cluster: Cluster, survivor: Host) -> None:
@@ -217,6 +203,46 @@ def start_with_pending_change(cluster: Cluster, step: Step) -> None:
     restart_machines(cluster, list(cluster.hosts.values()), orderly=False)
     settle(cluster)
     cluster.variables = current
+
+
+def abandon_upgrade(cluster: Cluster, step: Step) -> None:
+    """Take a half-done upgrade back, as status says. The node of its second machine runs, or is stopped."""
+    version = cluster.variables["eventstore_version"]
+    second = _kill_upgrade(cluster)
+    if not second:
+        return
+    if step.how == "stopped":
+        cluster.clients.excused.add(second.name)
+        second.shell(f"systemctl stop {cluster.unit}")
+    cluster.play("status")
+    named = read_advice(" ".join(cluster.runs[-1].output.split()).partition("To abandon")[2])
+    if not named:
+        raise Broken("advice", f"status does not say how to abandon the upgrade: {cluster.runs[-1].folder}")
+    get_out(cluster, named[0].commands[0], _are_in_version(cluster, version))
+    cluster.variables["eventstore_version"] = version
+
+
+def _kill_upgrade(cluster: Cluster) -> Host | None:
+    """Kill an upgrade before it restarts its second machine, and return that; None if there is no later version."""
+    versions = VERSIONS[cluster.setup]
+    later = versions[versions.index(cluster.variables["eventstore_version"]) + 1 :]
+    if not later:
+        return None
+    cluster.use_version(later[0])
+    leader = cluster.find_host("leader")
+    second = [host for host in cluster.hosts.values() if host is not leader][-1]
+    gate = Gate("services of this machine are", second.name)
+    run = cluster.begin("rolling_upgrade", "-e", f"upgrade_accept={later[0]}", gate=gate)
+    if not run.await_gate():
+        raise Undecided(f"the upgrade does not come to {second.name}: {run.folder}")
+    run.kill()
+    return second
+
+
+def _are_in_version(cluster: Cluster, version: str) -> t.Callable[[], bool]:
+    return lambda: (
+        _are_in_sync(cluster)() and all(f"/{version}/" in host.find_node() for host in cluster.hosts.values())
+    )
 
 
 def _are_in_sync(cluster: Cluster, machines: t.Sequence[str] = MACHINES) -> t.Callable[[], bool]:

@@ -30,6 +30,7 @@ PERFORMERS: dict[str, t.Callable[[Cluster, Step], None]] = {
     "replace": services.replace,
     "scale": services.scale,
     "upgrade": services.upgrade,
+    "abandon": losses.abandon_upgrade,
     "scavenge": services.scavenge,
     "move_leader": services.move_leader,
     "credentials": services.change_credentials,

@@ -49,6 +49,7 @@ KINDS = {
     "replace": Kind(1, 12),
     "scale": Kind(1, 30),
     "upgrade": Kind(2, 25, ("", "full-stop")),
+    "abandon": Kind(1, 0, ("", "stopped")),
     "scavenge": Kind(1, 5),
     "move_leader": Kind(1),
     "credentials": Kind(1, 6),
