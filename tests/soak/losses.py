@@ -51,7 +51,8 @@ def _lose_root_disks(cluster: Cluster, _host: Host) -> None:
     """Reinstall all machines, with the account. A colleague, whose inventory has an older version, is the first."""
     _reinstall_with_data(cluster, list(cluster.hosts.values()))
     for host in cluster.hosts.values():
-        host.shell(f"useradd --system --create-home eventstore; chown -Rh eventstore: {_find_data_disk(cluster)}")
+        host.shell("useradd --system --create-home --home-dir /var/log/eventstore eventstore")
+        host.shell(f"chown -Rh eventstore: {_find_data_disk(cluster)}")
     current, cluster.variables = cluster.variables, dict(cluster.variables)
     cluster.use_version(OLDER[cluster.setup])
     cluster.play("site", operator="second")

@@ -39,7 +39,8 @@ def carry_out(cluster: Cluster, work: Work, step: Step | None = None) -> None:
         if attempt:  # for an election, a timer's job or the claim of a killed run
             watch(lambda: False, 10 * attempt)
         advised = find_lease(cluster.runs[-1].output) or advised
-        advice = choose_advice(cluster.runs[-1], tried, may_discard=False)
+        is_killed = code < 0  # its output has only notes
+        advice = None if is_killed else choose_advice(cluster.runs[-1], tried, may_discard=False)
         tried += [advice] if advice else []
         for command in advice.commands if advice else ():
             code = run_command(cluster, command)
