@@ -12,7 +12,7 @@ import typing as t
 from pathlib import Path
 
 from tests.doubles.hosts.machines import LabError
-from tests.soak import checks, directories, faults, losses, nights, restores, services
+from tests.soak import checks, directories, faults, losses, nights, restores, services, sites
 from tests.soak.cluster import Cluster
 from tests.soak.invariants import Broken, Undecided
 from tests.soak.steps import MACHINES, Step, parse
@@ -29,6 +29,7 @@ PERFORMERS: dict[str, t.Callable[[Cluster, Step], None]] = {
     "remove": restores.remove,
     "replace": services.replace,
     "scale": services.scale,
+    "promote": sites.promote,
     "upgrade": services.upgrade,
     "abandon": losses.abandon_upgrade,
     "scavenge": services.scavenge,

@@ -25,6 +25,7 @@ DRILLS = {
     "All machines, and only two new ones are there": "lose how=all",
     "Two machines that were to leave a cluster of five": "lose how=leaving",
     "Events, while one machine is gone": "lose how=returns",
+    "A whole site, with replicas in another": "promote how=lost",
     "The free space of a root disk": "hamper how=full",
     "The write access to a root disk": "hamper how=read-only",
     "The Python of a machine": "hamper how=no-python",
