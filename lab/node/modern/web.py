@@ -328,6 +328,9 @@ class Replication:
     async def handle(self, request: Request) -> Response:
         if not self._node.is_node(request.certificate):
             return Response(401)
+        # Real nodes elect over the HTTP port, and no leader dials: under its former port, a node is not reached at all.
+        if request.headers.get("host", "").rpartition(":")[2] != str(self._node.membership.own.key.port):
+            return Response(404)
         if self._node.state == "CatchingUp":
             await asyncio.sleep(self._node.copying_s)
         if request.path == "/lab/append":

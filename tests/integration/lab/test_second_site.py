@@ -11,7 +11,7 @@ import uuid
 import pytest
 
 from tests.doubles.certificates import leaf, rsa_key
-from tests.integration.lab.modern_nodes import ADMIN, ModernNodes, build, until
+from tests.integration.lab.modern_nodes import ADMIN, ModernNodes, ask, build, until
 
 pytestmark = pytest.mark.slow
 IPS = tuple(f"127.0.198.{last}" for last in range(11, 17))
@@ -114,3 +114,20 @@ def test_another_common_name_keeps_the_sites_apart(sites: ModernNodes) -> None:
         write(sites, *numbers)
         events = sites.read(numbers[0], user=ADMIN)
         assert (own in events, other in events) == (True, False)
+
+
+def test_another_port_keeps_the_sites_apart_although_that_for_replication_stays(sites: ModernNodes) -> None:
+    kill(sites, *NEW)
+    write(sites, *OLD)
+    for number in NEW:
+        (sites.directory / f"{number}/db/proposal.chk").write_bytes(struct.pack("<q", 1000))
+    sites.start(*NEW, NodePort=2114, GossipSeed=PROMOTED["GossipSeed"].replace("2113", "2114"))
+
+    def count_leaders() -> int:
+        return sum(b'"leader"' in ask(sites.ips[number], "/info", port=2114).body for number in NEW)
+
+    until("the new site has a leader", count_leaders)
+    write(sites, *OLD)  # their leader has called the replicas all the time
+    proposals = [(sites.directory / f"{number}/db/proposal.chk").read_bytes() for number in OLD]
+    assert max(struct.unpack("<q", proposal)[0] for proposal in proposals) < 1000
+    assert count_leaders() == 1
