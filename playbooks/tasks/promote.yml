@@ -36,12 +36,12 @@
   ansible.builtin.include_tasks: promote_count.yml
   vars:
     promotion_aside: "{{ promotion.returned }}"
-  when: (promotion.returning + promotion.returned) | length > 0 and (ansible_check_mode or promotion.unconfirmed != '')
+  when: (promotion.returning + promotion.returned) | length > 0 and (ansible_check_mode or promotion.unconfirmed | length > 0)
 
 - name: Require the name of the cluster
-  ansible.builtin.fail:
-    msg: "{{ promotion.unconfirmed }}"
-  when: promotion.unconfirmed != '' and not ansible_check_mode
+  eventstore.cluster.es_refuse:
+    problems: "{{ promotion.unconfirmed }}"
+  when: promotion.unconfirmed | length > 0 and not ansible_check_mode
   run_once: true
 
 - name: Change the roles

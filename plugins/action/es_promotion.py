@@ -149,29 +149,33 @@ class ActionModule(HostAction):
         if not is_stopped:
             for line in wording.format_steps(sites, planned, is_full_stop=is_full_stop, forks=bool(fork)):
                 show(line)
-        present = {node.host for node in everyone}
+        present = _list_hosts(everyone)
         endpoints = [endpoint for endpoint in self.plan["endpoints"] if endpoint["host"] in present]
         cluster = {**self.plan["cluster"], "endpoints": endpoints}
         unconfirmed = refusals.require_confirmation(sites, request)
-        moves_leader = sites.leader and not sites.leader.is_to_vote and not is_full_stop
+        warnings = []
+        if sites.leader and not sites.leader.is_to_vote:
+            warnings = warn_of_missing_password(cluster, Operator(self.variables, self._templar))
         return {
             "changed": bool(planned and self._task.check_mode),
-            "warnings": warn_of_missing_password(cluster, Operator(self.variables, self._templar))
-            if moves_leader
-            else [],
+            "warnings": warnings,
             "steps": planned,
-            "stops": [node.host for node in (everyone if is_full_stop else sites.returning)],
-            "current": [node.host for node in sites.current],
-            "returning": [node.host for node in sites.returning],
-            "returned": [] if fork else [node.host for node in list_returned(sites)],
+            "stops": present if is_full_stop else _list_hosts(sites.returning),
+            "current": _list_hosts(sites.current),
+            "returning": _list_hosts(sites.returning),
+            "returned": [] if fork else _list_hosts(list_returned(sites)),
             "new": [node.host for node in everyone if node.file_votes is None],
             "is_full_stop": is_full_stop,
-            "fork": {**fork, "hosts": [node.host for node in sites.current if node.log["end"]]} if fork else {},
+            "fork": fork or {},
             "kept": best.log["kept"] or {},
             "cluster": cluster,
-            "unconfirmed": "\n".join(format_problem_lines([unconfirmed.facts()])) if unconfirmed else "",
+            "unconfirmed": [unconfirmed.facts()] if unconfirmed else [],
             "outcome": wording.format_end(self.plan, fork["history"] if fork else best.log["history"]),
         }
+
+
+def _list_hosts(listed: t.Iterable[nodes.Node]) -> list[str]:
+    return [node.host for node in listed]
 
 
 def _is_final(seen: Seen) -> bool:
@@ -184,4 +188,4 @@ def _refuse(problems: t.Iterable[Problem | None]) -> None:
 
 def _fail(problems: t.Sequence[ProblemFacts]) -> None:
     if problems:
-        raise TaskFailure("\n".join(format_problem_lines(problems)), codes=[problem["code"] for problem in problems])
+        raise TaskFailure.of(problems)

@@ -133,9 +133,10 @@ cluster:
   returned: with V(decided)
   type: dict
 unconfirmed:
-  description: The refusal if the name of the cluster has to be typed; else empty.
+  description: The problem that the name of the cluster has to be typed; else empty.
   returned: with V(decided)
-  type: str
+  type: list
+  elements: dict
 outcome:
   description: The lines with which the playbook ends.
   returned: with V(decided)

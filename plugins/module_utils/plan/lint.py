@@ -329,6 +329,10 @@ def _check_indexes(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problem
 
 
 def _check_roles(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
+    for server in _list_servers(plan, "database") if plan["cluster_size"] == 1 else ():
+        if server.role != "voting":
+            hint = "Give a vote to three machines, or set eventstore_leaving: true for this one"
+            yield Problem("no-start", "a cluster of one voter cannot have a replica", hint, server.label)
     archivers = [server.label for server in _list_servers(plan, "database") if server.role == "archiver"]
     if len(archivers) > 1:
         text = f"{' and '.join(archivers)} are archivers, and a cluster has one"

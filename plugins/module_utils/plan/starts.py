@@ -58,10 +58,6 @@ def check(plan: Plan, known: t.Sequence[Problem], inventory: t.Sequence[HostVari
     for server, service in list_planned_servers(plan["hosts"]):
         if server.label in places or server.host in unread:
             continue
-        if server.role != "voting" and plan["cluster_size"] == 1:
-            hint = "Give a vote to three machines, or set eventstore_leaving: true for this one"
-            problems.append(Problem("no-start", "a cluster of one voter cannot have a replica", hint, server.label))
-            continue
         try:
             effective = compute_effective_options(plan["version"], service, server.kind)
         except ConfigError as error:

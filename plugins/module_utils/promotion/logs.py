@@ -12,7 +12,7 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils import database, identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import losses
-from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.surveying import PROPOSAL, Kept, describe_kept
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.surveying import Kept, describe_kept
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic, gate
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log, read_checkpoint
@@ -75,7 +75,7 @@ def survey(config: str, db: str) -> LogFacts:
     facts["end"], facts["epoch"] = found.log_end, found.epoch if found.epoch < found.log_end else -1
     facts["database"], facts["history"] = found.identity, last_data.read(config, db).history
     with contextlib.suppress(FormatError):  # the checkpoints rank such a log
-        facts["proposal"] = read_checkpoint(Path(db), PROPOSAL) or 0
+        facts["proposal"] = read_checkpoint(Path(db), database.PROPOSAL) or 0
         log = Log(Path(db))
         if log.epochs:
             facts["epoch_number"], facts["kept"] = log.epochs[-1].number, describe_kept(log, log.end)
@@ -110,7 +110,7 @@ def mark(config: str, db: str, new: last_data.Mark, proposal: int | None) -> Non
     """Give the log of a stopped node a new history, and a number above which its next epoch will be."""
     gate.require_unused(db)
     last_data.record(config if os.path.exists(config) else "", db, new)
-    path = Path(db, PROPOSAL)
+    path = Path(db, database.PROPOSAL)
     if proposal is not None and path.exists():  # servers have it from 20.10 on
         status = os.stat(db)
         owner = (status.st_uid, status.st_gid) if os.geteuid() == 0 else (-1, -1)

@@ -132,18 +132,21 @@ def _no_member_is_given_up(sites: Sites, request: Request) -> Problems:
         yield Problem("promote-leader-alive", text, UNCHANGED, remedies=[again])
 
 
-def _the_old_site_gets_no_vote(sites: Sites, request: Request) -> Problems:
-    """Refuse an inventory from before the promotion, or one that is a step ahead of the return."""
-    empty = [node for node in sites.current if node.file_votes is None and not node.log["end"]]
+def _list_voters_without_a_place(sites: Sites, request: Request) -> list[Node]:
+    """List the planned voters that lack the log, if they cannot start beside those that have it."""
     old = [node for node in sites.returning if node.is_to_vote]
     if needs_full_stop(sites, request):
-        if not old or any(node.is_to_vote and node.log["end"] for node in sites.current):
-            return
-    else:
-        old += [node for node in empty if node.is_to_vote]
-        staying = [node for node in sites.current if node.votes or (node.is_to_vote and node not in empty)]
-        if not old or len(staying) + len(old) <= request.size:
-            return
+        return [] if any(node.is_to_vote and node.log["end"] for node in sites.current) else old
+    new = [node for node in sites.current if node.is_to_vote and node.file_votes is None and not node.log["end"]]
+    places = len(old) + sum(node.votes or node.is_to_vote for node in sites.current)
+    return [*old, *new] if places > request.size else []
+
+
+def _the_old_site_gets_no_vote(sites: Sites, request: Request) -> Problems:
+    """Refuse an inventory from before the promotion, or one that is a step ahead of the return."""
+    old = _list_voters_without_a_place(sites, request)
+    if not old:
+        return
     best, voters = t.cast("Node", sites.best), [node for node in sites.current if node.votes]
     time = read_beginning(best.log["history"])
     since = f", which has gone on without them since {format_second(time)}" if time else ""

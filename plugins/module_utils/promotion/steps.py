@@ -13,12 +13,10 @@ import typing as t
 from dataclasses import dataclass, field
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.lineage import name_promotion
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import EPOCH_LEAD
 from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.nodes import Node, join_hosts
 from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.sites import Sites, is_only_marked
 from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import quorum
-
-# The new site's epochs begin so far above the old site's, and won 4 of 4 elections where the two met (measured).
-EPOCH_LEAD = 1000
 
 
 @dataclass(frozen=True)
@@ -49,10 +47,11 @@ class Step(t.TypedDict):
 
 
 class Fork(t.TypedDict):
-    """The mark and the proposal that the logs get where replicas take over without a leader."""
+    """The mark and the proposal that the logs of these machines get where replicas take over without a leader."""
 
     history: str
     proposal: int
+    hosts: list[str]
 
 
 def needs_full_stop(sites: Sites, request: Request) -> bool:
@@ -75,7 +74,9 @@ def plan_fork(sites: Sites, now: int) -> Fork | None:
         return None
     highest = max(max(node.log["epoch_number"] or 0, node.log["proposal"]) for node in nodes)
     history = name_promotion(best.log["end"], now, (node.log["history"] for node in nodes))
-    return Fork(history=history, proposal=highest + EPOCH_LEAD)
+    return Fork(
+        history=history, proposal=highest + EPOCH_LEAD, hosts=[node.host for node in sites.current if node.log["end"]]
+    )
 
 
 def plan_first_election(sites: Sites, request: Request) -> list[Step]:
@@ -96,15 +97,7 @@ def plan_first_election(sites: Sites, request: Request) -> list[Step]:
 def plan_swaps(sites: Sites, request: Request) -> list[Step]:
     """Return the steps under a leader. At most ClusterSize nodes vote, and the leader is the last to stop."""
     follow = {node.host: node.process_votes for node in sites.current if node.runs}
-    promoted = [node for node in list_promoted(sites) if not node.votes]
-    demoted = sorted(
-        (node for node in sites.current if node.votes and not node.is_to_vote and node.process_votes),
-        key=lambda node: node.is_leader,
-    )
-    ready = [node for node in sites.current if not node.runs and node not in promoted]
-    # An interrupted run, or playbook site, has changed their files or their processes already.
-    halfway = [node for node in sites.current if node.runs and not node.has_its_role]
-    halfway = [node for node in halfway if node not in promoted and node not in demoted]
+    ready, waiting, demoted = _sort_by_change(sites.current)
     steps: list[Step] = []
 
     def add(line: str, nodes: t.Sequence[Node], *, stops: bool) -> None:
@@ -116,15 +109,35 @@ def plan_swaps(sites: Sites, request: Request) -> list[Step]:
         add(f"start {join_hosts(ready)}", ready, stops=False)
     if sites.returning:
         add(f"start {join_hosts(sites.returning)} without data, to copy the log", sites.returning, stops=False)
-    if not steps and (promoted or demoted or halfway):
+    if not steps and (waiting or demoted):
         add("wait until all replicas have the leader's log", [], stops=False)
-    waiting = [*halfway, *promoted]
     while waiting or demoted:
         is_full = sum(follow.values()) >= request.size
         needs_place = not waiting or (waiting[0].is_to_vote and not waiting[0].process_votes and is_full)
         node = (demoted if demoted and needs_place else waiting).pop(0)
         add(_describe_swap(node), [node], stops=node.runs)
     return steps
+
+
+class _Changes(t.NamedTuple):
+    """The nodes that only have to start, those that wait for their role, and the running voters that lose theirs."""
+
+    ready: list[Node]
+    waiting: list[Node]
+    demoted: list[Node]
+
+
+def _sort_by_change(nodes: t.Iterable[Node]) -> _Changes:
+    found = _Changes([], [], [])
+    # Those whose file or process votes already come first: an interrupted run, or playbook site, has begun with them.
+    for node in sorted(nodes, key=lambda node: (not node.votes, node.is_leader)):
+        if not node.runs and (node.votes or not node.is_to_vote):
+            found.ready.append(node)
+        elif node.process_votes and not node.is_to_vote:
+            found.demoted.append(node)
+        elif not node.has_its_role:
+            found.waiting.append(node)
+    return found
 
 
 def _start(line: str, nodes: t.Sequence[Node], follow: t.Sequence[Node]) -> Step:

@@ -168,4 +168,5 @@ def test_a_cluster_of_one_is_planned_although_the_lost_nodes_could_not_be_its_re
     made, lost = plan_sites(4), ["es1", "es2", "es3", "es5", "es6"]
     assert es_plan_for(made, "promote", [], lost)["problems"] == []
     assert es_plan_for(made, "promote", [], lost[:3])["problems"]
+    assert all("eventstore_leaving: true" in each["hint"] for each in made["problems"])
     assert es_plan_for(made, "start", [], lost)["problems"]

@@ -151,7 +151,11 @@ def test_logs_that_cannot_be_read_are_ranked_by_their_checkpoints() -> None:
 
 def test_the_new_history_begins_at_the_best_log_and_its_epochs_far_above_all() -> None:
     nodes = [orphan("es4", end=400), orphan("es5", log={"proposal": 17}), orphan("es6", end=300)]
-    assert steps.plan_fork(divide(nodes, ()), NOW) == {"history": "promotion-500@20261218T150000Z", "proposal": 1017}
+    assert steps.plan_fork(divide(nodes, ()), NOW) == {
+        "history": "promotion-500@20261218T150000Z",
+        "proposal": 1017,
+        "hosts": ["es5", "es4", "es6"],
+    }
 
 
 def test_a_history_is_later_than_the_former_one_whatever_the_clock_says() -> None:
