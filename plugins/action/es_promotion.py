@@ -11,11 +11,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.nodes import Look
 from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import collect_preflight_results
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.following import follow_record
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
-    Problem,
-    ProblemFacts,
-    format_problem_lines,
-)
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ProblemFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import report
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ClusterView
