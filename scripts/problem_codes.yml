@@ -461,14 +461,13 @@ codes:
       back. On Windows, stop the machine's services and move the directory yourself.
 
   data-missing:
-    severity: [preflight, start]
+    severity: [unhealthy, preflight, start]
     meaning: >-
       A node had a database, and it is no longer there. Usually a disk is not mounted, or the directory was emptied.
       With [data-left-behind], the data still exist in the old directory.
     remedy: >-
       Mount the disk, or move the data back. If they are lost and the other nodes have quorum, run playbook `start` with
       `-e start_empty=<host>`, and the node copies everything from the leader.
-
   data-newer:
     severity: [start]
     meaning: >-
@@ -883,11 +882,12 @@ codes:
     remedy: >-
       Use the names of the inventory, with commas. In other playbooks, leave machines out with `--limit`.
   machine-unreachable:
-    severity: [refusal]
+    severity: [unhealthy, refusal]
     meaning: >-
-      `restore`, `scale` or `replace` needs a machine that does not answer.
+      `restore`, `scale` or `replace` needs a machine that does not answer. In playbook `status`, neither a machine nor
+      its node answers.
     remedy: >-
-      Switch the machine on. If it never returns, add `-e lost=<host>`, as the message shows.
+      Switch the machine on. If it never returns, run the command that the message shows, which has `-e lost=<host>`.
   majority-lost:
     severity: [refusal]
     meaning: >-
@@ -1287,6 +1287,14 @@ codes:
     remedy: >-
       Set the variable once for the cluster's group, and remove it from the hosts.
 
+  not-deployed:
+    severity: [unhealthy]
+    meaning: >-
+      Playbook `status` has found no configuration for a planned node on its machine, as after a reinstallation. The
+      message says whether the data are there.
+    remedy: >-
+      Mount the data disk, if there is one, and run playbook `site`. For a machine without data, run the playbook that
+      the message names: `replace` or `scale` if the cluster has quorum, and otherwise `recover`.
   not-for-windows:
     severity: [preflight, refusal]
     meaning: >-
@@ -1337,10 +1345,11 @@ codes:
     severity: [warning]
     meaning: >-
       Playbook `status` could not log in to a machine or run its checks there in time. It cannot tell why a node is down
-      there, or which database the node has.
+      there, or which database the node has. If the shell answers, the message names a full or read-only disk, or a
+      missing Python.
     remedy: >-
-      Check that the machine is up, and that the ssh login and the sudo password work.
-
+      Correct what the message names. Otherwise check that the machine is up, and that the ssh login and the sudo
+      password work.
   not-root:
     severity: [preflight]
     meaning: >-
@@ -1351,8 +1360,8 @@ codes:
   not-running:
     severity: [unhealthy, refusal]
     meaning: >-
-      In playbook `status`, a node is down, and the message gives the reason that was found on its machine. In playbook
-      `take_over`, no systemd service runs the node that is to be taken over, or it runs in a container.
+      In playbook `status`, a node is down, and the message gives the reason if one was found on its machine. In
+      playbook `take_over`, no systemd service runs the node that is to be taken over, or it runs in a container.
     remedy: >-
       Correct the cause, and run playbook `start` if the node does not start by itself. Before `take_over`, start the
       node's existing service with `systemctl start`, or give it one as the guide to the take-over shows.

@@ -21,6 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.reports.summary
     format_machine_notes,
     summarise_play,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.reports.ways_back import add_ways_back
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.support import check_vendor_support
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns import (
     REGISTERED,
@@ -131,6 +132,7 @@ class ActionModule(ControllerAction):
             jobs = self.run_step("es_jobs", {"registered": "status_services"})
             params["backups"] = jobs.get("backups", [])
             gossip["problems"] += [*self._find_drift(gossip, wait), *jobs["problems"], *wait["problems"]]
+            gossip["problems"] = add_ways_back(gossip, plan, self.read_looks())
             gossip["problems"] = add_half_done_changes(gossip, plan, self.read_looks())
         elif wait["version"] and _has_changes(known) and not answer.get("not_met"):
             advice = check_vendor_support([plan["version"]], datetime.now(timezone.utc).date())

@@ -6,10 +6,11 @@ from __future__ import annotations
 import time
 import typing as t
 
-from ansible.errors import AnsibleError
+from ansible.errors import AnsibleConnectionFailure, AnsibleError
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks import shell_look
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.changes import report_other_addresses
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import HostError, Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import HostError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import DATABASE
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import list_voting_nodes, read_service_name
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import planned
@@ -27,6 +28,8 @@ if t.TYPE_CHECKING:
 
 # An inspection takes about 1 s. With this, playbook status shows its table within 30 s beside a machine that hangs.
 LOOK_S = 12.0
+SHELL_S = 3.0
+_NO_LOGIN = "Failed to connect to the host"  # Ansible calls a machine unreachable also if it cannot write there
 _LAST_LOOK = "seconds of a look"
 
 
@@ -85,19 +88,14 @@ class ActionModule(HostAction):
     def _inspect_nodes(self, look: t.Callable[[], Result]) -> Result:
         found = self._inspect(look)
         if "nodes" not in found:
-            problem = Problem(
-                "not-looked-at",
-                f"the machine could not be inspected: {find_last_reason(str(found.get('msg')))}",
-                "Check the machine, the login and the password for sudo. Until then, status cannot tell why a node "
-                "does not run there, or which database it has",
-            )
-            found = {"problems": [problem.facts()]}
+            found = self._explain_failure(found)
         problems = [{**problem, "where": self.host} for problem in found.get("problems", [])]
         return {
             "changed": False,
             "problems": problems,
             "nodes": found.get("nodes", []),
             **({"deployed": found["deployed"]} if "deployed" in found else {}),
+            **({"is_silent": True} if found.get("is_silent") else {}),
             "lost_logs": found.get("lost_logs", []),
             "noted": found.get("noted", {}),
             "roles": {
@@ -105,11 +103,28 @@ class ActionModule(HostAction):
             },
         }
 
+    def _explain_failure(self, failure: Result) -> Result:
+        """Return the problem of a look that has failed, and whether the machine ``is_silent``."""
+        message = str(failure.get("msg"))
+        is_hopeless = self.is_on_windows or failure.get("is_late") or _NO_LOGIN in message
+        output = None if is_hopeless else self._ask_shell()
+        problem = shell_look.explain_failed_look(find_last_reason(message), output or "")
+        return {"problems": [problem.facts()], "is_silent": output is None and failure.get("is_silent")}
+
+    def _ask_shell(self) -> str | None:
+        """Return what the machine's shell says, which needs neither Python nor a disk; None if it does not answer."""
+        try:
+            with limit_time(SHELL_S * measure_patience()):
+                answer = self.run_command(shell_look.SCRIPT)
+        except (TimeIsUp, AnsibleError):  # the failure of the look itself is reported
+            return None
+        return None if answer["rc"] else str(answer["stdout"])
+
     def _inspect(self, look: t.Callable[[], Result]) -> Result:
         """Return the result of ``look``, or only ``msg``: playbook status also works without this machine."""
         why = notes.read_down_reason(self.host)
         if why:
-            return {"msg": why}
+            return {"msg": why, "is_silent": True, "is_late": True}
         began = time.monotonic()
         extra_s = 3 * allow_slow_login(self.connection)  # a look can need several logins
         try:
@@ -118,10 +133,10 @@ class ActionModule(HostAction):
         except TimeIsUp:
             self.forget_temporary_directory()  # Ansible would log in again to remove it
             notes.mark_slow(self.host)
-            return {"msg": f"no answer within {time.monotonic() - began:.0f} s"}
+            return {"msg": f"no answer within {time.monotonic() - began:.0f} s", "is_silent": True, "is_late": True}
         except AnsibleError as error:  # no connection, or no password for sudo
             notes.mark_slow(self.host)
-            return {"msg": error.message}
+            return {"msg": error.message, "is_silent": isinstance(error, AnsibleConnectionFailure)}
         except HostError as error:  # of a Windows host
             return {"msg": str(error)}
         notes.write(_LAST_LOOK, time.monotonic() - began)

@@ -63,6 +63,11 @@ problems:
   type: list
   elements: dict
   version_added: 2.1.0
+is_silent:
+  description: That the machine did not answer.
+  returned: with O(nodes), if it is true
+  type: bool
+  version_added: 2.3.0
 lost_logs:
   description: The C(pid), C(directory) and file C(names) of each of O(nodes) that runs with a deleted log.
   returned: with O(nodes)

@@ -501,13 +501,15 @@ def _inspect_data(node: NodePlan, *, is_running: bool, is_given_up: bool) -> dic
         place = planned.locate_data(node)
         if place.in_memory:
             return {"has_data": is_running}
+        losses = data.losses(place)
         # While data move, the planned directory has only a part of them.
-        directory = (data.noted(node["config"]) if data.losses(place) else None) or place.db
+        directory = (data.noted(node["config"]) if losses else None) or place.db
         found = None if is_given_up else data.find(directory)
         known = {"database": found.identity, "log_end": found.log_end} if found else {}
         if found and found.log_end:
             known.update(last_data.read(node["config"], directory).facts())
-        return {"has_data": data.has_data(place), **known}
+        is_missing = any(problem.code == "data-missing" for problem in losses)
+        return {"has_data": data.has_data(place), **known, **({"is_data_missing": True} if is_missing else {})}
     return {"has_data": None}
 
 

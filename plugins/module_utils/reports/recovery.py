@@ -226,10 +226,7 @@ def _advise(plan: Plan, survey: Survey, size: int) -> tuple[str, list[Remedy]]:
     full, name = survey.with_data, plan["cluster_name"]
     back = f"{'Start these machines' if survey.missing else 'Mount their disks'}, or restore a backup on all machines"
     if not full:
-        if survey.missing:
-            return back, []
-        hint = f"{Playbook('backups')} lists the backups. A restore needs a cluster, which can be a new one"
-        return hint, [Remedy("To start a new cluster", Playbook("site"), discards="all events that no backup has")]
+        return _advise_on_new_cluster(plan, survey, size)
     # As many nodes as a majority has: each election needs all of them, so it is won by the one that has most.
     hosts = _list_hosts(full)
     for host in [*_list_hosts(survey.empty), *(node.partition("/")[0] for node in survey.missing)]:
@@ -241,6 +238,22 @@ def _advise(plan: Plan, survey: Survey, size: int) -> tuple[str, list[Remedy]]:
     commands += [] if survey.missing else [Playbook("site")]
     purpose = f"If their data are permanently lost, the other nodes can copy those of {full[0].name}"
     return back, [Remedy(purpose, *commands, discards=f"the last writes, if {full[0].name} had not received them")]
+
+
+def _advise_on_new_cluster(plan: Plan, survey: Survey, size: int) -> tuple[str, list[Remedy]]:
+    """Return the hint and the remedies if no machine that answers has data."""
+    hint = f"{Playbook('backups')} lists the backups. A restore needs a cluster, which can be a new one"
+    name, hosts, cost = plan["cluster_name"], _list_hosts(survey.empty), "all events that no backup has"
+    if not survey.missing:
+        return hint, [Remedy("To start a new cluster", Playbook("site"), discards=cost)]
+    if _count_voters(plan, hosts) < quorum(size):
+        return "Start these machines, or install new ones with their names until a majority answers", []
+    site = Playbook("site", {"quorum_until": "quorum", "new_cluster": name}, hosts)
+    lost = ",".join(dict.fromkeys(node.partition("/")[0] for node in survey.missing))
+    restore = Playbook("restore", {"backup_name": "latest", "stop_cluster": name, "lost": lost})
+    purpose = "If they never return, to start a new cluster without them and restore the latest backup"
+    remedy = Remedy(purpose, site, restore, discards=f"the data on {lost}, and {cost}")
+    return "Start these machines, or restore a backup", [remedy]
 
 
 def _count_voters(plan: Plan, hosts: t.Collection[str]) -> int:

@@ -73,6 +73,9 @@ def summarise_play(
             # Files were written and services started, and yet nothing works: report only what is missing.
             outcome_lines = [line for line in outcome_lines if line.startswith("NOT ")]
         lines += outcome_lines
+        if unreached := [host for host, look in looks.items() if look.get("unreachable")]:
+            purpose = f"To see why {', '.join(unreached)} cannot be used, and how to go on without"
+            lines.append(f"{Remedy(purpose, Playbook('status'))}.")
         if not check and not not_met:
             lines += _name_absent_nodes(gossip, left)
             if done == "deployed" and any(result.get("changed") for result in results.values()):

@@ -22,6 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import q
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.programs import find_python
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import DEPLOY
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import replacement, systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.control import Control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.daemon import ProcessProvider
@@ -164,7 +165,8 @@ def _read_effective(
         text = read_text(str(current(Path(path))))
         if text is None:
             if state in NEED_CONFIG and not module.check_mode:
-                raise ConfigError("the configuration file is missing", where=path, hint="Nothing was started")
+                missing = "the configuration file is missing"
+                raise ConfigError(missing, where=path, hint="Nothing was started", remedies=[DEPLOY])
             return None
         module.hide(document.find_file_secrets(text))
         items = document.read(text, where=path, keyed=options.keyed).items

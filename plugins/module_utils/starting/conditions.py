@@ -201,19 +201,22 @@ def expects_quorum(case: Case) -> bool:
     return are_coming and len(full) >= quorum(max(case.cluster.size, 1))
 
 
-def advise_to_empty(problem: Problem, machine: str) -> Problem:
-    """Put the command for this machine in the place of the general advice to start empty."""
-    if not machine or EMPTY_HINT not in problem.hint:
-        return problem
-    remedy = Remedy(
+def advise_refill(machine: str) -> Remedy:
+    return Remedy(
         "To copy all events from the other nodes, if they have quorum",
         Playbook("start", {"start_empty": machine}),
         discards=f"events that only {machine} has",
     )
+
+
+def advise_to_empty(problem: Problem, machine: str) -> Problem:
+    """Put the command for this machine in the place of the general advice to start empty."""
+    if not machine or EMPTY_HINT not in problem.hint:
+        return problem
     return replace(
         problem,
         hint=problem.hint.replace(f"{EMPTY_HINT}. ", "").replace(EMPTY_HINT, "").strip(),
-        remedies=[*problem.remedies, remedy],
+        remedies=[*problem.remedies, advise_refill(machine)],
     )
 
 
@@ -478,6 +481,7 @@ __all__ = [
     "Node",
     "Occasion",
     "Sweep",
+    "advise_refill",
     "advise_to_empty",
     "check_empty_nodes",
     "check_refill",

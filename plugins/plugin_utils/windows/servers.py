@@ -17,6 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     EventStoreError,
     ServiceError,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import DEPLOY
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import readiness, states
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import network, nssm, script, services
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import decode_text
@@ -166,7 +167,8 @@ class Server:
     def _read_options(self, kind: str, path: str, version: str, written: dict[str, str]) -> layers.Effective:
         text = self._read_text(path, written)
         if text is None:
-            raise ConfigError("the configuration file is missing", where=path, hint="Nothing was started or stopped")
+            missing = "the configuration file is missing"
+            raise ConfigError(missing, where=path, hint="Nothing was started or stopped", remedies=[DEPLOY])
         return parse_options(kind, version, text, path)
 
     def running(self, files: Files) -> Running:

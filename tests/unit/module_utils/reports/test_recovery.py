@@ -90,13 +90,13 @@ def test_refused(machines, words):
         ({"c": (10, 700)}, "--limit c,a`"),
         ({"b": None, "c": (10, 700)}, "--limit c,b`"),  # the machine that is there
         ({"a": None, "b": None, "c": None}, "To start a new cluster (discards all events that no backup has)"),
-        ({"a": None, "b": None}, "Start these machines, or restore a backup"),
+        ({"a": None, "b": None}, "restore the latest backup (discards the data on c, and"),
     ],
 )
 def test_the_way_on_never_leaves_out_a_node_that_has_data(machines, way):
     (problem,) = plan_recovery(gossip(), PLAN, checkpoints(**machines))["problems"]
     assert way in problem["hint"]
-    assert ("new cluster" in problem["hint"]) == (set(machines.values()) == {None} and len(machines) == 3)
+    assert ("new cluster" in problem["hint"]) == (set(machines.values()) == {None})
 
 
 def test_replicas_that_the_inventory_makes_voters_are_not_said_to_have_every_write():
@@ -212,3 +212,11 @@ def test_new_nodes_of_a_plan(machines, quorum, refused):
     plan = {**PLAN, "quorum_size": 2}
     problem = check_new_nodes({"has_quorum": quorum}, plan, looks(**machines))
     assert bool(problem) == refused
+
+
+def test_a_majority_of_new_machines_is_led_to_the_restore():
+    (problem,) = plan_recovery(gossip(), PLAN, checkpoints(a=None, b=None))["problems"]
+    site, restore = problem["remedies"][0]["commands"]
+    assert (site["limit"], site["variables"]["new_cluster"]) == (["a", "b"], "cluster1")
+    assert (restore["playbook"], restore["variables"]["lost"]) == ("restore", "c")
+    assert "remedies" not in plan_recovery(gossip(), PLAN, checkpoints(a=None))["problems"][0]

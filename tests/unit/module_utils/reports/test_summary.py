@@ -136,3 +136,9 @@ def test_a_node_that_was_started_and_has_not_joined_is_named():
     members = [{"name": f"{host}/database", "host": host, "answers": host == "node1"} for host in HOSTS]
     given = ({**GOSSIP, "members": members}, PLAN, HOSTS[:2], HOSTS[:2], {host: {} for host in HOSTS})
     assert es_summary(*given, done="started")["lines"][-1].startswith("NOT joined: node2/database. ")
+
+
+def test_a_machine_that_a_play_has_not_reached_leads_to_status():
+    hostvars = {host: {"preflight_look": {"unreachable": host == "node2"}} for host in HOSTS}
+    lines = es_summary(GOSSIP, PLAN, HOSTS, HOSTS[:1], hostvars, done="started")["lines"]
+    assert lines[-1].startswith("To see why node2 cannot be used")
