@@ -12,6 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.admin.nodes imp
 from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import collect_preflight_results
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.following import follow_record
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ProblemFacts
+from ansible_collections.eventstore.cluster.plugins.module_utils.fence.record import find_fence
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import report
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ClusterView
@@ -125,7 +126,9 @@ class ActionModule(HostAction):
             if is_stopped:
                 found = [replace(node, runs=False, is_held=True) for node in found]
             sites = divide(found, request.given_up)
-            asked = replace(request, absent_voters=nodes.list_absent_voters(cluster, logs))
+            fence = find_fence({node.host: looks[node.host] for node in sites.current})
+            known = {*logs, *(fence["against"] if fence else ())}
+            asked = replace(request, absent_voters=nodes.list_absent_voters(cluster, known))
             return Seen(cluster, sites, asked, refusals.find_refusal(sites, asked))
 
         seen = observe(look())

@@ -56,7 +56,7 @@ def es_plan_for(plan: Plan, playbook: str, hosts: t.Sequence[str], lost: t.Seque
     refusal = support.check_playbook_support(playbook, machines)
     if playbook == "patch":
         refusal = patches.check_collection(machines)
-    if playbook == "promote":
+    if playbook == "promote" and plan["hosts"]:  # there are none if a variable cannot be read
         plan = {**plan, "problems": [each for each in plan["problems"] if each["where"].partition("/")[0] not in lost]}
     return {**plan, "problems": [refusal.facts()]} if refusal else plan
 

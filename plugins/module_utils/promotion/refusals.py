@@ -12,6 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import S
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import COPYING
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import format_second
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.lost import LOST, list_lost
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.promote_advice import BY_HAND
 from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.nodes import PLAYBOOK, Node, join_hosts
 from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.sites import Sites
 from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.steps import (
@@ -44,7 +45,7 @@ def check_request(plan: Plan, request: Request, hosts: t.Container[str]) -> Prob
         return Problem("promote-unsupported", text, UNCHANGED, remedies=[upgrade])
     if crowded:
         text = "playbook promote needs one node on each machine, as the nodes of a machine get their files together"
-        return Problem("promote-unsupported", text, f"{UNCHANGED}. Give each node a machine", ", ".join(crowded))
+        return Problem("promote-unsupported", text, f"{UNCHANGED}. {BY_HAND}", ", ".join(crowded))
     if typed != request.cluster:
         text = f"stop_cluster is {typed}, but the cluster is {request.cluster}"
         return Problem("promote-unconfirmed", text, f"{UNCHANGED}. Check that this is the inventory that you mean")
@@ -300,25 +301,28 @@ def _the_size_stays(sites: Sites, request: Request) -> Problems:
         yield Problem(
             "cluster-size-changes",
             f"the inventory has {request.size} voters, and the leader runs with ClusterSize {size}",
-            f"{UNCHANGED}. Exchange the roles of as many voters as replicas. Another size is a step of its own",
-            remedies=[Remedy("For that, with the roles as they were", Playbook("scale"))],
+            f"{UNCHANGED}. Exchange the roles of as many voters as replicas. For another size, set the roles back, let "
+            "the machines leave with eventstore_leaving, and add them again in their new role",
+            remedies=[Remedy("For each of these two changes", Playbook("scale"))],
         )
 
 
 def _no_absent_voter_is_replaced(sites: Sites, request: Request) -> Problems:
     """Refuse to fill the place of a voter that may return: there would be one more than ClusterSize."""
     voters = [node for node in sites.current if node.votes]
-    if request.absent_voters and len(voters) < request.size and any(not node.votes for node in list_promoted(sites)):
+    old = [node for node in sites.returning if node.is_to_vote]
+    if not request.absent_voters or len(voters) >= request.size:
+        return
+    text = f"{t.cast('Node', sites.leader).host} leads, and {', '.join(request.absent_voters)} may return as a voter"
+    if old:
+        hint = f"{UNCHANGED}. Leave the vote with that machine, and let {join_hosts(old)} return as a replica first"
+        yield Problem("promote-leader-alive", text, hint, remedies=[Remedy("Then", repeat(request))])
+    elif any(not node.votes for node in list_promoted(sites)):
         stop = Playbook("stop", {"stop_cluster": request.cluster}, [node.host for node in voters])
-        fenced = Remedy(
-            "Else, to promote behind a fence, with an outage", stop, repeat(request, stop_cluster=request.cluster)
-        )
-        yield Problem(
-            "promote-leader-alive",
-            f"{t.cast('Node', sites.leader).host} leads, and {', '.join(request.absent_voters)} may return as a voter",
-            f"{UNCHANGED}. A move under a leader needs all voters in the inventory, and switched on",
-            remedies=[fenced] if request.lost else [],
-        )
+        again = repeat(request, stop_cluster=request.cluster)
+        remedies = [Remedy("Else, to promote behind a fence, with an outage", stop, again)] if request.lost else []
+        hint = f"{UNCHANGED}. A move under a leader needs all voters in the inventory, and switched on"
+        yield Problem("promote-leader-alive", text, hint, remedies=remedies)
 
 
 def _all_nodes_follow(sites: Sites, request: Request) -> Problems:

@@ -14,6 +14,7 @@ from dataclasses import dataclass, field
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.lineage import name_promotion
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import EPOCH_LEAD
+from ansible_collections.eventstore.cluster.plugins.module_utils.identity import ANY_HISTORY
 from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.nodes import Node, join_hosts
 from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.sites import Sites, is_only_marked
 from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import quorum
@@ -23,7 +24,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import q
 class Request:
     """A run of promote. ``size``: the planned ClusterSize. ``given_up``: the machines in start_empty.
 
-    ``absent_voters``: the nodes that were not looked at and may vote. ``typed``: the variables of the command.
+    ``absent_voters``: the nodes that were not looked at, may vote, and are behind no fence.
+    ``typed``: the variables of the command.
     """
 
     cluster: str
@@ -70,7 +72,8 @@ def list_promoted(sites: Sites) -> list[Node]:
 def plan_fork(sites: Sites, now: int) -> Fork | None:
     """Return the marks of a full stop; None if the logs have them, as all files are written after all marks."""
     best, nodes = sites.best, [*sites.current, *sites.returning]
-    if best is None or all(node.file_votes for node in sites.current if node.is_to_vote):
+    histories = {node.log["history"] for node in sites.current} - {ANY_HISTORY}
+    if best is None or (len(histories) <= 1 and all(node.file_votes for node in sites.current if node.is_to_vote)):
         return None
     highest = max(max(node.log["epoch_number"] or 0, node.log["proposal"]) for node in nodes)
     history = name_promotion(best.log["end"], now, (node.log["history"] for node in nodes))

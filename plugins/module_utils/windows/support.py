@@ -7,13 +7,14 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.promote_advice import BY_HAND
 
 _SNAPSHOTS = "Restore snapshots of the disks while the nodes are stopped"
 # Those that are not here work, or their first module refuses a Windows host.
 INSTEAD = {
     "move_data": "Stop one machine at a time, move its directories, and deploy that machine",
     "clone": _SNAPSHOTS,
-    "promote": "Keep backups in the second site, and restore the newest one there after a loss of the first",
+    "promote": BY_HAND,
 }
 
 

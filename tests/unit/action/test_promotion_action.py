@@ -7,6 +7,7 @@ import typing as t
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks.peers import check_cluster_dns
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import ClusterInfo, Member
@@ -127,6 +128,21 @@ def test_a_firewall_between_the_sites_is_no_fault(host: str, peer: str, is_refus
     looks = look(["es1", "es4", "es5"])
     looks[host]["unreached_peers"] = [{"code": "peer-unreachable", "host": peer}]
     assert check(looks) == ["peer-unreachable"] * is_refused
+
+
+@pytest.mark.parametrize(("address", "is_refused"), [("10.0.0.5", True), ("10.0.0.1", False), ("10.0.0.55", False)])
+def test_only_the_planned_voters_need_their_dns_records(address: str, is_refused: bool) -> None:
+    looks, machine = look(["es4"]), {**plan_sites(SECOND)["hosts"]["es4"], "dns": {"name": "db", "nameservers": []}}
+    machine["dns"]["addresses"] = [address]
+    looks["es4"]["problems"] = [each.facts() for each in check_cluster_dns(machine, lambda *_name, **_how: [])]
+    assert check(looks) == ["dns-missing"] * is_refused
+
+
+def test_a_leaving_machine_with_a_node_is_refused_before_any_stop() -> None:
+    looks, plan = look(["es3", "es4"]), plan_sites(SECOND, tls="insecure")
+    plan["hosts"]["es3"] |= {"leaving": True, "nodes": []}
+    (problem,) = machines.check_machines({"members": []}, plan, looks, Sites([], []), Request("orders", 3))
+    assert (problem["where"], "eventstore_leaving=false" in problem["hint"]) == ("es3", True)
 
 
 def test_of_the_pending_changes_promote_makes_only_those_of_roles_and_ports() -> None:

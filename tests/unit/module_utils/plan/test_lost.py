@@ -164,6 +164,11 @@ def test_roles_that_are_exchanged_only_halfway_are_named():
     assert "read_only on the lost machines" in problem["hint"]
 
 
+def test_a_lost_machine_without_an_address_keeps_its_problem():
+    made = plan({"es1": {}, "es4": {"eventstore_int_ip": "10.0.0.4"}})
+    assert es_plan_for(made, "promote", [], ["es1"])["problems"] == made["problems"] != []
+
+
 def test_a_cluster_of_one_is_planned_although_the_lost_nodes_could_not_be_its_replicas():
     made, lost = plan_sites(4), ["es1", "es2", "es3", "es5", "es6"]
     assert es_plan_for(made, "promote", [], lost)["problems"] == []

@@ -175,6 +175,21 @@ def test_a_run_that_was_killed_after_the_election_only_starts_the_third() -> Non
     assert decide(TWO_SITES[3:], AFTER_A_LOSS) == []
 
 
+def test_marked_logs_and_unmarked_ones_get_one_history_before_they_meet() -> None:
+    marked = [stop(promoted(host, end=500, epoch=1, is_to_vote=False), is_held=True) for host in NEW]
+    fork = steps.plan_fork(divide([*(stop(make(host, is_to_vote=True)) for host in OLD), *marked], ()), NOW)
+    assert fork
+    assert fork["hosts"] == [*OLD, *NEW]
+
+
+def test_a_returning_node_does_not_take_the_place_of_a_voter_that_may_boot() -> None:
+    nodes = [replace(TWO_SITES[0], is_to_vote=True), *TWO_SITES[3:5]]
+    refusal = refusals.find_refusal(divide(nodes, ()), ask(lost=["es6"], absent_voters=["es6"]))
+    assert refusal
+    assert "es6 may return as a voter" in refusal.text
+    assert decide(nodes, ask(lost=["es2"]))  # the fence keeps that one out
+
+
 def test_a_history_that_has_events_is_not_begun_again() -> None:
     nodes = [stop(promoted("es4")), stop(promoted("es5")), stop(promoted("es6", end=400, epoch=1), is_held=True)]
     assert steps.needs_full_stop(divide(nodes, ()), AFTER_A_LOSS)
