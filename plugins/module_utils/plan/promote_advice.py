@@ -10,10 +10,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import P
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan, list_voting_nodes
 
 FINISH_MOVE = Remedy("To give the nodes the roles of the inventory", Playbook("promote"))
-BY_HAND = (
-    "Under a leader, exchange the roles of one voter and one replica at a time: stop these two, and deploy them again. "
-    "After a loss of the voters, restore a backup"
-)
 PUT_LOST_BACK = (
     "If the voters never return, put their machines back into the inventory, with eventstore_role: read_only. "
     "A promotion needs their names, and this message then has its command"
@@ -50,4 +46,4 @@ def advise_return(plan: Plan, valid: t.Sequence[str], old: t.Sequence[str]) -> R
     return Remedy(purpose, Playbook("promote", {"stop_cluster": plan["cluster_name"]}))
 
 
-__all__ = ["BY_HAND", "FINISH_MOVE", "PUT_LOST_BACK", "advise_promotion", "advise_return"]
+__all__ = ["FINISH_MOVE", "PUT_LOST_BACK", "advise_promotion", "advise_return"]

@@ -7,14 +7,17 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.promote_advice import BY_HAND
 
 _SNAPSHOTS = "Restore snapshots of the disks while the nodes are stopped"
+SWAP_BY_HAND = (
+    "Under a leader, exchange the roles of one voter and one replica at a time: stop these two, and deploy them again. "
+    "After a loss of the voters, restore a backup"
+)
 # Those that are not here work, or their first module refuses a Windows host.
 INSTEAD = {
     "move_data": "Stop one machine at a time, move its directories, and deploy that machine",
     "clone": _SNAPSHOTS,
-    "promote": BY_HAND,
+    "promote": SWAP_BY_HAND,
 }
 
 
@@ -32,4 +35,4 @@ def check_playbook_support(playbook: str, machines: t.Sequence[str]) -> Problem 
     )
 
 
-__all__ = ["INSTEAD", "check_playbook_support"]
+__all__ = ["INSTEAD", "SWAP_BY_HAND", "check_playbook_support"]
