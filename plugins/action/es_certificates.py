@@ -11,15 +11,13 @@ from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible_collections.eventstore.cluster.plugins.module_utils.certificates import checks, sets
 from ansible_collections.eventstore.cluster.plugins.module_utils.certificates.sets import Certificates
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
-    Again,
     ConfigError,
     EventStoreError,
     Problem,
-    Remedy,
     format_problem_lines,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.fence import record
-from ansible_collections.eventstore.cluster.plugins.module_utils.fence.keeping import OUTSIDE
+from ansible_collections.eventstore.cluster.plugins.module_utils.fence.keeping import check_all_seen
 from ansible_collections.eventstore.cluster.plugins.module_utils.fence.record import Fence
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep, tls
@@ -29,7 +27,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificat
     parse_pem_blocks,
     read,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import map_node_roles
 from ansible_collections.eventstore.cluster.plugins.modules.es_certificates import ARGUMENTS, RULES, run
 from ansible_collections.eventstore.cluster.plugins.plugin_utils import fence as fences
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result, TaskFailure
@@ -100,18 +97,12 @@ class ActionModule(HostAction):
         return [*(fence["against"] if fence else ()), *record.list_outside(looks, fence)]
 
     def _require_all_seen(self, wanted: Certificates) -> None:
-        """Refuse another common name while unseen machines could be a promoted site: with their name, it would join."""
         looks = fences.collect_looks(self)
         present = looks.get(self.host, {}).get("deployed", {}).get("common_name")
-        name, unseen = sets.read_leaf_name(wanted.bundle), [host for host in self.plan["hosts"] if host not in looks]
-        if present and name != present and unseen and set(map_node_roles(self.plan).values()) != {"voting"}:
-            text = (
-                f"its common name would change from {present} to {name}, and {', '.join(unseen)} were not checked. If "
-                "a site was promoted with that name, the two would join, and one would delete its latest events"
-            )
-            remedy = Remedy("When all machines answer", Again(without_limit=True))
-            hint = "Nothing was changed. Take machines that never return out of the inventory"
-            fences.refuse([Problem(OUTSIDE, text, hint, self.host, [remedy])])
+        name = sets.read_leaf_name(wanted.bundle)
+        if present and name != present:
+            change = f"its common name would change from {present} to {name}"
+            fences.refuse(check_all_seen(self.plan, looks, {self.host: change}))
 
     def _replace(self, folder: Folder, arguments: Result, days: int, fence: Fence | None) -> Result:
         host = self.host
@@ -128,7 +119,7 @@ class ActionModule(HostAction):
             wanted = folder.certificates(host, own)
             if is_kept and sets.compute_next_set(present, wanted, arguments["part"]) == present:
                 return found
-        if not fence and not fences.get_decision(self):
+        if not (fence and fence["name"]) and not fences.get_decision(self):
             self._require_all_seen(wanted)
         given = {"authorities": wanted.authorities, "certificate": wanted.bundle, "key": key}
         return self._run_with({**arguments, **given})

@@ -113,7 +113,8 @@ class Folder:
                 f"Put {BUNDLE} and {KEY} into a directory for each machine there; or {FOLDER}/{AUTHORITY_KEY}, the key "
                 "of your CA, to have them signed"
             )
-            return [Problem("certificate-missing", text, hint, self._root)]
+            create = Remedy("To create a CA", Playbook("certificates", {"new_ca": "true"}))
+            return [Problem("certificate-missing", text, hint, self._root, [] if self._fence_name else [create])]
         if self._unfenced and not self._authority_key:
             text = (
                 f"the certificates of {', '.join(self._unfenced)} do not have the common name {self._fence_name}, "
@@ -123,15 +124,7 @@ class Folder:
                 f"Put certificates of the same CA with that name there; or {FOLDER}/{AUTHORITY_KEY}, the key of the "
                 "CA, to have them signed"
             )
-            return [
-                Problem(
-                    LOST,
-                    text,
-                    hint,
-                    self._root,
-                    [Remedy("To create a CA", Playbook("certificates", {"new_ca": "true"}))],
-                )
-            ]
+            return [Problem(LOST, text, hint, self._root)]
         return checks.find_certificate_problems(self._describe_cluster())
 
     def certificates(self, host: str, own: str = "") -> Certificates:

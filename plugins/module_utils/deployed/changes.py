@@ -291,6 +291,7 @@ def _advise(change: Change, playbook: str, plan: Plan, look: t.Mapping[str, t.An
 
 __all__ = [
     "PENDING",
+    "PORT",
     "REFUSED",
     "ROLE",
     "UNKNOWN",

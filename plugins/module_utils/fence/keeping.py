@@ -13,7 +13,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import a
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Again, Playbook, Problem, Remedy, Shell
 from ansible_collections.eventstore.cluster.plugins.module_utils.fence import record
 from ansible_collections.eventstore.cluster.plugins.module_utils.fence.record import OPTION, Fence, Looks
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import MachinePlan, NodePlan, Plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
+    MachinePlan,
+    NodePlan,
+    Plan,
+    map_node_roles,
+)
 
 OUTSIDE, LOST, UNREADABLE, CLOSED = "outside-fence", "fence-lost", "fence-unreadable", "fence-closed"
 FENCE_OPTIONS = (OPTION, "ClusterGossipPort")  # the second changes with the port
@@ -107,6 +112,27 @@ def refuse_outside(plan: Plan, looks: Looks, fence: Fence, outside: t.Sequence[s
     )
 
 
+def check_all_seen(plan: Plan, looks: Looks, changes: t.Mapping[str, str]) -> t.Iterator[Problem]:
+    """Refuse another port or common name while unseen machines can be a promoted site, whose fence that would be.
+
+    ``changes``: machine -> a sentence about its change. Only the machines of the new site have the record.
+    """
+    fence = record.find_fence(looks)
+    known = [*(fence["against"] if fence else ()), *(host for host, look in looks.items() if "deployed" in look)]
+    unseen = [host for host, machine in plan["hosts"].items() if host not in known and machine["nodes"]]
+    if not unseen or set(map_node_roles(plan).values()) == {"voting"}:
+        return
+    for host, change in changes.items():
+        yield Problem(
+            OUTSIDE,
+            f"{change}, but {', '.join(unseen)} were not checked. If they were promoted behind this port or name, the "
+            "two sites would join, and one of them would delete all its events since then",
+            "Nothing was changed. Take machines that never return out of the inventory",
+            host,
+            [Remedy("When all machines answer", Again(without_limit=True))],
+        )
+
+
 def check_plan(plan: Plan, fence: Fence, hosts: t.Iterable[str]) -> t.Iterator[Problem]:
     """Refuse a plan whose files would take the fence away from these machines."""
     for host in hosts:
@@ -167,6 +193,7 @@ __all__ = [
     "OUTSIDE",
     "apply_to_machine",
     "apply_to_plan",
+    "check_all_seen",
     "check_fence",
     "check_plan",
     "check_readable",

@@ -13,6 +13,7 @@ from ansible_collections.eventstore.cluster.plugins.filter.es_steps import es_st
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.drift import find_drift
 from ansible_collections.eventstore.cluster.plugins.module_utils.checks.peers import check_cluster_dns
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed import changes
+from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.checks import check_record
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.fence import firewall, keeping, record, report
 from ansible_collections.eventstore.cluster.plugins.module_utils.fence.record import OPTION
@@ -216,6 +217,17 @@ def test_an_inventory_that_would_open_the_fence_is_refused(old, new, later, way_
     assert [problem["code"] for problem in problems] == ["fence-lost"] * 3
     assert way_out in problems[0]["hint"]
     assert keeping.check_fence("start", plan_sites(SECOND, **later), looks) == []
+
+
+@pytest.mark.parametrize("playbook", ["site", "full_stop_upgrade", ""])
+@pytest.mark.parametrize(("old", "new"), [(INSECURE, MOVED), ({}, named("site-b"))])
+def test_old_voters_alone_get_no_other_port_or_name(playbook, old, new):
+    """With --limit, no run sees the record of the promoted site."""
+    before, after = plan_sites(FIRST, **old), plan_sites(FIRST, **new)
+    problems = check_record(playbook, after, look_at(before, FIRST), {}, writes_files=True)
+    assert [(problem.code, problem.where) for problem in problems] == [("outside-fence", host) for host in FIRST]
+    assert check_record(playbook, after, look_at(before, FIRST + SECOND), {}, writes_files=True) == []
+    assert check_record(playbook, before, look_at(before, FIRST), {}, writes_files=True) == []
 
 
 def test_a_record_that_cannot_be_read_is_not_taken_for_none(tmp_path):
