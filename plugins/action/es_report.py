@@ -35,6 +35,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import (
     Spec,
     TaskFailure,
 )
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.own_group import add_group_to_text
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.page import render
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
 
@@ -91,7 +92,7 @@ class ActionModule(ControllerAction):
         if params["path"]:
             failure = f"{params['failure']}: {params['cause']}" if params["cause"] else params["failure"]
             page = render(params["gossip"], self.plan, failure=failure, **_collect_play_details(params, self.variables))
-            show(f"HTML report written to {_write(params['path'], page)}")
+            show(f"HTML report written to {_write(params['path'], add_group_to_text(page))}")
         if params["failure"]:
             raise TaskFailure(f"{params['failure']}. Its error is above." if params["cause"] else params["failure"])
         return {**result, "lines": [line.text for line in lines]}

@@ -194,6 +194,21 @@ def read_problem(facts: ProblemFacts) -> Problem:
     return Problem(facts["code"], facts["text"], facts["hint"], facts.get("where", ""), remedies)
 
 
+def name_machine(facts: ProblemFacts, host: str) -> ProblemFacts:
+    """Return a problem of a machine with its name in the commands for "this machine"."""
+    if not any(command.get("machine") == "" for remedy in facts.get("remedies", ()) for command in remedy["commands"]):
+        return facts
+    problem = read_problem(facts)
+    hint, remedies = problem.hint, []
+    for remedy in problem.remedies:
+        commands = (
+            Shell(each.machine or host, each.line) if isinstance(each, Shell) else each for each in remedy.commands
+        )
+        remedies.append(Remedy(remedy.purpose, *commands, discards=remedy.discards))
+        hint = hint.replace(str(remedy), str(remedies[-1]))
+    return Problem(problem.code, problem.text, hint, problem.where, remedies).facts()
+
+
 def end_sentence(text: str) -> str:
     """Add a full stop, unless the text is empty or already ends with one or with a question mark."""
     return text if not text or text.endswith((".", "?")) else f"{text}."
@@ -321,6 +336,7 @@ __all__ = [
     "end_sentence",
     "format_problem_lines",
     "group_problem_places",
+    "name_machine",
     "order_remedies",
     "read_problem",
     "read_remedy",

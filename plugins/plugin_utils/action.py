@@ -26,7 +26,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.payload import collect_garbage_rarely
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import tls
-from ansible_collections.eventstore.cluster.plugins.plugin_utils import internals
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.group import VARIABLE as GROUP
+from ansible_collections.eventstore.cluster.plugins.plugin_utils import internals, own_group
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.passwords import warn_of_undefined
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import router
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.task import Inventory, route_requests
@@ -55,7 +56,8 @@ class TaskFailure(AnsibleActionFail):
         result: Result = {} if codes is None else {"codes": list(codes)}
         if remedies:
             result["remedies"] = [remedy.facts() for remedy in remedies]
-        super().__init__(message, result=result)
+        result = own_group.add_group_to_failure(result)
+        super().__init__(own_group.add_group_to_text(message), result=result)
         self.result.pop("exception", None)
 
     @classmethod
@@ -85,13 +87,15 @@ class Action(internals.Base):
         empty_options = [option for option in self.spec if not self._task.args.get(option)]
         for warning in warn_of_undefined(empty_options, self.variables, self._templar):
             Display().warning(warning)  # not in the result: it explains the error that may follow
-        try:
-            with route_requests(
-                Inventory(self.target, self.variables.get("hostvars", {}), self._list_endpoints), self.query_from
-            ):
-                result.update(self.act())
-        except EventStoreError as error:
-            raise TaskFailure(str(error), codes=error.codes, remedies=error.remedies) from None
+        inventory = Inventory(self.target, self.variables.get("hostvars", {}), self._list_endpoints)
+        with own_group.use_group(self.resolve(self.variables.get(GROUP))):
+            try:
+                with route_requests(inventory, self.query_from):
+                    result.update(self.act())
+            except EventStoreError as error:
+                raise TaskFailure(str(error), codes=error.codes, remedies=error.remedies) from None
+            if result.get("failed"):
+                result = own_group.add_group_to_failure(result)
         if not self._task.diff:  # with --diff, Ansible shows one also where the task has diff: false
             result.pop("diff", None)
         return result

@@ -7,11 +7,13 @@ from __future__ import annotations
 from ansible import constants
 from ansible.utils.display import Display
 
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.own_group import add_group_to_text
+
 
 def show(text: str, color: str | None = None) -> None:
     """Show a line on stdout, or on stderr where the callback writes JSON for a program to stdout."""
     callback = str(constants.config.get_config_value("DEFAULT_STDOUT_CALLBACK")).rpartition(".")[2]
-    Display().display(text, color=color, stderr=callback.startswith("json"))
+    Display().display(add_group_to_text(text), color=color, stderr=callback.startswith("json"))
 
 
 __all__ = ["show"]

@@ -10,7 +10,13 @@ from dataclasses import replace
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import versions
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.types import index_own_nodes
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, ProblemFacts, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    Playbook,
+    Problem,
+    ProblemFacts,
+    Remedy,
+    name_machine,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.identity import index_seen_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import sizes
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
@@ -93,8 +99,10 @@ def report_half_done_upgrade(gossip: Facts, plan: Plan, looks: t.Mapping[str, Fa
 def _collect_problems(looks: t.Mapping[str, Facts], *, is_upgrade: bool) -> Problems:
     """Return the problems that es_preflight has found on the machines."""
     found: Problems = []
-    for look in looks.values():
-        found += _select_own_problems(look)
+    hints = [problem["hint"] for look in looks.values() for problem in look["problems"]]
+    for host, look in looks.items():
+        for problem in _select_own_problems(look):  # what several machines have stays one line, after their names
+            found.append(name_machine(problem, host) if hints.count(problem["hint"]) == 1 else problem)
     for look in looks.values():
         # A machine that was not checked need not be reached by the others: with --limit it may be switched off.
         found += (peer for peer in look.get("unreached_peers", []) if peer["host"] in looks)
