@@ -40,7 +40,10 @@ def add_ways_back(gossip: Facts, plan: Plan, looks: Looks) -> list[ProblemFacts]
     ]
     explained = {problem.where for problem in found}  # the last words of such a node are only a symptom
     others = [each for each in problems if each["code"] != "not-running" or each["where"] not in explained]
-    return [*others, *(problem.facts() for problem in found)]
+    if any(_RECOVER in problem.remedies for problem in found):  # its advice is to start nodes, which have no data
+        others = [each for each in others if each["code"] != "no-master"]
+    place = next((number for number, each in enumerate(others) if each["code"] == "no-answer"), len(others))
+    return [*others[:place], *(problem.facts() for problem in found), *others[place:]]
 
 
 def _report_down_nodes(gossip: Facts, plan: Plan, looks: Looks, silent: t.Container[str]) -> t.Iterator[Problem]:

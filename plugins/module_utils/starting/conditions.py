@@ -445,10 +445,11 @@ def check_empty_nodes(empty: t.Sequence[str], has_data: HasData, cluster: str) -
     else:
         hint = "Switch on all planned machines"
         first = Remedy("To check each of them", Again(without_limit=True))
+    at_risk = f"; and those of {', '.join(full)}, if the empty nodes elect one of their own" if full else ""
     give_up = Remedy(
         "To go on without them, type the name of the cluster",
         Again({"new_cluster": cluster}),
-        discards="all data that are not there now",
+        discards=f"all data that are not there now{at_risk}",
     )
     return Problem(
         EMPTY,

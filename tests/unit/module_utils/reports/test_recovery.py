@@ -220,3 +220,8 @@ def test_a_majority_of_new_machines_is_led_to_the_restore():
     assert (site["limit"], site["variables"]["new_cluster"]) == (["a", "b"], "cluster1")
     assert (restore["playbook"], restore["variables"]["lost"]) == ("restore", "c")
     assert "remedies" not in plan_recovery(gossip(), PLAN, checkpoints(a=None))["problems"][0]
+
+
+def test_a_new_cluster_beside_a_node_with_data_says_that_it_can_discard_those_too():
+    problem = check_empty_nodes(["a", "b"], {"c": True}, "cluster1")
+    assert "those of c, if the empty nodes elect" in problem.remedies[-1].discards

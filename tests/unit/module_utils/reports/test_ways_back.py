@@ -93,3 +93,9 @@ def test_one_cause_has_one_message() -> None:
     assert advise(UP, UP, look(reason="exited"), problems=[exited]) == ["not-running es3: "]
     assert [line.split()[0] for line in advise(UP, UP, EMPTIED, problems=[exited])] == ["data-missing"]
     assert advise(UP, UP, STOPPED, problems=[{**exited, "code": "two-databases"}]) == ["two-databases es3: "]
+
+
+def test_the_way_back_comes_before_the_guesses_of_gossip_and_no_empty_node_is_to_be_started() -> None:
+    problems = [{"code": code, "text": "", "hint": "", "where": ""} for code in ("no-quorum", "no-answer", "no-master")]
+    codes = [line.split()[0] for line in advise(UP, NEW, NEW, problems=problems)]
+    assert codes == ["no-quorum", "not-deployed", "not-deployed", "no-answer"]
