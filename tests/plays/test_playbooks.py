@@ -120,7 +120,8 @@ def test_two_clusters_are_refused_together_and_each_is_planned_alone(play: Play,
     refused = play("render", inventory)
     assert refused.returncode == 2, refused.stdout
     assert "billing on b1, b2, b3; orders on a1, a2, a3" in text(refused)
-    assert "-e eventstore_inventory_group=billing or -e eventstore_inventory_group=orders" in text(refused)
+    for group in both:
+        assert f"For {group}: the same command with `-e eventstore_inventory_group={group}`" in text(refused)
     assert not (tmp_path / "eventstore-rendered").exists()
     done = play("render", inventory, "-e", "eventstore_inventory_group=billing")
     assert done.returncode == 0, done.stdout
