@@ -80,10 +80,12 @@ def format_loss(loss: Loss, kept: Kept) -> list[str]:
 
 def advise_clients(shared: int | None) -> list[str]:
     """Say what clients must do after a restore that has kept the log up to ``shared``; None if that is not known."""
-    place = "after the last event that was kept" if shared is None else f"at or after position {shared}"
+    place = f"at or after position {shared}" if shared else "after the last event that was kept"
+    other = ["The nodes had another database before: reset each client that has read from that one too."]
     return [
         "Positions and event numbers of dropped events are used again: a subscriber skips the new events in silence.",
         f"Reset each client whose checkpoint is {place}, and rebuild its read model.",
+        *(other if shared == 0 else []),
         "Persistent subscriptions and connectors deliver again.",
         f"Passwords and ACLs went back too: run {Playbook('users')}.",
     ]
