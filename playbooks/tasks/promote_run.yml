@@ -7,7 +7,8 @@
 
 - name: Leave out the lost machines
   ansible.builtin.set_fact:
-    promotion_plan: "{{ preflight_plan | combine({'lost': [], 'hosts': promotion_hosts, 'cluster': promotion.cluster, 'endpoints': promotion.cluster.endpoints}) }}"
+    promotion_plan: "{{ preflight_plan | combine({'lost': [], 'hosts': promotion_hosts, 'cluster': promotion.cluster,
+      'endpoints': promotion.cluster.endpoints}) }}"
   vars:
     promotion_hosts: "{{ preflight_plan.hosts | dict2items | selectattr('key', 'in', ansible_play_hosts) | items2dict }}"
   run_once: true

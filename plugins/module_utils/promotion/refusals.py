@@ -13,7 +13,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members 
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import format_second
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.lost import LOST, list_lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.nodes import PLAYBOOK, Node, join_hosts
-from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.sites import Sites
+from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.sites import Sites, is_only_marked
 from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.steps import (
     Request,
     list_promoted,
@@ -152,17 +152,26 @@ def _the_old_site_gets_no_vote(sites: Sites, request: Request) -> Problems:
     time = read_beginning(best.log["history"])
     since = f", which has gone on without them since {format_second(time)}" if time else ""
     is_fork = any(node.log["end"] for node in old)
+    is_interrupted = any(map(is_only_marked, old))
+    cause = "The voters are back before the promotion has led" if is_interrupted else "A colleague may have promoted"
     yield Problem(
         "promote-old-site",
         f"the inventory gives votes to {join_hosts(old)}, which do not have the log of {best.host}{since}",
-        f"{UNCHANGED}. If a colleague has promoted, use their inventory. Else set eventstore_role: read_only for "
-        f"{join_hosts(old)}, and take it off {join_hosts(voters or [best])}; when they have copied the log, exchange "
-        "the roles to move back",
+        f"{UNCHANGED}. {cause}. Let the inventory give votes only to {join_hosts(voters or [best])}, and set "
+        "eventstore_role: read_only for all others. When these have copied the log, exchange the roles to move there",
         remedies=[
             Remedy("Each time that the roles have changed", repeat(request)),
             *([advise_to_give_up(request, [node for node in sites.current if node.log["end"]])] if is_fork else []),
         ],
     )
+
+
+def _no_old_node_replaces_an_absent_voter(sites: Sites, request: Request) -> Problems:
+    old = join_hosts(node for node in sites.returning if node.is_to_vote)
+    if old and request.absent_voters:
+        text = f"the inventory gives a vote to {old}, and {', '.join(request.absent_voters)} may return as a voter too"
+        hint = f"{UNCHANGED}. Leave the vote with that machine, and let {old} return as a replica first"
+        yield Problem("promote-leader-alive", text, hint, remedies=[Remedy("Then", repeat(request))])
 
 
 def _no_node_sees_another_leader(sites: Sites, request: Request) -> Problems:
@@ -190,6 +199,7 @@ CONDITIONS: tuple[t.Callable[[Sites, Request], Problems], ...] = (
     _there_is_one_database,
     _no_member_is_given_up,
     _the_old_site_gets_no_vote,
+    _no_old_node_replaces_an_absent_voter,
     _no_node_sees_another_leader,
 )
 
@@ -222,7 +232,7 @@ def _each_running_node_answers(sites: Sites, request: Request) -> Problems:
 
 def _the_voters_cannot_go_on(sites: Sites, request: Request) -> Problems:
     remedies = _start_voters(request, sites)
-    is_asked_for = request.lost or request.given_up or sites.leader or any(node.is_held for node in sites.current)
+    is_asked_for = request.lost or sites.returning or sites.leader or any(node.is_held for node in sites.current)
     if remedies and not is_asked_for:
         text = "the cluster has no leader, but a majority of its voters is there, with their data"
         yield Problem("promote-no-leader", text, UNCHANGED, remedies=remedies)
@@ -310,14 +320,10 @@ def _the_size_stays(sites: Sites, request: Request) -> Problems:
 def _no_absent_voter_is_replaced(sites: Sites, request: Request) -> Problems:
     """Refuse to fill the place of a voter that may return: there would be one more than ClusterSize."""
     voters = [node for node in sites.current if node.votes]
-    old = [node for node in sites.returning if node.is_to_vote]
-    if not request.absent_voters or len(voters) >= request.size:
-        return
-    text = f"{t.cast('Node', sites.leader).host} leads, and {', '.join(request.absent_voters)} may return as a voter"
-    if old:
-        hint = f"{UNCHANGED}. Leave the vote with that machine, and let {join_hosts(old)} return as a replica first"
-        yield Problem("promote-leader-alive", text, hint, remedies=[Remedy("Then", repeat(request))])
-    elif any(not node.votes for node in list_promoted(sites)):
+    if request.absent_voters and len(voters) < request.size and any(not node.votes for node in list_promoted(sites)):
+        text = (
+            f"{t.cast('Node', sites.leader).host} leads, and {', '.join(request.absent_voters)} may return as a voter"
+        )
         stop = Playbook("stop", {"stop_cluster": request.cluster}, [node.host for node in voters])
         again = repeat(request, stop_cluster=request.cluster)
         remedies = [Remedy("Else, to promote behind a fence, with an outage", stop, again)] if request.lost else []

@@ -61,7 +61,7 @@ def needs_full_stop(sites: Sites, request: Request) -> bool:
     if sites.leader:  # a cluster of one has no place for another node
         return sites.leader.size == 1 < request.size
     is_begun = any(node.is_held or is_only_marked(node) for node in sites.current)
-    return is_begun or bool(list_promoted(sites))
+    return is_begun or bool(list_promoted(sites) or sites.returning)
 
 
 def list_promoted(sites: Sites) -> list[Node]:

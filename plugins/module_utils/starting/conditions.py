@@ -426,7 +426,10 @@ def check_surplus(
         f"with ClusterSize {cluster_size}, this node could make two leaders (split brain): {len(others)} other voting "
         f"nodes run ({shown})",
         "If the node was replaced, disable this service, or make it a read-only replica (eventstore_role)",
-        remedies=[Remedy("If the ClusterSize changes", Playbook("scale"))],
+        remedies=[
+            Remedy("If the ClusterSize changes", Playbook("scale")),
+            Remedy("If the votes move to a second site, or have moved", Playbook("promote")),
+        ],
     )
 
 

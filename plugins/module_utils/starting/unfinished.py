@@ -234,7 +234,7 @@ def _advise_to_abandon(hold: Hold, nodes: Seen) -> list[Remedy]:
     """Return the command that starts the cluster as it was before the operation; nothing if there is none."""
     if not hold.may_be_released:
         again = Playbook(PROMOTE, {"stop_cluster": hold.arguments["stop_cluster"]})
-        return [Remedy("To abandon it, set the roles back in the inventory, and then", again)]
+        return [Remedy("To abandon a promotion when the former voters answer, set the roles back, and then", again)]
     replaced = [name for name, node in nodes.items() if node.get("restore")]
     held = _select_holds(nodes)
     variables = {"release_hold": ",".join(_list_machines([*held, *replaced]))}

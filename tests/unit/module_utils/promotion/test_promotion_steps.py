@@ -182,12 +182,10 @@ def test_marked_logs_and_unmarked_ones_get_one_history_before_they_meet() -> Non
     assert fork["hosts"] == [*OLD, *NEW]
 
 
-def test_a_returning_node_does_not_take_the_place_of_a_voter_that_may_boot() -> None:
-    nodes = [replace(TWO_SITES[0], is_to_vote=True), *TWO_SITES[3:5]]
-    refusal = refusals.find_refusal(divide(nodes, ()), ask(lost=["es6"], absent_voters=["es6"]))
-    assert refusal
-    assert "es6 may return as a voter" in refusal.text
-    assert decide(nodes, ask(lost=["es2"]))  # the fence keeps that one out
+def test_a_stopped_new_site_is_started_beside_a_running_old_one_which_no_other_playbook_does() -> None:
+    nodes = change(TWO_SITES, NEW, stop)
+    assert [step["starts"] for step in decide(nodes, ask())] == [["es4"], ["es5"], ["es6", *OLD]]
+    assert steps.plan_fork(divide(nodes, ()), NOW) is None
 
 
 def test_a_history_that_has_events_is_not_begun_again() -> None:
@@ -243,6 +241,11 @@ REFUSED: dict[str, tuple[list[Node], steps.Request, str]] = {
     "_there_is_one_database": ([*ORPHANS[:2], orphan("es6", log={"database": "b"})], AFTER_A_LOSS, "two-databases"),
     "_no_member_is_given_up": (HEALTHY, ask(given_up=["es1"]), "promote-leader-alive"),
     "_the_old_site_gets_no_vote": (OLDER_INVENTORY, ask(), "promote-old-site"),
+    "_no_old_node_replaces_an_absent_voter": (
+        [replace(TWO_SITES[0], is_to_vote=True), *TWO_SITES[3:5]],
+        ask(lost=["es6"], absent_voters=["es6"]),
+        "promote-leader-alive",
+    ),
     "_no_node_sees_another_leader": ([*ORPHANS[:2], make("es6")], AFTER_A_LOSS, "promote-leader-alive"),
     "_all_voters_are_accounted_for": (ORPHANS, ask(lost=OLD[:2]), "promote-voters-unknown"),
     "_each_running_node_answers": ([*ORPHANS[:2], orphan("es6", state="")], AFTER_A_LOSS, "not-healthy"),
