@@ -30,7 +30,7 @@ def promote(cluster: Cluster, step: Step) -> None:
     step = step._replace(on=cluster.find_host(step.on).name if step.on else "")  # the leader is about to leave
     with more_machines(*SECOND):
         cluster.members.update({machine: dict(REPLICA) for machine in SECOND})
-        cluster.prepare("scale")
+        cluster.prepare("site")  # scale would start one after the other
         carry_out(cluster, _give_votes(cluster, SECOND), step if step.how == "planned" else None)
         if step.how == "planned":
             carry_out(cluster, _give_votes(cluster, MACHINES), follow_up(cluster, step))
@@ -91,8 +91,8 @@ def _return_through_a_firewall(cluster: Cluster, step: Step | None) -> None:
     for machine in SECOND:
         Host(machine).cut()
         Host(machine).rejoin()
-    if not cluster.play("promote", *STOP_CLUSTER):
-        raise Broken("exit-code", "promote ends with 0, and the returned nodes cannot reach the leader")
+    if not cluster.play("promote", *STOP_CLUSTER) or "fence-closed" not in cluster.runs[-1].output:
+        raise Broken("advice", f"promote does not say when to open the firewall: {cluster.runs[-1].folder}")
     for machine in SECOND:
         Host(machine).heal()
     carry_out(cluster, _give_votes(cluster, MACHINES, *STOP_CLUSTER), step)
