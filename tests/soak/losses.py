@@ -25,6 +25,7 @@ JOIN_S = 30  # after a playbook has ended with 0
 # The parts of the root disk to which playbooks and nodes write. The disks of all machines share one file system, so
 # these get a small one of their own.
 WRITTEN = "/etc/eventstore /etc/systemd/system /var/log/eventstore /root /tmp /var/tmp"
+CAUSES = {"full": "is full", "read-only": "cannot be written", "no-python": "has no python3"}
 
 
 def lose(cluster: Cluster, step: Step) -> None:
@@ -153,8 +154,9 @@ def hamper(cluster: Cluster, step: Step) -> None:
         if not cluster.play("rolling_restart", "-e", f"rolling_all={NAME}") and step.how == "no-python":
             cluster.note([Finding("exit-code", f"rolling_restart ends with 0, and {host.name} has no Python")])
         cluster.play("status")
-        if f"{NAME} has quorum" not in " ".join(cluster.runs[-1].output.split()):
-            cluster.note([Finding("advice", f"status does not show the cluster beside {host.name}")])
+        for words in (f"{NAME} has quorum", CAUSES[step.how]):
+            if words not in " ".join(cluster.runs[-1].output.split()):
+                cluster.note([Finding("advice", f"status does not say {words!r} while {host.name} is hampered")])
     get_out(cluster, Command("start"), _are_in_sync(cluster))
 
 
