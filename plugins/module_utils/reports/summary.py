@@ -72,10 +72,7 @@ def summarise_play(
         if not_met and not gossip["has_quorum"]:
             # Files were written and services started, and yet nothing works: report only what is missing.
             outcome_lines = [line for line in outcome_lines if line.startswith("NOT ")]
-        lines += outcome_lines
-        if unreached := [host for host, look in looks.items() if look.get("unreachable")]:
-            purpose = f"To see why {', '.join(unreached)} cannot be used, and how to go on without"
-            lines.append(f"{Remedy(purpose, Playbook('status'))}.")
+        lines += [*outcome_lines, *_advise_on_unreached(looks)]
         if not check and not not_met:
             lines += _name_absent_nodes(gossip, left)
             if done == "deployed" and any(result.get("changed") for result in results.values()):
@@ -98,6 +95,13 @@ def _list_pending_restarts(results: t.Mapping[str, Facts]) -> list[str]:
             reasons = "; ".join(result["restart_needed"])
             lines.append(f"{host}: a restart of {result['item']} is pending: {reasons}")
     return [*lines, RESTART] if lines else []
+
+
+def _advise_on_unreached(looks: t.Mapping[str, Facts]) -> list[str]:
+    """Name the way on for machines that the play has not reached: to run it again would change nothing."""
+    unreached = [host for host, look in looks.items() if look.get("unreachable")]
+    purpose = f"To see why {', '.join(unreached)} cannot be used, and how to go on without"
+    return [f"{Remedy(purpose, Playbook('status'))}."] if unreached else []
 
 
 def _name_absent_nodes(gossip: Facts, hosts: t.Container[str]) -> list[str]:
