@@ -135,6 +135,7 @@ class ActionModule(ControllerAction):
             gossip["problems"] += [*self._find_drift(gossip, wait), *jobs["problems"], *wait["problems"]]
             gossip["problems"] = add_ways_back(gossip, plan, self.read_looks())
             gossip["problems"] = add_half_done_changes(gossip, plan, self.read_looks())
+            gossip["problems"].sort(key=lambda problem: problem["code"] == "no-answer")  # the causes come first
         elif wait["version"] and _has_changes(known) and not answer.get("not_met"):
             advice = check_vendor_support([plan["version"]], datetime.now(timezone.utc).date())
             gossip = {**gossip, "problems": [*gossip["problems"], *(problem.facts() for problem in advice)]}

@@ -192,6 +192,10 @@ def find_holds(
     problems = []
     for holds in in_the_way.values():
         where, last = ", ".join(holds), max(holds.values(), key=lambda hold: hold.since)
+        if any(node.get("restore") for node in nodes.values()):  # it has begun: to finish it is not to repeat it
+            last = last._replace(
+                arguments={key: text for key, text in last.arguments.items() if key != "restore_again"}
+            )
         if is_running(last.owner):
             problems.append(Problem(HELD, f"{last}, which still runs", "Wait for that run to finish", where))
         else:

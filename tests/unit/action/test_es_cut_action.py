@@ -69,8 +69,8 @@ def test_latest_is_the_newest_sound_backup_of_the_machines_and_the_controller(
     sound, failed = back_up(tmp_path, 2, 4)
     store.Store(str(tmp_path), "orders").note_failure(failed)
     asked = {"backup": "latest", "fetch": str(tmp_path)}
-    older = run(es_inspect, windows=False, rank=[True, "20200101T000000Z-es2-database"], **asked)
+    older = run(es_inspect, windows=False, rank=[0, True, "20200101T000000Z-es2-database"], **asked)
     assert Path(older["directory"]).name == sound
     monkeypatch.setattr(es_inspect.ActionModule, "run_module", lambda *_given: {**older, "directory": "machine"})
-    newer = run(es_inspect, windows=False, rank=[True, "20200103T000000Z-es2-database"], **asked)
+    newer = run(es_inspect, windows=False, rank=[0, True, "20200103T000000Z-es2-database"], **asked)
     assert newer["directory"] == "machine"

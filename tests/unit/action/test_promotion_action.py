@@ -117,7 +117,7 @@ def check(looks: t.Any) -> list[str]:
 )
 def test_the_data_and_the_version_of_a_returning_machine_do_not_count(host: str, code: str, is_refused: bool) -> None:
     looks = look(["es1", "es4"])
-    looks[host]["problems"] = [{"code": code}]
+    looks[host]["problems"] = [{"code": code, "text": "", "hint": "", "where": ""}]
     assert check(looks) == [code] * is_refused
 
 

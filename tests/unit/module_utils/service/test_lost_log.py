@@ -51,6 +51,6 @@ def test_the_command_of_the_message_saves_the_whole_log(db: Path, shell: str) ->
     for name in list(FILES)[:3]:
         (db / name).unlink()
     (lost,) = lost_log.find([os.getpid()])
-    (remedy,) = lost_log.explain(lost).remedies
+    remedy = lost_log.explain(lost).remedies[0]
     subprocess.run([shell, "-c", remedy.commands[0].facts()["shell"]], check=True, cwd=db.parent)
     assert {path.name: path.read_bytes() for path in Path(f"{db}-saved-{os.getpid()}").iterdir()} == FILES

@@ -19,6 +19,7 @@ PUT = Unfinished(RESTORE, "b@1")
 UPGRADE = Unfinished(Hold("full_stop_upgrade", "", "", version="5.0.11"))
 FREE = Unfinished()
 REPLACED = Unfinished(RESTORE, "b@1", "14:05")
+AGAIN = RESTORE._replace(arguments={**RESTORE.arguments, "restore_again": "orders"})
 BACK = "restore -e restore_until=14:05 -e stop_cluster=orders"
 PROMOTION = Hold("promote", "", "", {"stop_cluster": "orders", "lost": "es4"})
 
@@ -36,6 +37,8 @@ def list_commands(*records: Unfinished) -> list[str]:
         ([Unfinished(RESTORE)] * 3, [FINISH, "start -e release_hold=es1,es2,es3"]),
         ([PUT, *[Unfinished(RESTORE)] * 2], [FINISH, "start -e release_hold=es1,es2,es3 -e start_empty=es1"]),
         ([PUT, PUT, Unfinished(RESTORE)], [FINISH]),  # the old data have no quorum any more
+        ([Unfinished(AGAIN)] * 3, [f"{FINISH} -e restore_again=orders", "start -e release_hold=es1,es2,es3"]),
+        ([Unfinished(AGAIN, "b@1")] * 3, [FINISH]),
         ([Unfinished(restore="b@1")] * 3, [FINISH]),
         ([REPLACED._replace(restored_at="14:04"), REPLACED, Unfinished(RESTORE)], [FINISH, FINISH, BACK]),
         ([REPLACED._replace(hold=None)] * 3, [FINISH, BACK]),
