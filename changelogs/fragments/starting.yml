@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 minor_changes:
   - status - names an unfinished operation with the command that finishes it, with its arguments, and the command that abandons it.
-  - es_service - on Linux, waits for a starting node as long as it reads or writes its database.
+  - es_service - waits for a starting node as long as it reads or writes its database.
   - The manager and the exporter have the metric ``eventstore_machine_node_log_on_disk``, with the alert ``EventStoreLogDeleted``.
 bugfixes:
   - No playbook stops a running node whose log was deleted from its disk. Each start and ``status`` report it, with a command that saves the log.
