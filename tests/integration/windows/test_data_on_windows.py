@@ -134,7 +134,7 @@ def make(windows: Direct, cluster: dict[str, t.Any], *, check: bool = False, **g
 
 def put(windows: Direct, cluster: dict[str, t.Any], name: str, **given: t.Any) -> dict[str, t.Any]:
     params = {"name": NODE, "state": "restored", "backup": name, "path": BACKUPS, "data": DATA, "index": None}
-    others = {"config": CONFIG, "history": f"{name}@now", "version": VERSION, "cluster": cluster}
+    others = {"config": CONFIG, "history": f"{name}@now", "version": VERSION, "cluster": cluster, "outvote": False}
     return restore.restore_node(windows.host(), {**params, **others, **given})
 
 
