@@ -2,7 +2,7 @@
 ---
 # What users wrote for release 1.0: its documented entry points, variables and groups.
 - name: Stop and start each machine
-  hosts: "{{ machines }}"
+  hosts: "{{ machines | default('eventstore') }}"
   gather_facts: false
   serial: 1
   roles: [eventstore.cluster.preflight]
@@ -47,7 +47,7 @@
       rolling_last_turn: true
 
 - name: Restart each machine once more
-  hosts: "{{ machines }}"
+  hosts: "{{ machines | default('eventstore') }}"
   gather_facts: false
   serial: 1
   tasks:
