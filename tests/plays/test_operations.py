@@ -71,10 +71,10 @@ def test_move_master_restarts_the_machine_of_the_master(cluster: Site) -> None:
 def test_drift_is_told_by_option_and_node(cluster: Site) -> None:
     assert "As planned: node1/database, node2/database, node3/database" in run(cluster, "drift", *ADMIN)
     other = ("-e", '{"eventstore_database_options": {"StatsPeriodSec": 61}}')
-    expected = (
-        r"drift: node1/database, node2/database, node3/database: runs with StatsPeriodSec \d+, planned is 61. Run"
-    )
-    assert re.search(expected, run(cluster, "drift", *ADMIN, *other, fails=True))
+    expected = r"drift: node1/database, node2/database, node3/database: runs with StatsPeriodSec \d+, planned is 61\. "
+    said = run(cluster, "drift", *ADMIN, *other, fails=True)
+    assert re.search(expected, said)
+    assert "eventstore.cluster.rolling_restart" in said
 
 
 @pytest.mark.slow  # the rules: unit/module_utils/admin

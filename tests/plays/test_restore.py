@@ -37,10 +37,15 @@ def added(cluster: Site) -> str:
 
 
 def test_a_cluster_goes_back_to_a_backup_also_after_a_kill(cluster: Site) -> None:
+    for aside in cluster.lab.glob("node*/data/before-restore-*"):  # of other tests
+        shutil.rmtree(aside)
     old = added(cluster)
     backup = back_up(cluster)
     new = added(cluster)
     said = cluster.refused(RESTORE, *backup, "-e", "backup_name=latest")
+    if "restored-before" in said:  # by another test, so the backup has to be named
+        assert f"with `-e {backup[3]}`" in said
+        said = cluster.refused(RESTORE, *backup)
     assert f"Backup {backup[3].partition('=')[2]}: made " in said
     assert "This replaces all data of cluster1" in said
     assert "could replace the backup" in cluster.refused(RESTORE, *backup, "--limit", "node1,node2")
