@@ -173,7 +173,7 @@ def read_membership(machine: str) -> str:
 def drill() -> None:
     """Move the votes to the second site, and back."""
     for voters, replicas in ((SECOND, FIRST), (FIRST, SECOND)):
-        await_leader(replicas, voters)
+        await_leader(voters=replicas, replicas=voters)  # as they are before the move
         with Clients(FIRST + SECOND) as clients, Votes() as votes:
             clients.await_events(6)
             play("promote", voters=voters)
