@@ -66,7 +66,8 @@ def es_lost(
 def _read_probes(plan: Plan, hostvars: HostVars) -> lost.Probes:
     probes = {host: hostvars[host].get("check_probe") or {} for host in plan["hosts"]}
     silent = {host: str(probe["silent"]) for host, probe in probes.items() if probe.get("silent")}
-    return lost.Probes(silent, [host for host, probe in probes.items() if probe.get("has_node")])
+    deployed = [host for host, probe in probes.items() if probe.get("has_node")]
+    return lost.Probes(silent, deployed, [host for host, probe in probes.items() if probe.get("runs")])
 
 
 class FilterModule:

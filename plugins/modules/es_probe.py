@@ -44,4 +44,8 @@ has_node:
   description: False if the machine is silent, or is known not to have the file.
   returned: always
   type: bool
+runs:
+  description: True if a process is seen that was started with the file. Only Linux is asked.
+  returned: always
+  type: bool
 """

@@ -63,11 +63,12 @@ class Probes:
     """What the machines have answered.
 
     ``silent``: machine -> the error of the connection. ``deployed``: those that have the configuration of a node,
-    or may have it.
+    or may have it. ``running``: those on which a process has that configuration.
     """
 
     silent: t.Mapping[str, str] = field(default_factory=dict)
     deployed: t.Collection[str] = ()
+    running: t.Collection[str] = ()
 
 
 def read_names(value: object) -> list[str]:
@@ -139,8 +140,10 @@ def _check_gone(
 ) -> Problem | None:
     """Refuse a lost machine whose node runs, or would start with the next boot."""
     if request.playbook == "promote":
-        return _check_old_site(plan, request, [host for host in lost if host in probes.deployed], members)
-    running = _find_running_machines(plan, members)
+        # The gossip is asked at the planned port, which is a new one if it is the fence.
+        running = {*probes.running, *(member["host"] for member in members if member["answers"])}
+        return _check_old_site(plan, request, [host for host in lost if host in probes.deployed], running)
+    running = _find_running_machines(plan, members).union(probes.running)
     there = [host for host in lost if host in running or host in probes.deployed]
     if not there:
         return None
@@ -158,11 +161,9 @@ def _check_gone(
     return Problem("lost-node-runs", f"declared lost, but {what}", hint, ", ".join(there), remedies)
 
 
-def _check_old_site(
-    plan: Plan, request: Request, reached: t.Sequence[str], members: t.Sequence[MemberFacts]
-) -> Problem | None:
+def _check_old_site(plan: Plan, request: Request, reached: t.Sequence[str], alive: t.Container[str]) -> Problem | None:
     """Refuse to promote beside nodes that could be stopped. The fence is for those that cannot, or start later."""
-    running = [member["host"] for member in members if member["answers"] and member["host"] in reached]
+    running = [host for host in reached if host in alive]
     if not running:
         return None
     stop = Playbook("stop", {"stop_cluster": plan["cluster_name"]}, running)

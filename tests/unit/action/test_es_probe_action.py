@@ -3,7 +3,9 @@
 
 from __future__ import annotations
 
+import subprocess
 import typing as t
+from pathlib import Path
 
 import pytest
 from ansible.errors import AnsibleConnectionFailure, AnsibleError
@@ -36,9 +38,9 @@ class Probe(es_probe.ActionModule):
 @pytest.mark.parametrize(
     ("is_on_windows", "answer", "silent", "has_node"),
     [
-        (False, {"rc": 0}, "", True),
-        (False, {"rc": 1}, "", False),
-        (False, {"rc": 127}, "", True),
+        (False, {"rc": 0, "stdout": ""}, "", True),
+        (False, {"rc": 1, "stdout": ""}, "", False),
+        (False, {"rc": 127, "stdout": ""}, "", True),
         (False, AnsibleError("Missing sudo password"), "", True),
         (False, AnsibleConnectionFailure("No route\r\nto host"), "No route to host", False),
         (True, {"changed": True}, "", True),
@@ -52,4 +54,23 @@ def test_the_answer(is_on_windows: bool, answer: t.Any, silent: str, has_node: b
         "changed": False,
         "silent": silent,
         "has_node": has_node,
+        "runs": False,
     }
+
+
+@pytest.mark.parametrize(
+    ("arguments", "runs"),
+    [(["--config", "{}"], True), (["--config", "{}.other"], False), (["{}"], False)],
+    ids=["the node", "another node", "an editor"],
+)
+def test_a_node_runs_if_a_process_was_started_with_its_file(tmp_path: Path, arguments: list[str], runs: bool) -> None:
+    config = tmp_path / "it's a.yaml"
+    config.touch()
+    command = ["sh", "-c", "echo; read line", "sh", *(argument.format(config) for argument in arguments)]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
+        assert process.stdout
+        process.stdout.readline()
+        question = ["sh", "-c", es_probe.build_question(str(config), str(tmp_path))]
+        done = subprocess.run(question, capture_output=True, text=True, check=False)
+    found = Probe({"rc": done.returncode, "stdout": done.stdout}, is_on_windows=False).act()
+    assert (found["has_node"], found["runs"]) == (True, runs)

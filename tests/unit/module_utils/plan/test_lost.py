@@ -151,7 +151,13 @@ def test_where_the_voters_are_lost_the_roles_are_to_be_exchanged(playbook, lost)
 
 
 @pytest.mark.parametrize(
-    ("probe", "answers", "codes"), [(DEPLOYED, True, ["lost-node-runs"]), (DEPLOYED, False, []), (SILENT, True, [])]
+    ("probe", "answers", "codes"),
+    [
+        (DEPLOYED, True, ["lost-node-runs"]),
+        ({**DEPLOYED, "runs": True}, False, ["lost-node-runs"]),  # the plan has another port, as the fence
+        (DEPLOYED, False, []),
+        (SILENT, True, []),
+    ],
 )
 def test_promote_leaves_no_node_running_that_could_be_stopped(probe, answers, codes):
     members = [{"host": "es1", "internal": "", "answers": answers, "is_alive": True}]
