@@ -446,8 +446,8 @@ codes:
     severity: [preflight, start]
     meaning: >-
       The data directory of a node holds other data than at its last run, and they could not be compared with those of
-      the other nodes, or its configuration is to move before they were. If they differ, one side would delete its
-      events.
+      the other nodes, or its configuration is to move before they were. The same holds for the data of a replica
+      whose machine was reinstalled. If they differ, one side would delete its events.
     remedy: >-
       Run playbook `start` on all machines, without `--limit`, so that the data are compared. To give up this node's
       data while the others have quorum, add `-e start_empty=<host>`.

@@ -318,12 +318,27 @@ def _is_compared_after_an_exchange(case: Case, node: Node) -> Problems:
         )
 
 
+def _is_a_replica_of_the_voters(case: Case, node: Node) -> Problems:
+    """Refuse a reinstalled replica that may be of a site that was given up: it would delete that site's last events."""
+    unseen = [member.name for member in _list_others_to_compare(case, node) if member.data.has_data is None]
+    may_be_all_voters = case.cluster and case.cluster.was_seen and len(unseen) >= max(case.cluster.size, 1)
+    if may_be_all_voters and not node.place.votes and node.last.mark and not node.last.noted:
+        yield Problem(
+            "data-exchanged",
+            f"the machine has no record of the data in {node.place.db}, and those of {', '.join(unseen)} were not "
+            "seen. If they are from before a promotion, the replica deletes the events that only it has",
+            EMPTY_HINT,
+            remedies=[Remedy("To compare the data of all machines", Again(without_limit=True))],
+        )
+
+
 DATA_CONDITIONS: tuple[t.Callable[[Case, Node], Problems], ...] = (
     _is_not_half_restored,
     _has_its_data,
     _is_not_older_than_its_data,
     _has_the_database_of_the_others,
     _is_compared_after_an_exchange,
+    _is_a_replica_of_the_voters,
 )
 
 

@@ -37,6 +37,11 @@ def place(ip: str = "10.0.0.3", size: int = 3) -> Place:
     return make_place(layers.effective(option_set("database", "4.1.4"), file=text), "/etc/database.yaml")
 
 
+def replica_place() -> Place:
+    text = "NodeIp: 10.0.0.3\nInsecure: true\nDb: /db\nClusterSize: 2\nReadOnlyReplica: true\n"
+    return make_place(layers.effective(option_set("database", "24.10.14"), file=text), "/etc/database.yaml")
+
+
 MARK = Mark("a" * 32, "original", "4.1.4")
 NEWER = MARK._replace(version="5.0.11")
 DATA = Data("/db", 1, 4096, 1000, 0, b"", "one")
@@ -46,6 +51,8 @@ LOST = Node(place(), losses=[Problem("data-missing", "gone", conditions.EMPTY_HI
 HELD = replace(SOUND, hold=Hold("patch", "ann@laptop:17:es3", "noon"))
 OTHER = replace(SOUND, data=replace(DATA, identity="other"))
 EXCHANGED = replace(SOUND, last=LastData("/db", (MARK,), MARK._replace(token="b" * 32)))
+REINSTALLED = replace(SOUND, last=LastData(mark=MARK))
+REPLICA = replace(REINSTALLED, place=replica_place())
 BAD_INDEX = replace(SOUND, index_faults=[Problem("unsafe-index", "it is Db", "")])
 BOTH = {"n1": "one/original", "n2": "one/original"}
 
@@ -105,6 +112,10 @@ REFUSED_STARTS = {
     "another database than one": ("two-databases", Start(OTHER, {"data": {"n1": "one", "n2": True}})),
     "from before a restore": ("two-databases", Start(SOUND, {"data": {"n1": "one/b@1"}})),
     "exchanged, and alone": ("data-exchanged", Start(EXCHANGED, {"data": {"n3": True}})),
+    "a reinstalled replica, no voter seen": (
+        "data-exchanged",
+        Start(REPLICA, {"data": {"n3": True}, "cluster_size": 2}),
+    ),
     "one too many": ("surplus-node", Start(replace(SOUND, place=place(size=1)))),
     "shrinks too far": (
         "surplus-node",
@@ -139,6 +150,9 @@ ALLOWED_STARTS = {
     "all get a new database": Start(OTHER, {"new": "c"}),
     "it has joined already": Start(replace(OTHER, runs=True), occasion=Occasion.RESTART),
     "exchanged, and compared": Start(EXCHANGED),
+    "a reinstalled replica, and compared": Start(REPLICA, {"data": {"n1": BOTH["n1"]}, "cluster_size": 2}),
+    "a replica with its record": Start(replace(REPLICA, last=SOUND.last), {"data": {"n3": True}, "cluster_size": 2}),
+    "a reinstalled voter": Start(REINSTALLED, {"data": {"n3": True}}),
     "new, beside a quorum": Start(NEW),
     "a new cluster": Start(NEW, {"data": {"n1": False, "n2": False}}, [ALL_DOWN]),
     "a new cluster by name": Start(NEW, {"new": "c"}, [ALL_DOWN]),
