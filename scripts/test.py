@@ -66,7 +66,11 @@ REST = (
 FILLER = "sanity"
 # Where root can have them, tests get processes and a loopback network of their own: what runs on this computer, such as
 # the lab, is not in their way, nor they in its. The shell stays, to collect what a test leaves.
-APART = ["unshare", "--mount", "--pid", "--net", "--ipc", "--fork", "--kill-child", "--mount-proc"]
+# From Linux 6.1 on, that network can have its own table of sockets. Each read of /proc/net/tcp walks through the table,
+# which takes 30 times as long with that of the computer.
+SMALL_TABLE = '(echo 4096 >/proc/sys/net/ipv4/tcp_child_ehash_entries) 2>/dev/null; exec "$@"'
+APART = ["unshare", "--net", "sh", "-c", SMALL_TABLE, "sh"]
+APART += ["unshare", "--mount", "--pid", "--net", "--ipc", "--fork", "--kill-child", "--mount-proc"]
 APART += ["sh", "-c", 'ip link set lo up && "$@"; exit $?', "sh"]
 
 
