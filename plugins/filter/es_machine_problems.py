@@ -116,6 +116,8 @@ def es_machine_problems(
         more += [] if other_version else in_use.check_cluster_wide_changes(plan, looks)
         more += scaling.check_successors(plan, t.cast("t.Any", gossip), nodes)
         more += [None if is_new else recovery.check_new_nodes(gossip, plan, looks)]
+    if is_new and playbook in ("", "site", "start"):  # restore and clone set new_cluster too, and bring the data
+        more += [recovery.check_new_nodes(gossip, plan, looks, is_typed=True)]
     found += (problem.facts() for problem in more if problem)
     if any(problem["code"] != in_use.CHANGES_TOGETHER for problem in found):  # these say more about the same change
         return found

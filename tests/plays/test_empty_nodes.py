@@ -85,6 +85,7 @@ def test_new_machines_copy_what_the_last_one_has_by_the_way_that_recover_names(c
     lose_power(cluster, "node3")
     first, then = next(advice for advice in read_advice(cluster.refused(RECOVER)) if advice.discards).commands
     assert (first.playbook, then) == ("site", Command("site"))
+    assert "could be elected without node3/database" in cluster.refused(SITE, "-e", "new_cluster=cluster1")
     cluster.done(SITE, *first.arguments)
     assert event in stored(cluster.nodes[2])
     cluster.done(SITE)

@@ -31,7 +31,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types impo
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import quorum
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports.overview import is_hidden
-from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import check_empty_nodes
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import (
+    EMPTY,
+    RECOVER_FIRST,
+    check_empty_nodes,
+)
 
 # Machine -> node -> file -> its content in base64.
 Checkpoints = t.Mapping[str, t.Mapping[str, t.Mapping[str, str]]]
@@ -77,8 +81,13 @@ class Survey:
         return [position for position in self.ranked if not position.has_data]
 
 
-def check_new_nodes(gossip: t.Mapping[str, t.Any], plan: Plan, looks: Looks) -> Problem | None:
-    """Return why the new nodes of a plan must not be started; None if they may be."""
+def check_new_nodes(
+    gossip: t.Mapping[str, t.Any], plan: Plan, looks: Looks, *, is_typed: bool = False
+) -> Problem | None:
+    """Return why the new nodes of a plan must not be started; None if they may be.
+
+    ``is_typed``: new_cluster gives up the data that are not there. It does not give up those that are.
+    """
     nodes = identity.index_seen_nodes(looks)
     has_data = {name: nodes[name].get("has_data") if name in nodes else None for name in map_node_roles(plan)}
     voting = list_voting_nodes(plan)
@@ -86,7 +95,23 @@ def check_new_nodes(gossip: t.Mapping[str, t.Any], plan: Plan, looks: Looks) -> 
     with_data = [name for name in voting if has_data[name]]
     if not empty or gossip["has_quorum"] or len(with_data) >= plan["quorum_size"]:  # these elect first
         return None
-    return check_empty_nodes(empty, has_data, plan["cluster_name"])
+    problem = check_empty_nodes(empty, has_data, plan["cluster_name"])
+    running = [name for name in voting if has_data[name] is False and name not in empty]
+    is_too_many = with_data and len(with_data + running + empty) > plan["quorum_size"]
+    copy = _advise_to_copy(plan, with_data, running + empty, plan["quorum_size"]) if is_too_many else None
+    if not problem or not copy:
+        return None if is_typed else problem
+    if not is_typed:
+        return Problem(problem.code, problem.text, "Bring back the missing machines", remedies=[RECOVER_FIRST, copy])
+    return _report_outvoting(plan, with_data, empty, copy)
+
+
+def _report_outvoting(plan: Plan, with_data: t.Sequence[str], empty: t.Sequence[str], copy: Remedy) -> Problem:
+    name, full = plan["cluster_name"], ", ".join(with_data)
+    remove = Playbook("remove", {"stop_cluster": name, "database_remove_data": name}, _list_machines(with_data))
+    give_up = Remedy("To begin without any data", remove, Playbook("site"), discards=f"all events of {full}")
+    text = f"{', '.join(empty)} would start empty, and could be elected without {full}, which would delete its events"
+    return Problem(EMPTY, text, "Nothing was changed", remedies=[copy, give_up])
 
 
 def plan_recovery(
@@ -152,6 +177,10 @@ def _survey_nodes(plan: Plan, checkpoints: Checkpoints) -> Survey:
 
 def _list_hosts(positions: t.Iterable[Position]) -> list[str]:
     return list(dict.fromkeys(position.host for position in positions))
+
+
+def _list_machines(nodes: t.Iterable[str]) -> list[str]:
+    return list(dict.fromkeys(node.partition("/")[0] for node in nodes))
 
 
 def _report_replicas(plan: Plan, names: t.Sequence[str], reached: t.Container[str]) -> Problem:
@@ -223,21 +252,35 @@ def _advise_on_replicas(plan: Plan, survey: Survey) -> tuple[str, list[Remedy]] 
 
 def _advise(plan: Plan, survey: Survey, size: int) -> tuple[str, list[Remedy]]:
     """Return the hint and the remedies for too few nodes with data. If some have data, none is a new cluster."""
-    full, name = survey.with_data, plan["cluster_name"]
     back = f"{'Start these machines' if survey.missing else 'Mount their disks'}, or restore a backup on all machines"
-    if not full:
+    if not survey.with_data:
         return _advise_on_new_cluster(plan, survey, size)
-    # As many nodes as a majority has: each election needs all of them, so it is won by the one that has most.
-    hosts = _list_hosts(full)
-    for host in [*_list_hosts(survey.empty), *(node.partition("/")[0] for node in survey.missing)]:
-        if host not in hosts and _count_voters(plan, hosts) < quorum(size):
+    full, empty = ([position.name for position in part] for part in (survey.with_data, survey.empty))
+    copy = _advise_to_copy(plan, full, [*empty, *survey.missing], quorum(size), are_all_there=not survey.missing)
+    return back, [copy] if copy else []
+
+
+def _advise_to_copy(
+    plan: Plan, full: t.Sequence[str], others: t.Sequence[str], majority: int, *, are_all_there: bool = True
+) -> Remedy | None:
+    """Advise to start just a majority: each election then needs all its nodes, so the one that has most wins.
+
+    None if the machines have several nodes, and no choice of them is just a majority.
+    """
+    hosts = _list_machines(full)
+    for host in _list_machines(others):
+        if host not in hosts and _count_voters(plan, hosts) < majority:
             hosts.append(host)
-    if _count_voters(plan, hosts) != quorum(size):
-        return back, []
-    commands = [Playbook("site", {"quorum_until": "quorum", "new_cluster": name}, hosts)]
-    commands += [] if survey.missing else [Playbook("site")]
-    purpose = f"If their data are permanently lost, the other nodes can copy those of {full[0].name}"
-    return back, [Remedy(purpose, *commands, discards=f"the last writes, if {full[0].name} had not received them")]
+    if _count_voters(plan, hosts) != majority:
+        return None
+    commands = [Playbook("site", {"quorum_until": "quorum", "new_cluster": plan["cluster_name"]}, hosts)]
+    commands += [Playbook("site")] if are_all_there else []
+    source = ", ".join(full)
+    purpose = (
+        f"If their data are permanently lost, the other nodes can copy those of {source}. new_cluster keeps these "
+        "data, and with the limit no leader is elected without them"
+    )
+    return Remedy(purpose, *commands, discards=f"the last writes, if {source} had not received them")
 
 
 def _advise_on_new_cluster(plan: Plan, survey: Survey, size: int) -> tuple[str, list[Remedy]]:
@@ -249,7 +292,7 @@ def _advise_on_new_cluster(plan: Plan, survey: Survey, size: int) -> tuple[str, 
     if _count_voters(plan, hosts) < quorum(size):
         return "Start these machines, or install new ones with their names until a majority answers", []
     site = Playbook("site", {"quorum_until": "quorum", "new_cluster": name}, hosts)
-    lost = ",".join(dict.fromkeys(node.partition("/")[0] for node in survey.missing))
+    lost = ",".join(_list_machines(survey.missing))
     restore = Playbook("restore", {"backup_name": "latest", "stop_cluster": name, "lost": lost})
     purpose = "If they never return, to start a new cluster without them and restore the latest backup"
     remedy = Remedy(purpose, site, restore, discards=f"the data on {lost}, and {cost}")

@@ -33,6 +33,7 @@ EMPTY_HINT = (
     "To start a machine without its data and replicate from scratch, if the other nodes have quorum: -e "
     "start_empty=<host>"
 )
+RECOVER_FIRST = Remedy("To see how far each log goes, and start the nodes that have data", Playbook("recover"))
 # Node -> whether it has data; None where no one knows: its machine was not asked, or its disk is away.
 HasData = t.Mapping[str, t.Optional[bool]]
 Problems = t.Iterator[Problem]
@@ -327,8 +328,11 @@ def _is_a_replica_of_the_voters(case: Case, node: Node) -> Problems:
             "data-exchanged",
             f"the machine has no record of the data in {node.place.db}, and those of {', '.join(unseen)} were not "
             "seen. If they are from before a promotion, the replica deletes the events that only it has",
-            EMPTY_HINT,
-            remedies=[Remedy("To compare the data of all machines", Again(without_limit=True))],
+            "",
+            remedies=[
+                Remedy("To compare the data of all machines", Again(without_limit=True)),
+                Remedy("If the machine is of a site that was lost, to see how it returns", Playbook("promote")),
+            ],
         )
 
 
@@ -458,8 +462,7 @@ def check_empty_nodes(empty: t.Sequence[str], has_data: HasData, cluster: str) -
     if unknown:
         known.append(f"whether {', '.join(unknown)} {'have' if len(unknown) > 1 else 'has'} data is not known")
     if full:
-        hint = "Bring back the missing machines"
-        first = Remedy("To see how far each log goes, and start the nodes that have data", Playbook("recover"))
+        hint, first = "Bring back the missing machines", RECOVER_FIRST
     else:
         hint = "Switch on all planned machines"
         first = Remedy("To check each of them", Again(without_limit=True))
@@ -493,6 +496,7 @@ __all__ = [
     "DATA_CONDITIONS",
     "EMPTY",
     "EMPTY_HINT",
+    "RECOVER_FIRST",
     "Case",
     "Cluster",
     "HasData",

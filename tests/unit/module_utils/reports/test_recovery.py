@@ -214,6 +214,23 @@ def test_new_nodes_of_a_plan(machines, quorum, refused):
     assert bool(problem) == refused
 
 
+@pytest.mark.parametrize("is_typed", [False, True])
+@pytest.mark.parametrize(("second", "limit"), [(NEW, ["c", "a"]), ((False, True), ["c", "b"])])
+def test_two_empty_nodes_never_start_together_beside_the_last_one_with_data(is_typed, second, limit):
+    """The operator forgets the --limit of the command that recover has named."""
+    seen = looks(a=NEW, b=second, c=OFF)
+    problem = check_new_nodes({"has_quorum": False}, {**PLAN, "quorum_size": 2}, seen, is_typed=is_typed)
+    assert problem
+    commands = [command.facts() for remedy in problem.remedies for command in remedy.commands]
+    assert [command["limit"] for command in commands if "new_cluster" in command["variables"]] == [limit]
+
+
+@pytest.mark.parametrize("machines", [{"a": NEW, "c": OFF}, {"a": NEW, "b": NEW}, {"a": NEW, "b": NEW, "c": NEW}])
+def test_new_cluster_starts_nodes_that_cannot_elect_without_the_data_that_are_there(machines):
+    plan = {**PLAN, "quorum_size": 2}
+    assert check_new_nodes({"has_quorum": False}, plan, looks(**machines), is_typed=True) is None
+
+
 def test_a_majority_of_new_machines_is_led_to_the_restore():
     (problem,) = plan_recovery(gossip(), PLAN, checkpoints(a=None, b=None))["problems"]
     site, restore = problem["remedies"][0]["commands"]
