@@ -21,7 +21,7 @@
     - name: Check that the lost machine is named
       eventstore.cluster.es_refuse:
         msg: >-
-          Set the extra variable lost to the lost machine, if its disk is empty, or else to the address of the node that never returns.
+          Set the extra variable lost to the name of the lost machine. If that is no longer in the inventory, set it to the address of its node.
         remedies:
           - purpose: To see which node is missing
             commands: [{playbook: status}]

@@ -135,7 +135,8 @@ class ActionModule(ControllerAction):
             gossip["problems"] += [*self._find_drift(gossip, wait), *jobs["problems"], *wait["problems"]]
             gossip["problems"] = add_ways_back(gossip, plan, self.read_looks())
             gossip["problems"] = add_half_done_changes(gossip, plan, self.read_looks())
-            gossip["problems"].sort(key=lambda problem: problem["code"] == "no-answer")  # the causes come first
+            # The causes come first, then their symptoms, and last what can wait.
+            gossip["problems"].sort(key=lambda each: (each["code"] in SUPPORT_CODES, each["code"] == "no-answer"))
         elif wait["version"] and _has_changes(known) and not answer.get("not_met"):
             advice = check_vendor_support([plan["version"]], datetime.now(timezone.utc).date())
             gossip = {**gossip, "problems": [*gossip["problems"], *(problem.facts() for problem in advice)]}

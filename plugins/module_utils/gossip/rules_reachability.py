@@ -347,7 +347,7 @@ def _describe_listing(cluster: ClusterView, node: ServerView) -> str:
     words = group_by_statement((describe_liveness(member), view.target.title) for view, member in node.seen)
     if len(words) == 1 and len(node.seen) > 1:
         return f". All others that answer list it as {next(iter(words))}"
-    return ". Others list it as " + "; as ".join(f"{word}, by {join_names(names)}" for word, names in words.items())
+    return ". It is listed " + "; ".join(f"by {join_names(names)} as {word}" for word, names in words.items())
 
 
 __all__ = [

@@ -40,30 +40,45 @@ def add_ways_back(gossip: Facts, plan: Plan, looks: Looks) -> list[ProblemFacts]
     ]
     explained = {problem.where for problem in found}  # the last words of such a node are only a symptom
     others = [each for each in problems if each["code"] != "not-running" or each["where"] not in explained]
+    others = [_drop_guess(each, found) for each in others]
     if any(_RECOVER in problem.remedies for problem in found):  # its advice is to start nodes, which have no data
         others = [each for each in others if each["code"] != "no-master"]
     place = next((number for number, each in enumerate(others) if each["code"] == "no-answer"), len(others))
     return [*others[:place], *(problem.facts() for problem in found), *others[place:]]
 
 
-def _report_down_nodes(gossip: Facts, plan: Plan, looks: Looks, silent: t.Container[str]) -> t.Iterator[Problem]:
+def _drop_guess(problem: ProblemFacts, found: t.Iterable[Problem]) -> ProblemFacts:
+    """Take the general advice off a symptom whose cause was found on the machine. Its code stays, for programs."""
+    places = {place for cause in found for place in cause.where.split(", ")}
+    if problem["code"] == "no-answer":
+        name = problem["text"].partition(" ")[0]
+        is_explained = name in places or name.rpartition("/")[0] in places
+    else:
+        is_explained = problem["code"] == "not-looked-at" and problem["where"] in places
+    return {**problem, "hint": ""} if is_explained else problem
+
+
+def _report_down_nodes(gossip: Facts, plan: Plan, looks: Looks, silent: t.Sequence[str]) -> t.Iterator[Problem]:
     deployed = index_own_nodes(looks)
+    gone = _list_silent_machines(gossip, looks, silent)
+    is_majority_left = len(_list_voters_left(plan, gone)) >= plan["quorum_size"]
+    start = Playbook("start", {LOST: ",".join(gone)} if gone and is_majority_left else {})
     for name, node in identity.index_seen_nodes(looks).items():
         host = name.rpartition("/")[0]
         if name not in silent or node["running"] or node.get("hold") or "deployed" not in looks[host]:
             continue
         if name not in deployed and node["has_data"] is False:
-            text = "its machine has no configuration for it, and no data"
+            text = "the machine has neither a configuration nor data"
             yield Problem("not-deployed", text, _MOUNT, name, _advise_on_empty_machine(gossip, plan, looks, name))
         elif name not in deployed:
-            text = f"its machine has no configuration for it{', but has its data' if node['has_data'] else ''}"
+            text = f"the machine has no configuration{', but has the data' if node['has_data'] else ''}"
             yield Problem("not-deployed", text, "", name, [Remedy("To deploy and start it", Playbook("site"))])
         elif node.get("is_data_missing"):
-            mounted = Remedy("If their disk is not mounted, mount it, and then", Playbook("start"))
+            mounted = Remedy("If their disk is not mounted, mount it, and then", start)
             lost = advise_refill(host) if _has_majority_of_data(gossip, plan, looks) else _RECOVER
             yield Problem("data-missing", "it had data, and they are not there now", "", name, [mounted, lost])
         elif not node.get("reason"):  # else start_failures has said why
-            yield Problem("not-running", "it has no process", "", name, [Remedy("To start it", Playbook("start"))])
+            yield Problem("not-running", "no process runs", "", name, [Remedy("To start the stopped nodes", start)])
 
 
 def _has_majority_of_data(gossip: Facts, plan: Plan, looks: Looks) -> bool:
@@ -100,17 +115,24 @@ def _report_silent_leavers(plan: Plan, looks: Looks) -> t.Iterator[Problem]:
         yield Problem("machine-unreachable", text, "Switch them on", ", ".join(hosts), [never])
 
 
-def _report_silent_machines(gossip: Facts, plan: Plan, looks: Looks, silent: t.Sequence[str]) -> t.Iterator[Problem]:
-    """Report the machines of which neither the login nor a node answers, unless the others see that node alive."""
+def _list_silent_machines(gossip: Facts, looks: Looks, silent: t.Sequence[str]) -> list[str]:
+    """List the machines of which neither the login nor a node answers, unless the others see that node alive."""
     alive = {member["host"] for member in gossip["members"] if member["answers"] or member["is_alive"]}
     of_silent = dict.fromkeys(name.rpartition("/")[0] for name in silent)
-    hosts = [host for host in of_silent if looks.get(host, {}).get("is_silent") and host not in alive]
+    return [host for host in of_silent if looks.get(host, {}).get("is_silent") and host not in alive]
+
+
+def _list_voters_left(plan: Plan, gone: t.Container[str]) -> list[str]:
+    return [name for name in list_voting_nodes(plan) if name.rpartition("/")[0] not in gone]
+
+
+def _report_silent_machines(gossip: Facts, plan: Plan, looks: Looks, silent: t.Sequence[str]) -> t.Iterator[Problem]:
+    hosts = _list_silent_machines(gossip, looks, silent)
     if not hosts:
         return
     lost = {LOST: ",".join(hosts)}
-    left = [name for name in list_voting_nodes(plan) if name.rpartition("/")[0] not in hosts]
     remedies = [Remedy("If it never returns, install a new one with its name, and then", Playbook("replace", lost))]
-    if len(left) < plan["quorum_size"]:
+    if len(_list_voters_left(plan, hosts)) < plan["quorum_size"]:
         is_unknown = any(problem["code"] == QUORUM_UNKNOWN for problem in gossip["problems"])
         condition = "Only if you know that they never return" if is_unknown else "If they never return"
         remedies = [Remedy(f"{condition}, install new ones with their names, and then", Playbook("recover"))]
@@ -118,7 +140,8 @@ def _report_silent_machines(gossip: Facts, plan: Plan, looks: Looks, silent: t.S
         without = Remedy("To start the other nodes without it", Playbook("start", lost))
         remedies = [without, *remedies] if _has_majority_of_data(gossip, plan, looks) else [_RECOVER]
     text = "neither the machine nor its node answers"
-    yield Problem("machine-unreachable", text, "Switch it on, or repair its network", ", ".join(hosts), remedies)
+    hint = "Switch it on, or repair its network" + (". Writes go on meanwhile" if gossip["has_quorum"] else "")
+    yield Problem("machine-unreachable", text, hint, ", ".join(hosts), remedies)
 
 
 __all__ = ["add_ways_back"]

@@ -25,8 +25,8 @@ REINSTALLED, NEW = look(is_deployed=False), look(is_deployed=False, has_data=Fal
 GONE = {"nodes": [], "is_silent": True}
 
 
-def advise(*machines: t.Any, leaving: int = 0, problems: t.Sequence[t.Any] = (), alive: str = "") -> list[str]:
-    """Return each problem as its code, its place and its commands. ``machines``: the looks at es1, es2 and so on."""
+def review(*machines: t.Any, leaving: int = 0, problems: t.Sequence[t.Any] = (), alive: str = "") -> list[t.Any]:
+    """Return the problems of a cluster. ``machines``: the looks at es1, es2 and so on."""
     looks = {f"es{number}": seen for number, seen in enumerate(machines, start=1)}
     staying = list(looks)[: len(looks) - leaving]
     made = plan(
@@ -40,8 +40,13 @@ def advise(*machines: t.Any, leaving: int = 0, problems: t.Sequence[t.Any] = (),
         {"name": f"{host}/database", "host": host, "answers": host in up, "is_alive": host == alive} for host in staying
     ]
     gossip = {"members": members, "has_quorum": len(up) >= made["quorum_size"], "problems": list(problems)}
+    return add_ways_back(gossip, made, looks)
+
+
+def advise(*machines: t.Any, **more: t.Any) -> list[str]:
+    """Return each problem as its code, its place and its commands."""
     found = []
-    for problem in map(read_problem, add_ways_back(gossip, made, looks)):
+    for problem in map(read_problem, review(*machines, **more)):
         commands = [str(command).strip("`") for remedy in problem.remedies for command in remedy.commands]
         shown = "; ".join(command.partition("eventstore.cluster.")[2] for command in commands)
         found.append(f"{problem.code} {problem.where.removesuffix('/database')}: {shown}")
@@ -71,7 +76,7 @@ def advise(*machines: t.Any, leaving: int = 0, problems: t.Sequence[t.Any] = (),
         ((UP, GONE, GONE), ["machine-unreachable es2, es3: recover"]),
         (
             (UP, STOPPED, GONE),
-            ["not-running es2: start", "machine-unreachable es3: start -e lost=es3; replace -e lost=es3"],
+            ["not-running es2: start -e lost=es3", "machine-unreachable es3: start -e lost=es3; replace -e lost=es3"],
         ),
     ],
 )
@@ -99,3 +104,14 @@ def test_the_way_back_comes_before_the_guesses_of_gossip_and_no_empty_node_is_to
     problems = [{"code": code, "text": "", "hint": "", "where": ""} for code in ("no-quorum", "no-answer", "no-master")]
     codes = [line.split()[0] for line in advise(UP, NEW, NEW, problems=problems)]
     assert codes == ["no-quorum", "not-deployed", "not-deployed", "no-answer"]
+
+
+@pytest.mark.parametrize(("third", "guesses"), [(NEW, 1), (GONE, 0), ({}, 2)])
+def test_a_symptom_gives_no_advice_beside_its_cause(third: t.Any, guesses: int) -> None:
+    symptoms = [
+        {"code": "no-answer", "text": "es3/database (10.0.0.3:2113) does not answer", "hint": "guess", "where": ""},
+        {"code": "not-looked-at", "text": "no route", "hint": "guess", "where": "es3"},
+    ]
+    problems = review(UP, UP, third, problems=symptoms)
+    assert {"no-answer", "not-looked-at"} <= {problem["code"] for problem in problems}
+    assert [problem["hint"] for problem in problems].count("guess") == guesses
