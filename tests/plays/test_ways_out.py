@@ -10,7 +10,7 @@ import pytest
 
 from tests.advice import read_advice
 from tests.lab_site import Site, has_full_cluster, lose_power, stored, wait_for
-from tests.plays.test_restore import RESTORE, added, back_up
+from tests.plays.test_restore import RESTORE, added, back_up, works
 
 pytestmark = pytest.mark.slow  # unit/module_utils/service/test_lost_log.py, starting/test_unfinished.py
 STATUS, START = "playbooks/status.yml", "playbooks/start.yml"
@@ -44,6 +44,7 @@ def test_a_restore_that_was_killed_after_one_machine_is_abandoned_by_one_command
     with cluster.start(RESTORE, *backup, "-e", "stop_cluster=cluster1", "--forks", "1") as killed:
         wait_for(lambda: "@" in (cluster.lab / "node1/config/database.yaml.history").read_text())
         killed.kill()
+    wait_for(lambda: not works("es_restore"))  # the module outlives its controller
     finish, abandon = (
         advice.commands[0]
         for advice in read_advice(cluster.refused(STATUS))
