@@ -1219,9 +1219,10 @@ codes:
     severity: [unhealthy]
     meaning: >-
       Fewer voting nodes are known than the cluster size says. The missing ones were never started, or have been down
-      for more than 30 minutes, after which gossip drops them.
+      for more than 30 minutes, after which gossip drops them, or run as replicas while playbook `promote` is half done.
     remedy: >-
       Start the missing nodes with playbook `start`. Playbook `status` names them if the inventory lists all machines.
+      If all nodes run, run playbook `promote`.
 
   node-twice:
     severity: [inventory]

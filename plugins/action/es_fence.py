@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import shlex
 import time
 import typing as t
 from concurrent.futures import ThreadPoolExecutor
@@ -168,7 +169,13 @@ class ActionModule(HostAction):
         wanted = report.list_dns_names(self.plan, fence)
         with ThreadPoolExecutor(names.MAX_THREADS) as pool:
             resolved = dict(zip(wanted, pool.map(_resolve, wanted)))
+        resolved = {name: found or self._resolve_on_machine(name) for name, found in resolved.items()}
         return {"fence": fence, "lines": [report.advise_on_fence(fence), *report.report_old_records(fence, resolved)]}
+
+    def _resolve_on_machine(self, name: str) -> list[str] | None:
+        """Ask this machine's name server: a controller outside of the sites often has another."""
+        answer = self.run_command(f"getent ahosts {shlex.quote(name)}")
+        return [line.split()[0] for line in answer["stdout"].splitlines() if line.strip()] if not answer["rc"] else None
 
 
 def _resolve(name: str) -> t.Sequence[str] | None:

@@ -60,7 +60,7 @@ def report_old_records(fence: Fence, resolved: t.Mapping[str, t.Sequence[str] | 
                 "write events that the new site never gets."
             )
         elif found is None:
-            lines.append(f"DNS: the controller cannot resolve {name}. Check that it leads to no lost machine.")
+            lines.append(f"DNS: {name} cannot be resolved. Check that it leads to no lost machine.")
     return lines
 
 

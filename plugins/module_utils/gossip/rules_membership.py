@@ -32,7 +32,18 @@ class _DeadManager(t.NamedTuple):
 def check_forgotten_nodes(cluster: ClusterView) -> Findings:
     """Report nodes that are neither asked nor listed: gossip forgets a dead node after 30 minutes."""
     known = cluster.count_voters()
-    if known < cluster.cluster_size:
+    if known < cluster.cluster_size <= len(cluster.nodes):
+        yield Problem(
+            "node-forgotten",
+            f"only {known} of {cluster.cluster_size} voters are known, and the other nodes are read-only replicas: a "
+            "move of the votes is half done, or voters are down for more than 30 minutes",
+            "",
+            remedies=[
+                Remedy("To give each node the role that the inventory has for it", Playbook("promote")),
+                Remedy("To start all nodes of the inventory", Playbook("start")),
+            ],
+        )
+    elif known < cluster.cluster_size:
         yield Problem(
             "node-forgotten",
             f"only {known} of {cluster.cluster_size} nodes are known: the others are down for more than 30 minutes, or "
@@ -118,8 +129,8 @@ def check_unreached_seeds(cluster: ClusterView) -> Findings:
         yield Problem(
             "unreached-seed",
             f"{reporters} did not reach {join_names(map(str, seeds))}, given as seeds, and no node has these addresses",
-            f"Ignore this if nodes will be started there. If not, on {places} correct GossipSeed, or the records of "
-            "ClusterDns",
+            f"Ignore this if new nodes will be started there. If not, or after the loss of their site, on {places} "
+            "correct GossipSeed, or the records of ClusterDns",
         )
 
 

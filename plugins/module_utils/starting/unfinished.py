@@ -169,7 +169,7 @@ def explain(hold: Hold, node: str = "", machine: str = "") -> Problem:
     """Say who holds a node, where no other node is known."""
     machine = machine or "".join(hold.owner.split(":", 2)[2:]) or "<host>"
     release = Remedy("To abandon it", Playbook("start", {"release_hold": machine}))
-    return _report_hold(hold, node, [release] if hold.may_be_released else _advise_to_abandon(hold, {}))
+    return _report_hold(hold, node, _advise_to_abandon(hold, {}) if hold.operation == PROMOTE else [release])
 
 
 def find_holds(
@@ -239,6 +239,8 @@ def _advise_to_abandon(hold: Hold, nodes: Seen) -> list[Remedy]:
     if not hold.may_be_released:
         again = Playbook(PROMOTE, {"stop_cluster": hold.arguments["stop_cluster"]})
         return [Remedy("To abandon a promotion when the former voters answer, set the roles back, and then", again)]
+    if hold.operation == PROMOTE:  # a release would start the node, and leave the votes half moved
+        return [Remedy("To abandon the move, set the roles back in the inventory, and then", Playbook(PROMOTE))]
     replaced = [name for name, node in nodes.items() if node.get("restore")]
     held = _select_holds(nodes)
     variables = {"release_hold": ",".join(_list_machines([*held, *replaced]))}

@@ -179,3 +179,14 @@ def test_the_operator_is_told_to_open_a_firewall_only_when_all_old_nodes_are_hel
     assert run(*given, **decided)
     held.update(FIRST)
     assert advice in refuse(*given, **decided)
+
+
+def test_a_name_that_only_the_machines_can_resolve_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
+    given = {"discovery": "dns", "cluster_dns": "es.test"}
+    plan, fence, _looks = promote(given, given)
+    action = es_fence.ActionModule(*(MagicMock() for _argument in range(5)))
+    action.variables = {"preflight_plan": plan}
+    monkeypatch.setattr(es_fence.fences, "find_fence", lambda _action: fence)
+    monkeypatch.setattr(es_fence, "_resolve", lambda _name: None)
+    monkeypatch.setattr(action, "run_command", lambda _line: {"rc": 0, "stdout": "10.0.0.2  STREAM es.test\r\n"})
+    assert "es.test still leads to 10.0.0.2 (es2)" in action._report()["lines"][-1]

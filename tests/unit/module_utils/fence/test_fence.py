@@ -272,7 +272,7 @@ def test_names_that_lead_to_the_old_site_are_named():
     assert report.list_dns_names(after, fence) == ["es.test", "db.test"]
     old, unknown = report.report_old_records(fence, {"a": ["10.0.0.2", "10.0.0.4"], "b": ["10.0.0.4"], "c": None})
     assert "a still leads to 10.0.0.2 (es2)." in old
-    assert "cannot resolve c." in unknown
+    assert "c cannot be resolved" in unknown
     machine, left = {**after["hosts"]["es4"], "dns": after["dns"]}, ["10.0.0.4", "10.0.0.5"]
     (missing,) = check_cluster_dns(machine, lambda *_name, **_how: left, fence)
     assert "10.0.0.6" in missing.text

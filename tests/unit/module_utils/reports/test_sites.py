@@ -151,3 +151,9 @@ def test_a_lag_that_is_older_than_the_sweeps_comes_from_the_log_of_a_voter_in_sy
 def test_the_words_for_a_loss(answering, loss_s, text):
     gossip = {"has_quorum": True, "standby": {"answering": answering, "loss_s": loss_s}}
     assert overview.describe_standby(gossip).text == text
+
+
+def test_between_two_swaps_no_node_is_called_down() -> None:
+    found = problem(judge(*ask((*FIRST, *SECOND), {**two_sites.HEALTHY, 3: "ReadOnlyReplica"})), "node-forgotten")
+    assert "a move of the votes is half done" in found["text"]
+    assert found["remedies"][0]["commands"][0]["playbook"] == "promote"

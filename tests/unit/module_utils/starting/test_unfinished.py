@@ -43,7 +43,7 @@ def list_commands(*records: Unfinished) -> list[str]:
         ([REPLACED._replace(restored_at="14:04"), REPLACED, Unfinished(RESTORE)], [FINISH, FINISH, BACK]),
         ([REPLACED._replace(hold=None)] * 3, [FINISH, BACK]),
         ([Unfinished(PROMOTION)] * 3, ["promote -e stop_cluster=orders -e lost=es4", "promote -e stop_cluster=orders"]),
-        ([Unfinished(Hold("promote", "", "")), FREE, FREE], ["promote", "start -e release_hold=es1"]),
+        ([Unfinished(Hold("promote", "", "")), FREE, FREE], ["promote", "promote"]),
         ([Unfinished(restore="log~4096@1")] * 3, ["restore -e restore_until=4096 -e stop_cluster=orders"]),
         (
             [FREE, Unfinished(Hold("patch", "", "", limit="es2")), FREE],
