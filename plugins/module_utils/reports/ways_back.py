@@ -61,8 +61,8 @@ def _drop_guess(problem: ProblemFacts, found: t.Iterable[Problem]) -> ProblemFac
 def _report_down_nodes(gossip: Facts, plan: Plan, looks: Looks, silent: t.Sequence[str]) -> t.Iterator[Problem]:
     deployed = index_own_nodes(looks)
     gone = _list_silent_machines(gossip, looks, silent)
-    is_majority_left = len(_list_voters_left(plan, gone)) >= plan["quorum_size"]
-    start = Playbook("start", {LOST: ",".join(gone)} if gone and is_majority_left else {})
+    can_go_on_without = gone and len(_list_voters_left(plan, gone)) >= plan["quorum_size"]
+    start = Playbook("start", {LOST: ",".join(gone)} if can_go_on_without else {})
     for name, node in identity.index_seen_nodes(looks).items():
         host = name.rpartition("/")[0]
         if name not in silent or node["running"] or node.get("hold") or "deployed" not in looks[host]:
