@@ -4,8 +4,9 @@
 - name: Decide whether this restore begins or continues
   ansible.builtin.set_fact:
     restore_source: "{{ restore_named }}"
-    restore_step: "{{ {'history': '', 'is_put': false, 'problems': []} if restore_others else preflight_plan | eventstore.cluster.es_restore_step(
-      hostvars, restore_named, again=restore_again | default(''), until=restore_until | default(''), clone=services_hold == 'clone') }}"
+    restore_step: "{{ {'history': '', 'is_put': false, 'problems': []} if restore_others else preflight_plan
+      | eventstore.cluster.es_restore_step(hostvars, restore_named, again=restore_again | default(''), until=restore_until | default(''),
+      clone=services_hold == 'clone') }}"
   vars:
     restore_named: "{{ restore_source if clone_backup is defined else restore_backup }}"
   run_once: true
