@@ -6,6 +6,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 from pathlib import Path
+from unittest.mock import MagicMock
 
 import pytest
 
@@ -15,6 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election, query
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.admission import Admission
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import conditions, last_data
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import Node, Occasion
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.last_data import LastData, Mark
@@ -213,6 +215,26 @@ def test_a_manager_starts_beside_a_node_without_its_data_and_keeps_that_down() -
     assert (conditions.find_refusals(case), conditions.list_kept_down(case)) == ([], [LOST])
     assert conditions.find_refusals(replace(case, nodes=[LOST]))
     assert conditions.find_refusals(replace(case, keeps_down=False))
+
+
+@pytest.mark.parametrize(("sweep", "is_kept_down"), [(ALL_DOWN, True), (ONE_DOWN, False)])
+def test_a_manager_gets_its_new_node_only_when_the_others_have_quorum(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, sweep: t.Any, is_kept_down: bool
+) -> None:
+    """A manager starts no node whose noted directory has no database, so that note keeps the new one down."""
+    config, note = str(tmp_path / "second.yaml"), tmp_path / "second.yaml.data"
+    nodes = [replace(SOUND, place=place("10.0.0.2")), replace(NEW, place=replace(place(), config=config))]
+    files = MagicMock(keeps_down=True, look=lambda _occasion: nodes)
+    given = {"name": "c", "endpoints": ENDPOINTS, "cluster_size": 3, "data": BOTH, "stall": 0.2}
+    options = {"service": "es", "version": "4.1.4", "is_manager": True, "start_empty": False, "check_mode": False}
+    admission = Admission(files, Peers(given), **options)
+    monkeypatch.setattr(query, "ask", lambda *_asked: ALL_DOWN)
+    admission.decide(Occasion.START)
+    with admission.let_in(Outcome()):
+        assert note.read_text() == "/db\n"
+    monkeypatch.setattr(query, "ask", lambda *_asked: sweep)
+    warnings = admission.let_in_later()
+    assert (note.exists(), "n3 would start without data" in "".join(warnings)) == (is_kept_down, is_kept_down)
 
 
 @pytest.mark.parametrize("text", ["", MARK.line[:20], MARK.line.replace("\n", "\r\n")])
