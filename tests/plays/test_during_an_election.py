@@ -70,7 +70,7 @@ def test_the_former_master_starts_empty(site: Site, lost: str) -> None:
 
 @pytest.mark.slow
 def test_a_backup_is_made(site: Site, lost: str) -> None:
-    site.settled("playbooks/backup.yml", "-e", f"eventstore_backup_dir={site.folder}/backups")
+    site.done("playbooks/backup.yml", "-e", f"eventstore_backup_dir={site.folder}/backups")
     (made,) = site.folder.glob("backups/cluster1/*/backup.json")
     assert any(f"{host}/database" in made.read_text() for host in others(lost))
 

@@ -49,7 +49,7 @@ def test_the_conditional_example_of_each_release_spares_the_leader(release: str,
         test_examples.serve(nodes, "Master", "Slave", "Slave")
         done = test_examples.run(tmp_path, str(tmp_path / "examples/conditional.yml"))
     assert done.returncode == 0, done.stdout + done.stderr
-    assert test_examples.worked(done) == (["node2", "node3"] if release == "1.0.0" else ["node2"])
+    assert sorted(test_examples.worked(done)) == (["node2", "node3"] if release == "1.0.0" else ["node2"])
 
 
 @pytest.mark.parametrize("release", list(releases.COMMITS)[1:])

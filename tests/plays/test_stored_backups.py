@@ -30,7 +30,8 @@ def test_it_is_listed_verified_and_restored(tmp_path: Path, folder: Path) -> Non
     try:
         site.deploy()
         assert name in site.done("playbooks/backups.yml")
-        assert path in site.done("playbooks/backup_verify.yml", "--limit", "node1")
+        named = ("-e", f"backup_name={name}") if manifest.get("cut_of") else ()  # a cut is never the latest backup
+        assert path in site.done("playbooks/backup_verify.yml", "--limit", "node1", *named)
         site.done("playbooks/restore.yml", "-e", f"backup_name={name}", "-e", "stop_cluster=cluster1")
         for address in site.nodes:
             assert event in as_needed(f"http://{address}{path}", "-H", ATOM)[1]

@@ -41,8 +41,10 @@ def test_a_restore_that_was_killed_after_one_machine_is_abandoned_by_one_command
     backup = back_up(cluster)
     event = added(cluster)
     there = {*cluster.lab.glob("node*/data/before-restore-*")}
+    note = cluster.lab / "node1/config/database.yaml.history"
+    before = note.read_text()  # which may be of another test's restore
     with cluster.start(RESTORE, *backup, "-e", "stop_cluster=cluster1", "--forks", "1") as killed:
-        wait_for(lambda: "@" in (cluster.lab / "node1/config/database.yaml.history").read_text())
+        wait_for(lambda: before not in note.read_text())
         killed.kill()
     wait_for(lambda: not works("es_restore"))  # the module outlives its controller
     finish, abandon = (
