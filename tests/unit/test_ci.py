@@ -23,7 +23,7 @@ def write_program(path: Path, text: str) -> None:
 @pytest.fixture
 def clone(tmp_path: Path) -> Path:
     """Return a clone with the real .ci/run and box, on a computer where root has apt-get and lacks ip and nft."""
-    for folder in (".ci", HOSTS, "bin"):
+    for folder in (".ci", HOSTS, "bin", "scripts"):
         (tmp_path / folder).mkdir(parents=True)
     for name in (".ci/run", f"{HOSTS}/box"):
         shutil.copy(ROOT / name, tmp_path / name)
@@ -33,6 +33,7 @@ def clone(tmp_path: Path) -> Path:
     write_program(tmp_path / "bin/apt-get", "exit 0")
     write_program(tmp_path / "bin/make", 'echo "make $* required=$LAB_HOSTS_REQUIRED"')
     write_program(tmp_path / HOSTS / "install", "echo installed")
+    write_program(tmp_path / "scripts/venv", "exit 0")
     return tmp_path
 
 
@@ -53,8 +54,9 @@ def test_root_on_debian_fails_at_once_without_machines(clone: Path) -> None:
     assert "no machines here: ip is missing" in done.stderr
 
 
-def test_a_failed_installation_fails(clone: Path) -> None:
-    write_program(clone / HOSTS / "install", "exit 100")
+@pytest.mark.parametrize("program", [f"{HOSTS}/install", "scripts/venv"])
+def test_a_failed_installation_fails(clone: Path, program: str) -> None:
+    write_program(clone / program, "exit 100")
     assert run(clone, ".ci/run").returncode == 100
 
 
