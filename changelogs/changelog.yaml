@@ -557,13 +557,14 @@ releases:
   2.2.0:
     changes:
       bugfixes:
-      - Windows - an old version is not removed if it holds a database, and a junction in it is removed without its target.
+      - Windows - an old version is not removed if it holds a database, and a junction
+        in it is removed without its target.
       - es_service - the provider ``process`` restarts a node that exits to truncate
         its log.
-      - playbook backup - keeps an operator's own files in a backup whose removal was
-        interrupted, and refuses to store backups directly in the data directory.
       - jump hosts - with ansible-core 2.22, a task on the controller found no machine
         to send its requests.
+      - playbook backup - keeps an operator's own files in a backup whose removal
+        was interrupted, and refuses to store backups directly in the data directory.
       - playbook full_stop_upgrade - no longer fails on Windows before its first stop.
       - playbook remove - a refused removal no longer deletes the timers. It removes
         the timers of a deleted schedule, and leaves the built-in manager to another
@@ -578,8 +579,8 @@ releases:
       - playbooks - refuse an inventory with the machines of another cluster (``other-cluster``).
         ``clone`` replaced the data of that cluster, and ``stop`` said that it had
         stopped nodes that ran on.
-      - playbooks - the summary of a failed turn no longer repeats its error.
       - playbooks - the recap of a refused plan no longer says ``changed=1``.
+      - playbooks - the summary of a failed turn no longer repeats its error.
       - timers - the job for certificates loads PKCS 12 files or fails with the reason,
         and no job needs ``TrustedRootCertificatesPath``.
       minor_changes:
@@ -598,10 +599,9 @@ releases:
         together, and ``start`` deploys it after ``stop``.
       - preflight - refuses a program for another processor or C library, one that
         fapolicyd denies, and a schedule in the form of cron.
-      release_summary: Most playbooks now work on simulated Windows hosts;
-        none has run on real Windows. An inventory that has the machines
-        of another cluster is refused. Rolling restarts, upgrades and patches print
-        at most 100 lines.
+      release_summary: Most playbooks now work on simulated Windows hosts; none has
+        run on real Windows. An inventory that has the machines of another cluster
+        is refused. Rolling restarts, upgrades and patches print at most 100 lines.
     fragments:
     - 2.2.0.yml
     - short-rolls.yml
@@ -616,3 +616,333 @@ releases:
         name: es_leader_last
         namespace: null
     release_date: '2026-12-26'
+  2.3.0:
+    changes:
+      bugfixes:
+      - A checksum without ``sha256:``, or with the name of the file, is refused with
+        the value to write.
+      - A cluster with ``eventstore_clone_of`` gets ``Archive`` turned off, and is
+        refused with that section or an archiver. It would have fetched the log of
+        the original, and written into its bucket.
+      - A controller without the certificate of the cluster's CA is told how to fetch
+        it from a machine (``no-ca``).
+      - A failed ``eventstore_backup_receive`` of several steps says that each step
+        must succeed. Steps inside ``"$(...)"`` count too.
+      - A machine that is declared lost is no longer printed as an error.
+      - A machine that the inventory only names keeps the address that is deployed,
+        also when its name moves or it gets a second address.
+      - A machine with ``ansible_ssh_host`` gets the address to which Ansible connects.
+      - A password or a definition whose template names an undefined variable, as
+        after a slip in the vault, gets a warning. It counted as not set in silence.
+      - A restore moves the time of the last scavenge aside, and those of the last
+        backups if it brings another database. Restored files have the mode 0640.
+      - A task of ``site``, ``patch`` or an upgrade that fails after it has changed
+        the machine names these changes, and returns ``changed``.
+      - A zip with backslashes in its names, as ``Compress-Archive`` of Windows PowerShell
+        5.1 writes it, is accepted as ``eventstore_archive``.
+      - An ``Index`` that is the directory of the data, also through a link or a bind
+        mount, that is or contains another planned directory, or that has other files,
+        is refused with ``unsafe-index``. At each start a node deletes every file
+        there that is not a part of its index, so ``move_data`` could end with success
+        and leave no log on any machine.
+      - An empty ``eventstore_cluster_name`` is refused in YAML too; it gave ``cluster1``.
+        For another empty variable, the default that applies is named.
+      - An operation whose hold was released by someone else fails at its next step
+        (``hold-lost``).
+      - An upgrade accepts certificates without ``clientAuth`` also if ``DisableClientAuthEkuValidation``
+        is set in ``eventstore_environment``.
+      - Backups and scavenges show sizes in a unit that fits them. The table of restarts
+        cuts no names.
+      - Backups that a timer of release 2.0 makes after a newer playbook ``backup``
+        has run no longer count as the oldest ones.
+      - Each playbook that writes timers installs the program that they run. It names
+        a send or receive command of release 2.0 that has several steps.
+      - No playbook stops a running node whose log was deleted from its disk. Each
+        start and ``status`` report it, with a command that saves the log.
+      - On Windows, ``backup`` and ``restore`` no longer fail while a node writes
+        a table of its index.
+      - On Windows, ``status`` asks the machines for their services. It took a stopped
+        cluster for one that cannot be reached, because the firewall does not answer
+        for a port without a listener.
+      - On Windows, a node can replace a file while a playbook reads it.
+      - On Windows, a script ends at the first change that fails. An archive that
+        was unpacked only in part was installed as complete, a half-written configuration
+        file could replace the old one, and a directory whose permissions could not
+        be set stayed.
+      - On Windows, the error of a service that does not start names the directory
+        of its log.
+      - Playbooks refuse a change of the inventory that they do not make (``pending-change``),
+        and name the playbook that does. The nodes of leaving machines ran on after
+        ``stop``, and undid a ``restore``.
+      - Playbooks wait for a node that truncates its log, or advances in another way,
+        beyond ``quorum_timeout``.
+      - Requests through a machine use the login from ``vars_files`` and from roles,
+        wait as long as Ansible's ``timeout`` allows, and work under Mitogen, where
+        they use Ansible's own plugin for ssh.
+      - Roles no longer fail with ``'preflight_plan' is undefined`` in a play for
+        all machines that follows a play for the first machine only.
+      - The advice for ``foreign-data`` creates the account of the services if the
+        machine has none, as after a reinstalled root disk.
+      - The commands that send and receive backups find programs in ``/usr/local/bin``
+        and ``/snap/bin`` under sudo.
+      - The disabled service of a cluster's former name is no longer refused as ``other-cluster``.
+      - The plan finds a licence key, ``Archive`` and the switches of plugins in each
+        spelling that the server reads from the environment. A single node of 26.2
+        needs no key for its plugins.
+      - The sample ``examples/prometheus/targets.yml`` finds machines that have only
+        names, and fails instead of writing no targets.
+      - The warnings of the modules for backups no longer bring a deprecation warning
+        with ansible-core 2.19 and later.
+      - Variables of the connection and of the plan may use ``hostvars``, such as
+        a jump host that is a host of the inventory.
+      - With ansible-core 2.21 and later, warnings of ``es_service`` and ``es_patch``
+        are shown. They made the callback fail, also the alarm about two leaders.
+      - '``backup_verify`` and ``clone`` pass on the variables for licence and encryption.
+        A verification that runs out of time does not mark the backup as failed.'
+      - '``backup`` and ``scavenge`` use the deployed directories while the inventory
+        names new ones.'
+      - '``es-manager.pyz check`` exits with 3 (UNKNOWN), and no longer with 2, if
+        it is not known whether the cluster has quorum.'
+      - '``restore --check`` no longer approves a backup that may not exist. For one
+        in other storage it needs ``eventstore_backup_list``.'
+      - '``restore --limit`` finds the backup on another machine also where logins
+        are made of ``inventory_hostname``.'
+      - '``restore`` refuses an archive in any spelling, also in the environment or
+        a JSON file, and an ``Index`` that is the directory of the data.'
+      - definitions - a projection that is ``Loaded`` because it was disabled with
+        a syntax error takes a corrected query, and can be removed. Its thresholds
+        are blamed only if they are wrong.
+      - es_service - on Windows, a node that exits to truncate its log before ``net
+        start`` returns is started again.
+      - es_service - on Windows, a refused stop no longer leaves the running node
+        held, and a node whose data are gone is not started.
+      - es_service - refuses an older version on data that a newer one has used, also
+        after the root disk was reinstalled.
+      - es_service - writes no unit that would make a node's directories read-only.
+      - move_data - copies full chunks while the node runs also if the first ones
+        are in an archive only.
+      - move_data - fails if someone has started a node that it had stopped, and names
+        no directory for removal in which a node runs.
+      - patch - refuses machines on which a node of another cluster runs (``shared-machine``).
+        The reboot could cost that cluster its quorum.
+      - playbooks - the commands in messages repeat ``-e eventstore_inventory_group``,
+        so that they act on the same cluster.
+      - recover - no longer says that former read-only replicas have every acknowledged
+        write, and advises no new cluster beside a replica with data.
+      - recover no longer advises a restore where a read-only replica has the data.
+      - remove - also removes the temporary chunks, archive copies, sockets and directories
+        that servers up to 26.2 leave among their data.
+      - remove, es_distribution - a version of the software that another systemd service
+        names stays, also if that service is stopped.
+      - replace - deploys a machine that was lost during a rolling upgrade in the
+        new version. Before, no playbook could bring it back.
+      - replace - no longer asks about nodes that ``scale`` has removed, if the new
+        machine has the address of the lost one.
+      - roles rolling, services - after a failed turn, the message that a ``rescue``
+        gets ends with the problem codes again.
+      - site - no longer starts nodes empty, or in spite of a hold, when ``eventstore_config_dir``
+        changes.
+      - site - refuses a change of role (``role-changes``) unless there is one leader,
+        and no more nodes can vote than ``ClusterSize``. Beside a second leader, the
+        next reboot deleted acknowledged events.
+      - site - refuses a new ``eventstore_config_dir`` for a stopped node whose data
+        were exchanged (``data-exchanged``), until ``start`` has compared them.
+      - site - refuses to write the file of a running node whose options it cannot
+        read (``unknown-options``).
+      - site - stages an option that all nodes must change together from 20.6 on too.
+        It was written under the running nodes.
+      - site, start - with ``new_cluster`` and without ``--limit``, empty nodes could
+        be elected beside the last node with data, which then deleted its events.
+        This is refused.
+      - site, status - no longer call ``eventstore_admin_password`` wrong while the
+        user still has the default password.
+      - start - ``start_empty`` waits for the nodes that the same run starts, and
+        an emptied ``CONFIG.data`` is written again.
+      - start, recover - work while a new ``eventstore_config_dir`` waits in the inventory.
+      - start, stop, recover - use the directories and addresses that are deployed.
+        With a new data directory in the inventory, ``start`` wrote units with which
+        no node started after the next boot.
+      - status - nodes that follow one leader no longer count as two databases if
+        the ``log-history`` of one is missing or damaged.
+      - status no longer counts read-only replicas for an election, and does not call
+        a quorum lost while replicas follow a leader that it cannot reach.
+      - status, drift, fetch_logs, support_bundle - use the deployed addresses and
+        directories while the inventory has others.
+      - take_over - no longer stops and bars cron, sshd, a supervisor or a boot script
+        below which the node runs, and ``take_over_back`` starts none (``shared-service``).
+        ``adopt``, ``site`` and ``take_over`` name a node in a container and its data,
+        and the guide shows the way out of both.
+      - take_over - the copy of the program gets the SELinux label of its new place.
+        Where SELinux is enforcing, the check of the machines refuses a program that
+        systemd may not execute, and names the commands that label it.
+      - upgrade_plan - names the releases that are still supported, instead of advising
+        to run itself.
+      - users, definitions - a password that YAML has read as a number, a date or
+        a truth value, or that has a line break, is refused. The user was created
+        with another password than the typed one.
+      minor_changes:
+      - A backup notes its history and its master keys. Retention keeps the last backup
+        of each history, and a restore checks the keys before the stop.
+      - A promotion after the loss of a site sets a fence against the old nodes, which
+        is another common name, another port or a firewall. Later runs and the certificate
+        timer keep it, also with an older inventory or older certificates, and refuse
+        while a machine of the lost site has its old node.
+      - After a promotion, ``backup_name=latest``, ``restore_until``, inspect and
+        the last backup in status do not take what the old site has written since.
+      - Between releases the version ends with ``-dev``. The documentation lists the
+        playbooks, and ``make docs`` builds it.
+      - Every restore of a cluster names the last event that it keeps, the events
+        that it drops and the deletions that it undoes, and afterwards what clients
+        must do.
+      - In a clone, ``make test`` runs the quick checks, and ``make test-all`` all
+        others.
+      - New certificates have the machine's name in the inventory too.
+      - On Windows, the first ``site`` names before any change a missing drive of
+        any planned directory, a missing Visual C++ runtime, an archive without the
+        manager, ports that the firewall blocks, and a missing ``pywinrm``. It also
+        refuses an ``Index`` that a junction leads to other files.
+      - Over OpenSSH a backup is streamed, also with sudo and through a jump host.
+        Files that the receiver has, in a backup or in its log, are not sent. The
+        transfer shows its rate and the time left, and goes on after an interruption.
+      - Playbook ``inspect`` and ``es-manager.pyz inspect`` read the log of a node
+        or a backup without a server. They show what was written and deleted in a
+        span of time and what fills the disk, and export one stream.
+      - Playbook ``site`` and the upgrades name the end of support and the known defects
+        of the version that they bring.
+      - Playbooks ``restore`` and ``clone`` go back to a time or a position with ``restore_until``.
+        They refuse where a scavenge may have removed earlier events. Playbook ``backups``
+        shows the spans of time that can be restored.
+      - Refusals name their remedies as whole commands, the one that discards nothing
+        first. Problems and failed modules return them as ``remedies``.
+      - The HTML report shows the free disk space and the days left of each certificate.
+        It fits a tablet, and counts missing backups as work to do.
+      - The built-in manager does not start a node with data from before a restore
+        while another manager runs a restored node.
+      - The built-in manager, its jobs and its check start faster, as each of their
+        files is compiled once and not twice. Modules end faster.
+      - The lab's node writes the server's log format, so ``inspect`` and ``restore_until``
+        work on a new lab. The data of an earlier lab open as before.
+      - The manager and the exporter have the metric ``eventstore_machine_node_log_on_disk``,
+        with the alert ``EventStoreLogDeleted``.
+      - The options of the Kontrol Plane of 26.2 and the section ``Kontext`` are known.
+        ``IsKontrolPlaneNode`` and ``IsDataPlaneNode`` are refused (``kontrol-plane``).
+      - The plan warns of variables such as ``kurrentdb_data_dir`` or ``evenstore_data_dir``,
+        which have no effect.
+      - The playbook ``scavenge`` and its timer make a backup first where backups
+        are scheduled; ``-e scavenge_backup=false`` leaves it out.
+      - The playbook ``site`` ends with the connection string for clients.
+      - The playbooks ``restore``, ``start``, ``recover``, ``replace``, ``scale``,
+        ``rolling_upgrade`` and ``full_stop_upgrade`` take ``-e lost=es3`` for a machine
+        that never returns. ``replace_lost`` keeps working.
+      - The sample ``examples/production`` has backups, a scavenge and the exporter,
+        and deploys a release with long-term support.
+      - The timer makes no backup of an empty cluster while there are backups of an
+        earlier database. ``status`` says so if a cluster was never backed up.
+      - '``backup_name=latest`` restores the newest backup. ``eventstore_backup_list``
+        names the backups in other storage.'
+      - '``backup`` warns of a store that other accounts can read, and of one without
+        hard links, where it now checks the space for a full copy.'
+      - '``restore`` takes ``-e lost=<hosts>``, and with ``--limit`` restores one
+        node of a cluster with an archive.'
+      - backup and the timers copy a read-only replica if no voter is among their
+        machines, or if no voter has made the scheduled backup. They first wait until
+        it has what the leader has, and refuse one that does not get there (option
+        ``current`` of es_backup).
+      - es_preflight - returns ``deployed``, the record of all nodes on the machine,
+        with their versions, addresses, roles, directories and options.
+      - es_service - waits for a starting node as long as it reads or writes its database.
+      - inspect - ``aside`` reads data that were put aside, and ``export`` works with
+        ``since`` for all streams.
+      - promote - the new playbook moves the votes to the read-only replicas of a
+        second site, without a stop while the voters answer, and behind a fence after
+        their loss. It takes the old site back, and counts the events that only that
+        site has.
+      - restore - beside lost machines it raises the next epoch, so that from 20.10
+        on the restored nodes outrank a lost one that boots (``outvote`` of ``es_restore``).
+      - rolling_upgrade - ``-e upgrade_abandon=VERSION`` takes the nodes of a half-done
+        upgrade back, where the old version can open their files.
+      - start, recover - after a rolling upgrade that is half done, start each node
+        in the version that it ran last.
+      - status - names a half-done upgrade, take-over or shrink, and a restore that
+        has replaced the data, with the commands that finish and abandon it.
+      - status - names an unfinished operation with the command that finishes it,
+        with its arguments, and the command that abandons it.
+      - status - names the playbook that brings back a node that is stopped (``not-running``),
+        has lost its data (``data-missing``) or its configuration (``not-deployed``),
+        or whose machine is gone (``machine-unreachable``). It names a full or read-only
+        root disk, and a missing Python.
+      - status, recover and the end of other playbooks name the playbook ``promote``
+        after a loss of the voters (``only-replicas``), beside an old site that still
+        votes (``old-site-runs``), and in the middle of a move (``role-differs``).
+      - status, the HTML report, es_gossip_facts (``standby``) and the exporter say
+        how many seconds of writes a loss of all voters would cost, by the best read-only
+        replica. The example rules have the alerts ``EventStoreStandbyBehind`` and
+        ``EventStoreNoReplicaAnswers``.
+      release_summary: This release is for the worst day. ``inspect`` shows what happened,
+        ``restore_until`` goes back to the second before, and ``promote`` moves a
+        cluster to a second site. ``-e lost=`` goes on without a machine, and refusals
+        name the commands that lead out. Read the porting guide before you update.
+    fragments:
+    - backups.yml
+    - development.yml
+    - fence.yml
+    - first-hour-messages.yml
+    - first-hour.yml
+    - going-back.yml
+    - harmful-settings.yml
+    - lost-machines.yml
+    - moved-configuration.yml
+    - passwords.yml
+    - plan-of-an-earlier-play.yml
+    - processor-time.yml
+    - promote.yml
+    - record-of-what-is-deployed.yml
+    - release.yml
+    - ssh.yml
+    - standby.yml
+    - starting.yml
+    - status-ways-back.yml
+    - warnings.yml
+    - ways-out.yml
+    - windows.yml
+    modules:
+    - description: Internal \- Decide which backup is meant, and where it is
+      name: es_backup_find
+      namespace: ''
+    - description: Internal \- Say what a restore discards, and derive a backup that
+        ends at a point in time
+      name: es_cut
+      namespace: ''
+    - description: Internal \- Choose, check and record what keeps a lost site out
+      name: es_fence
+      namespace: ''
+    - description: Internal \- Show what the log of a node or a backup holds
+      name: es_inspect
+      namespace: ''
+    - description: Internal \- Ask whether a machine answers, and has a node
+      name: es_probe
+      namespace: ''
+    - description: Internal \- Decide on the steps of playbook promote, and do those
+        on the log of a node
+      name: es_promotion
+      namespace: ''
+    - description: Internal \- Fail with problems and their remedies
+      name: es_refuse
+      namespace: ''
+    plugins:
+      filter:
+      - description: Internal \- Take the directories, addresses and roles of a plan
+          from the machines
+        name: es_deployed_plan
+        namespace: null
+      - description: Internal \- Add the machines that the operator declares lost
+          to the plan
+        name: es_lost
+        namespace: null
+      - description: Internal \- Say which changes of the inventory a playbook refuses
+        name: es_pending_changes
+        namespace: null
+      - description: Internal \- Leave the lost machines out of the hosts of a play
+        name: es_without_lost
+        namespace: null
+    release_date: '2026-12-27'
