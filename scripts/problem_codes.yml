@@ -2069,11 +2069,11 @@ codes:
   unsafe-index:
     severity: [inventory, preflight, refusal]
     meaning: >-
-      The directory of a node's index is that of its data, also through a link or a mount, or is or contains another
+      The directory of a node's index is that of its data, also through a link or a mount, or is another
       planned directory, or has other files. At each start a node deletes every file there that is not a part of its
       index.
     remedy: >-
-      Give `Index` a directory of its own, or remove the option. Move other files out of that directory.
+      Give `Index` a directory of its own, or remove the option, and run `move_data`. Move other files out of that directory.
   user-refused:
     severity: [unhealthy]
     meaning: >-

@@ -45,7 +45,8 @@ INDEX_FILE = re.compile(
     rf"|(?:{INDEX_MAP}\.)?{_UUID}\.indexmap\.tmp"
     r"|streamExistenceFilter\.(?:dat|chk)|scavenging\.db(?:-wal|-shm|-journal)?"
 )
-INDEX_DIRECTORY = re.compile("stream-existence|scavenging|kontext")
+INDEX_DIRECTORIES = ("stream-existence", "scavenging", "kontext")
+INDEX_DIRECTORY = re.compile("|".join(INDEX_DIRECTORIES))
 # Beside the log: the state of the Kontrol Plane, which must never be resumed with another log, and DuckDB's overflow.
 LOG_DIRECTORY = re.compile(r"kontroller(?:-retired-[\dTZ_:.-]+)?|kurrent\.ddb\.tmp")
 # A node makes these again, so no backup or move takes them: the key of the web UI's logins, and its socket.
@@ -176,6 +177,7 @@ __all__ = [
     "EPOCH",
     "EPOCH_LEAD",
     "FORMER",
+    "INDEX_DIRECTORIES",
     "INDEX_DIRECTORY",
     "INDEX_FILE",
     "INDEX_MAP",

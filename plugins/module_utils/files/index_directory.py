@@ -27,14 +27,13 @@ def check_index(db: str, index: str, others: t.Mapping[str, str] | None = None) 
     """Report why a node with these directories would delete files at its start; one problem at most.
 
     ``index``: the effective one, also if that is the default. ``others``: path -> purpose, of directories that the
-    index must neither be nor contain. Directories are compared by device and inode, and need not exist yet.
+    index must be kept apart from. Directories are compared by device and inode, and need not exist yet.
     """
     if locations.is_same(index, db):
         hint = f"{SET_INDEX}. If the node has this Index already, correct it in the node's configuration file too"
         return [report(index, f"is the directory of the data, {db}", hint)]
     for path, purpose in (others or {}).items():
-        if locations.is_inside(path, index):
-            relation = "is" if locations.is_same(path, index) else "contains"
+        if relation := find_overlap(index, path, locations.is_inside):
             return [report(index, f"{relation} {purpose}, {path}", SET_INDEX)]
     try:
         names = _list_files(index)
@@ -42,6 +41,18 @@ def check_index(db: str, index: str, others: t.Mapping[str, str] | None = None) 
         finding = f"cannot be read ({error.strerror}), so it is not known which files it has"
         return [report(index, finding, "Run the playbook with --become")]
     return check_file_names(index, names)
+
+
+def find_overlap(index: str, path: str, is_inside: t.Callable[[str, str], bool]) -> str:
+    """Return "is" or "contains" if a directory collides with an index, and an empty string if it is safe.
+
+    A subdirectory of the index is safe, except for those that the server itself uses.
+    """
+    if not is_inside(path, index):
+        return ""
+    if is_inside(index, path):
+        return "is"
+    return "contains" if any(is_inside(path, f"{index}/{name}") for name in database.INDEX_DIRECTORIES) else ""
 
 
 def check_file_names(index: str, names: t.Iterable[str]) -> list[Problem]:
@@ -74,4 +85,4 @@ def _list_files(index: str) -> list[str]:
         return []
 
 
-__all__ = ["DANGER", "SET_INDEX", "check_file_names", "check_index", "report", "require_safe_index"]
+__all__ = ["DANGER", "SET_INDEX", "check_file_names", "check_index", "find_overlap", "report", "require_safe_index"]

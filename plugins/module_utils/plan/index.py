@@ -10,7 +10,11 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.files.index_directory import DANGER, SET_INDEX
+from ansible_collections.eventstore.cluster.plugins.module_utils.files.index_directory import (
+    DANGER,
+    SET_INDEX,
+    find_overlap,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import is_within, join, normalize_path
 
 if t.TYPE_CHECKING:
@@ -46,6 +50,7 @@ def list_other_directories(machine: MachinePlan, node: NodePlan) -> dict[str, st
         (machine["config_dir"], "eventstore_config_dir"),
         (machine["run_dir"], "eventstore_run_dir"),
         (machine["software"]["home"], "the directory of the software"),
+        (machine["software"]["root"], "the directory of the installed versions"),
     ]
     directories = list_directories_of_nodes(machine["nodes"], node)
     for path, purpose in purposes:
@@ -55,7 +60,7 @@ def list_other_directories(machine: MachinePlan, node: NodePlan) -> dict[str, st
 
 
 def check_spelling(host: str, machine: MachinePlan) -> t.Iterator[Problem]:
-    """Refuse each Index of a machine that is another planned directory, or contains one."""
+    """Refuse each Index of a machine that collides with another planned directory."""
     windows = machine["platform"] == "windows"
     for node in machine["nodes"]:
         if not node["options"].get("Index"):
@@ -63,8 +68,8 @@ def check_spelling(host: str, machine: MachinePlan) -> t.Iterator[Problem]:
         index = normalize_path(locate_index(node), windows=windows)
         for path, purpose in list_other_directories(machine, node).items():
             other = normalize_path(path, windows=windows)
-            if is_within(other, index):
-                text = f"Index {locate_index(node)} {'is' if other == index else 'contains'} {purpose}, {path}"
+            if relation := find_overlap(index, other, is_within):
+                text = f"Index {locate_index(node)} {relation} {purpose}, {path}"
                 yield Problem("unsafe-index", f"{text}. {DANGER}", SET_INDEX, f"{host}/{node['name']}")
                 break
 

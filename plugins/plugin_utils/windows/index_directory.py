@@ -14,6 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import H
 from ansible_collections.eventstore.cluster.plugins.module_utils.files.index_directory import (
     SET_INDEX,
     check_file_names,
+    find_overlap,
     report,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import (
@@ -37,7 +38,7 @@ def list_parts(db: str, index: str, others: t.Iterable[str] = ()) -> list[str]:
 def check_index(host: WindowsHost, db: str, index: str, others: t.Mapping[str, str] | None = None) -> list[Problem]:
     """Report why a node with these directories would delete files at its start; one problem at most.
 
-    ``others``: path -> purpose, of directories that the index must neither be nor contain.
+    ``others``: path -> purpose, of directories that the index must be kept apart from.
     """
     purposes = {db: "the directory of the data", **(others or {})}
     if not list_parts(db, index):
@@ -49,8 +50,8 @@ def check_index(host: WindowsHost, db: str, index: str, others: t.Mapping[str, s
         finding = f"cannot be read ({error.problem}), so it is not known which files it has"
         return [report(index, finding, "Connect as an administrator")]
     for path, purpose in purposes.items():
-        if path in real and is_within(real[path], real[index]):
-            return [report(index, f"{'is' if real[path] == real[index] else 'contains'} {purpose}, {path}", SET_INDEX)]
+        if path in real and (relation := find_overlap(real[index], real[path], is_within)):
+            return [report(index, f"{relation} {purpose}, {path}", SET_INDEX)]
     return check_file_names(index, map(ntpath.basename, paths))
 
 

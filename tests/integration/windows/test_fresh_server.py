@@ -149,7 +149,8 @@ def test_a_zip_of_compress_archive_is_unpacked(server: Server) -> None:
         ({"c:\\fast\\index": "c:\\es-data"}, "is the directory of the data"),
         ({"c:\\es-data": "c:\\other\\index", "c:\\fast": "c:\\other"}, "is the directory of the data"),
         ({"c:\\other": "c:\\es-log", "c:\\fast\\index": "c:\\other"}, "is the directory of the logs"),
-        ({"c:\\es-data": "c:\\fast\\index\\data"}, "contains the directory of the data"),
+        ({"c:\\es-data": "c:\\fast\\index\\data"}, ""),
+        ({"c:\\es-data": "c:\\fast\\index\\scavenging"}, "contains the directory of the data"),
     ],
 )
 def test_an_index_that_leads_to_other_files_is_refused(server: Server, links: dict[str, str], told: str) -> None:

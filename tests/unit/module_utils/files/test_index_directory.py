@@ -41,7 +41,7 @@ def test_a_bind_mount_of_the_data_is_refused(tmp_path: Path, monkeypatch: pytest
     assert "is the directory of the data" in check(db, index)
 
 
-@pytest.mark.parametrize(("target", "relation"), [("fast", "is"), ("fast/logs", "contains")])
+@pytest.mark.parametrize(("target", "relation"), [("fast", "is"), ("fast/scavenging/logs", "contains")])
 def test_another_planned_directory_is_refused(tmp_path: Path, target: str, relation: str) -> None:
     (tmp_path / "fast").mkdir()
     (tmp_path / "log").symlink_to(target)
@@ -74,3 +74,10 @@ def test_an_index_that_cannot_be_read_is_not_taken_for_empty(tmp_path: Path, mon
     with monkeypatch.context() as patch:
         patch.setattr(os, "scandir", deny)
         assert "cannot be read (Permission denied)" in check(tmp_path / "db", tmp_path / "index")
+
+
+def test_data_and_logs_may_lie_below_the_index(tmp_path: Path) -> None:
+    others = {str(tmp_path / name): name for name in ("db", "log")}
+    for path in others:
+        Path(path).mkdir()
+    assert check(tmp_path / "db", tmp_path, others) == ""

@@ -1157,10 +1157,9 @@ WRONG = [
         )
         for index, told in {
             "/var/lib//eventstore/": "is the directory of the data",
-            "/var/lib": "contains the directory of the data",
             "/var/log/eventstore": "is the directory of the logs",
             "/etc/eventstore": "is eventstore_config_dir",
-            "/opt/eventstore": "contains the directory of the software",
+            "/opt/eventstore": "is the directory of the installed versions",
         }.items()
     ),
     pytest.param(
@@ -1210,3 +1209,10 @@ def test_every_rule_is_needed(rule, monkeypatch):
     monkeypatch.setattr(lint, "RULES", tuple(other for other in lint.RULES if other is not rule))
     missed = [row for row in WRONG if [problem["code"] for problem in plan(row.values[0])["problems"]] != row.values[1]]
     assert missed
+
+
+@pytest.mark.parametrize("variable", ["eventstore_log_dir", "eventstore_data_dir"])
+@pytest.mark.parametrize(("name", "codes"), [("own", []), ("stream-existence", ["unsafe-index"])])
+def test_a_directory_may_lie_below_the_index_unless_the_server_uses_its_name(variable, name, codes):
+    given = machines(node2={variable: f"/ssd/{name}", **database(Index="/ssd")})
+    assert [problem["code"] for problem in plan(given)["problems"]] == codes
