@@ -65,13 +65,19 @@ def _parse(arguments: t.Sequence[str]) -> argparse.Namespace:
     parser = _Parser(
         prog="es-manager check",
         allow_abbrev=False,
-        description="Checks the cluster. Exit codes: 0 healthy, 1 it has problems, 2 no quorum, 3 not known.",
+        description="Checks the cluster. Exit codes: 0 healthy, 1 it has problems, 2 no quorum, 3 the check failed.",
     )
     parser.add_argument("endpoints", nargs="*", metavar="HOST:PORT", help="HTTP address of each node")
     parser.add_argument("--config", metavar="FILE", help="in place of addresses: file of a manager or node")
     parser.add_argument("--ca", metavar="PATH", help="from 20.6 on: the CAs' certificates, a file or a folder")
     parser.add_argument(
         "--timeout", type=float, default=10, metavar="SECONDS", help="for the whole check (default: 10)"
+    )
+    parser.add_argument(
+        "--unreachable",
+        choices=("critical", "unknown"),
+        default="critical",
+        help="the result if too few nodes are reached and trusted to know the quorum (default: critical)",
     )
     options = parser.parse_args(arguments)
     if bool(options.config) == bool(options.endpoints):
@@ -103,7 +109,9 @@ def _check(options: argparse.Namespace) -> tuple[int, str]:
     if options.ca:
         asked = dataclasses.replace(asked, ca=options.ca)
     cluster = look(asked, timeout_s)
-    return judge(beyond_gossip(cluster, asked, timeout_s).added_to(report(cluster)))
+    return judge(
+        beyond_gossip(cluster, asked, timeout_s).added_to(report(cluster)), WORDS.index(options.unreachable.upper())
+    )
 
 
 def look(asked: contacts.Contacts, timeout_s: float) -> view.ClusterView:
@@ -138,16 +146,16 @@ def beyond_gossip(cluster: view.ClusterView, asked: contacts.Contacts, timeout_s
     return health
 
 
-def judge(gossip: ClusterFacts) -> tuple[int, str]:
+def judge(gossip: ClusterFacts, unreachable: int = CRITICAL) -> tuple[int, str]:
     """The status, and the text with the performance data."""
     is_hidden = overview.is_hidden(gossip)
-    status = OK if gossip["healthy"] else WARNING if gossip["has_quorum"] else UNKNOWN if is_hidden else CRITICAL
+    status = OK if gossip["healthy"] else WARNING if gossip["has_quorum"] else unreachable if is_hidden else CRITICAL
     parts = [f"{overview.format_quorum_verdict(gossip)}, {overview.format_node_counts(gossip)}"]
     parts += [
         f"{problem['code']}: {problem['text']}" for problem in gossip["problems"] if problem["code"] not in ADVICE
     ]
     text = make_printable("; ".join(parts).replace("|", "/"), MAX_TEXT)
-    in_sync = "U" if is_hidden else sum(node["in_sync"] for node in gossip["members"])  # U: not determined
+    in_sync = "U" if status == UNKNOWN else sum(node["in_sync"] for node in gossip["members"])  # U: not determined
     lags = [node["lag_bytes"] for node in gossip["members"] if node["lag_bytes"] is not None]
     data = [
         f"in_sync={in_sync};;;0;{gossip['cluster_size']}",

@@ -64,6 +64,8 @@ def test_no_server_runs_only_if_each_refuses_or_was_looked_for(answer, running, 
 @pytest.mark.parametrize(
     ("answer", "status", "in_sync"), [(AWAY, check.UNKNOWN, "in_sync=U;"), (REFUSED, check.CRITICAL, "in_sync=0;")]
 )
-def test_the_check_for_nagios_is_critical_only_if_the_quorum_is_known_to_be_lost(answer, status, in_sync):
+def test_a_total_outage_is_critical_for_nagios_unless_unknown_is_asked_for(answer, status, in_sync):
     found, text = check.judge(facts(answer, answer, answer))
+    assert (found, "in_sync=0;" in text) == (2, True)
+    found, text = check.judge(facts(answer, answer, answer), unreachable=check.UNKNOWN)
     assert (found, in_sync in text) == (status, True)
