@@ -9,6 +9,7 @@ import re
 import typing as t
 
 from ansible.errors import AnsibleError
+from ansible.utils.display import Display
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError
 
@@ -22,7 +23,10 @@ _UNDEFINED = re.compile(r"'\w+' is undefined|has no attribute '\w+'")
 
 
 def require_typed_passwords(arguments: t.Mapping[str, t.Any], variables: t.Mapping[str, t.Any], templar: t.Any) -> None:
-    """Raise ConfigError unless ``password``, and that of each of ``users``, is a string in a task's raw arguments."""
+    """Check that ``password``, and that of each of ``users``, is a string in a task's raw arguments.
+
+    A number or a date usually keeps its spelling, and gets a warning. Any other type raises ConfigError.
+    """
     given = {"password": arguments.get("password")}
     # Up to ansible-core 2.18, a filter in the task has made a string of the variable by now.
     inventory = templar.template(variables[VARIABLE]) if VARIABLE in variables else None
@@ -33,12 +37,16 @@ def require_typed_passwords(arguments: t.Mapping[str, t.Any], variables: t.Mappi
         if isinstance(user, dict):
             given[f"users, entry {number}, {user.get('name')}"] = user.get("password")
     for where, password in given.items():
-        if isinstance(password, (int, float, datetime.date, list, dict)):  # bool is an int
+        if isinstance(password, (bool, list, dict)):
             raise ConfigError(
-                "expected a password as a string, but YAML has read a number, a date, a truth value or a list, and has "
-                "not kept its spelling",
+                "expected a password as a string, but YAML has read it as a boolean, a list or a dictionary",
                 where=where,
                 hint="Nothing was changed. Put the value in quotes",
+            )
+        if isinstance(password, (int, float, datetime.date)):
+            Display().warning(
+                f"{where}: the password is not quoted, so YAML has read it as a number or a date. That can change it: "
+                "a leading zero makes it an octal number, and underscores are dropped. Put the value in quotes"
             )
 
 

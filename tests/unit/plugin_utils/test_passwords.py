@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A password is the text that was typed, or is refused."""
+"""A password is the text that was typed, or the operator is told."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from types import SimpleNamespace
 
 import pytest
 import yaml
+from ansible.utils.display import Display
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin import users
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError
@@ -15,8 +16,8 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.passwords impor
 TEMPLAR = SimpleNamespace(template=lambda value: value)
 
 
-@pytest.mark.parametrize("typed", ["01234567", "1_000_000", "1234.50", "12:30:45", "yes", "2026-01-02", "[abc]"])
-def test_what_yaml_does_not_read_as_a_string_is_refused_and_not_shown(typed: str) -> None:
+@pytest.mark.parametrize("typed", ["yes", "[abc]", "{abc}"])
+def test_a_boolean_or_a_collection_is_refused_and_not_shown(typed: str) -> None:
     read = yaml.safe_load(typed)
     for where, arguments, variables in [
         ("users, entry 1, orders", {"password": "a", "users": [{"name": "orders", "password": read}]}, {}),
@@ -39,3 +40,14 @@ def test_a_line_break_is_never_set_but_still_logs_the_administrator_in(password:
     with pytest.raises(ConfigError, match="line break"):
         users.plan_user_changes(admin, {**found, "password": "another one"})
     assert users.plan_user_changes(admin, found) == []
+
+
+@pytest.mark.parametrize("typed", ["73920418", "01234567", "1_000_000", "1234.50", "12:30:45", "2026-01-02"])
+def test_a_number_or_a_date_gets_a_warning_that_does_not_show_it(typed: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    warnings: list[str] = []
+    monkeypatch.setattr(Display(), "warning", warnings.append)
+    read = yaml.safe_load(typed)
+    require_typed_passwords({"password": "a", "users": [{"name": "orders", "password": read}]}, {}, TEMPLAR)
+    (warning,) = warnings
+    assert warning.startswith("users, entry 1, orders: the password is not quoted")
+    assert str(read) not in warning
