@@ -35,10 +35,16 @@ options:
   state:
     description: V(present) unpacks the software. V(absent) removes it, and fails if a process uses it, or on Windows if
       a service is installed from it. Software that this module did not unpack is not removed. On Linux, a version
-      that a systemd service names, such as that of another cluster, stays with a warning.
+      that a stopped systemd service needs is kept, with a warning.
     type: str
     choices: [present, absent]
     default: present
+  keep_shared:
+    description: With O(state=absent) on Linux, whether to warn instead of failing if a running systemd service, such as
+      that of another cluster, uses the version. The version is kept either way.
+    type: bool
+    default: false
+    version_added: 2.4.0
   src:
     description: Path of the archive on the controller, or with O(remote_src) on the host.
     type: path

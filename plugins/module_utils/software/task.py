@@ -36,6 +36,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "checksum": {},
     "executable": {"default": "eventstored"},
     "keep_versions": {"type": "int", "default": 0},
+    "keep_shared": {"type": "bool", "default": False},
     "owner": {},
     "group": {},
     "programs": {
@@ -97,6 +98,8 @@ def _run(module: AnsibleModule) -> dict[str, t.Any]:
         _provide_version(module, home, changes)
     # In check mode the services that earlier tasks would have removed are still there.
     elif home.exists() and not is_check and (services := installed.find_services(home)):
+        if not params["keep_shared"]:
+            installed.is_removable(home)  # fails if one of them is running
         module.warn(f"{home} stays, because {', '.join(services)} cannot start without it")
     elif installed.is_removable(home, check_mode=is_check):
         changes.removed = [home]

@@ -9,3 +9,4 @@
   eventstore.cluster.es_distribution:
     home: "{{ preflight_plan.hosts[inventory_hostname].software.home }}"
     state: absent
+    keep_shared: true

@@ -290,3 +290,22 @@ def test_a_copy_has_the_mode_but_not_the_extended_attributes_of_its_source(tmp_p
     installed.copy(source, installed.list_files_to_copy(source, "eventstored"), home, "eventstored")
     assert "user.label" not in os.listxattr(home / "eventstored")
     assert (home / "helper").stat().st_mode & 0o777 == 0o755
+
+
+def test_removing_a_running_version_fails_unless_it_is_to_be_kept(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    home = make_version(tmp_path / "opt/3.4.0")
+    monkeypatch.setattr(installed, "UNITS", tmp_path)
+    (tmp_path / "es-bills.service").write_text(f"[Service]\nExecStart={home}/eventstored\n")
+    warnings: list[str] = []
+    params = {name: spec.get("default") for name, spec in task.ARGUMENTS.items()}
+    params |= {"home": str(home), "state": "absent"}
+    module: t.Any = SimpleNamespace(params=params, check_mode=False, warn=warnings.append)
+    with subprocess.Popen(["/bin/cat"], cwd=home, stdin=subprocess.PIPE) as user:
+        with pytest.raises(DistributionError, match=f"used by process {user.pid}"):
+            task.run(module)
+        params["keep_shared"] = True
+        assert not task.run(module)["changed"]
+    assert home.exists()
+    assert len(warnings) == 1
