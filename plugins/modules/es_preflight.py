@@ -159,6 +159,7 @@ nodes:
       process or else of its configuration file, or null.
     - C(has_data) says whether the node has written data. It is null if the node had data, and they are not in its data
       directory.
+    - C(epoch) is the position of the last election in its log.
     - C(database) is the ID of its database, which all nodes of a cluster share, and C(log_end) the end of its log. The
       ID is empty if it cannot be read, for example from encrypted data. Both are missing if there are no data.
     - On Linux also C(history), which differs between data from before and after a restore, and C(hold), with

@@ -505,7 +505,7 @@ def _inspect_data(node: NodePlan, *, is_running: bool, is_given_up: bool) -> dic
         # While data move, the planned directory has only a part of them.
         directory = (data.noted(node["config"]) if losses else None) or place.db
         found = None if is_given_up else data.find(directory)
-        known = {"database": found.identity, "log_end": found.log_end} if found else {}
+        known = {"database": found.identity, "log_end": found.log_end, "epoch": found.epoch} if found else {}
         if found and found.log_end:
             known.update(last_data.read(node["config"], directory).facts())
         is_missing = any(problem.code == "data-missing" for problem in losses)

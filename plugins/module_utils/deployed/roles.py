@@ -13,6 +13,7 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.changes import ROLE, find_changes
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.types import Looks, index_own_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.identity import index_seen_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan, list_voting_nodes
 
 ROLE_CHANGES = "role-changes"
@@ -21,7 +22,7 @@ Gossip = t.Mapping[str, t.Any]
 
 
 def check_role_changes(plan: Plan, looks: Looks, gossip: Gossip) -> t.Iterator[Problem]:
-    """Refuse a change of role unless there is one leader, and no more nodes can vote than ClusterSize."""
+    """Refuse a change of role that could lose acknowledged events, or let more nodes vote than ClusterSize."""
     changes = [change for change in find_changes(plan, looks) if change.kind == ROLE]
     if not changes:
         return
@@ -29,7 +30,11 @@ def check_role_changes(plan: Plan, looks: Looks, gossip: Gossip) -> t.Iterator[P
     unread = [host for host in plan["hosts"] if "deployed" not in looks.get(host, {})]
     voters = _list_possible_voters(plan, looks, gossip)
     promote = Remedy("To change the roles in a safe order", Playbook("promote"))
-    if not _has_one_leader(gossip):
+    if not unread and _is_stopped(looks):
+        promote = Remedy(
+            "To start the nodes as they are, and then change roles", Playbook("start"), Playbook("promote")
+        )
+    if not _has_one_leader(gossip) and not _is_safely_stopped(plan, looks):
         why = "The cluster has no leader, or more than one: a promoted replica can lack acknowledged events"
     elif unread:
         why = f"The roles of the nodes on {', '.join(unread)} are not known"
@@ -46,6 +51,25 @@ def check_role_changes(plan: Plan, looks: Looks, gossip: Gossip) -> t.Iterator[P
 def _has_one_leader(gossip: Gossip) -> bool:
     leaders = {leader for view in gossip["views"] for leader in view["masters"]}
     return bool(gossip["has_quorum"] and gossip["master"]) and len(leaders) <= 1
+
+
+def _is_stopped(looks: Looks) -> bool:
+    return not any(node["running"] for node in index_own_nodes(looks).values())
+
+
+def _is_safely_stopped(plan: Plan, looks: Looks) -> bool:
+    """Tell whether no node runs, and every majority of the planned voters has all acknowledged events."""
+    former = [name for name, node in index_own_nodes(looks).items() if node["role"] == "voting"]
+    planned, seen = list_voting_nodes(plan), index_seen_nodes(looks)
+    logs = {name: seen.get(name, {}) for name in (*former, *planned)}
+    if not _is_stopped(looks) or len(former) != len(planned) or not all(log.get("log_end") for log in logs.values()):
+        return False
+    if len({(log["database"], log.get("history")) for log in logs.values()}) > 1:
+        return False
+    ranks = {name: (log["epoch"], log["log_end"]) for name, log in logs.items()}
+    # The best log of any majority of the former voters is complete, even that of the majority that is furthest behind.
+    complete = sorted(ranks[name] for name in former)[plan["quorum_size"] - 1]
+    return sum(ranks[name] < complete for name in planned) < plan["quorum_size"]
 
 
 def _list_possible_voters(plan: Plan, looks: Looks, gossip: Gossip) -> list[str]:

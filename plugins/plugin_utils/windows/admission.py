@@ -238,7 +238,9 @@ def _describe_data(config: str, db: Path, checkpoints: t.Mapping[str, str | None
         if content is not None:
             (db / name).write_bytes(answers.decode_content(content))
     found = database.find(str(db))
-    known: dict[str, t.Any] = {"database": found.identity, "log_end": found.log_end} if found else {}
+    known: dict[str, t.Any] = (
+        {"database": found.identity, "log_end": found.log_end, "epoch": found.epoch} if found else {}
+    )
     return {**known, **last_data.read(config, str(db)).facts()} if found and found.log_end else known
 
 

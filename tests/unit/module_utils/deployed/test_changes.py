@@ -14,7 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.filter.es_deployed_plan impo
 from ansible_collections.eventstore.cluster.plugins.filter.es_machine_problems import es_machine_problems
 from ansible_collections.eventstore.cluster.plugins.filter.es_pending_changes import es_pending_changes
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document
-from ansible_collections.eventstore.cluster.plugins.module_utils.deployed import changes
+from ansible_collections.eventstore.cluster.plugins.module_utils.deployed import changes, roles
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.describe import (
     Installed,
     describe_server,
@@ -373,6 +373,27 @@ def test_a_stopped_voter_and_a_stopped_replica_exchange_their_roles_under_one_le
 @pytest.mark.parametrize("leaders", [[], ["es2", "es3"]], ids=["none", "two"])
 def test_no_role_changes_without_exactly_one_leader(leaders):
     assert "no leader, or more than one" in check_roles(leaders=leaders)
+
+
+@pytest.mark.parametrize(
+    ("logs", "is_safe"),
+    [
+        pytest.param({}, True, id="all in sync"),
+        pytest.param({"es1": {"log_end": 950}}, True, id="a tail that was never acknowledged"),
+        pytest.param({"es4": {"log_end": 800}}, True, id="every majority has a complete log"),
+        pytest.param({"es3": {"log_end": 800}, "es4": {"log_end": 800}}, False, id="a majority lacks events"),
+        pytest.param({"es3": {"log_end": 990, "epoch": 0}, "es4": {"log_end": 800}}, False, id="a longer, stale log"),
+        pytest.param({"es2": {"log_end": 0}}, False, id="a voter has lost its data"),
+        pytest.param({"es4": {"history": "promotion-5@1"}}, False, id="another history"),
+    ],
+)
+def test_a_stopped_cluster_changes_roles_if_no_election_can_lose_an_event(logs, is_safe):
+    deployed, plan = change("nothing", MODERN), change("role", MODERN)
+    looks = {host: found["preflight_look"] for host, found in look_at(deployed, plan, stopped=HOSTS).items()}
+    for host, look in looks.items():
+        look["nodes"] = [{"name": "database", "database": "one", "epoch": 500, "log_end": 900, **logs.get(host, {})}]
+    gossip = gossip_of(deployed, plan, stopped=HOSTS, leaders=[])
+    assert (list(roles.check_role_changes(plan, looks, gossip)) == []) == is_safe
 
 
 def test_no_role_changes_while_a_machine_is_not_read():
