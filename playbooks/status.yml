@@ -14,11 +14,9 @@
   vars:
     status_group: "{{ ansible_play_name.split() | last }}"
     status_missing: "{{ groups | eventstore.cluster.es_group_problems(status_group, ansible_play_hosts_all) }}"
-    # Up to ansible-core 2.18, a variable that is named here is templated first, so that preflight_plan without a group would fail.
-    status_problems: "{{ status_missing or (groups[status_group] | eventstore.cluster.es_plan(hostvars)).problems }}"
     # Most mistakes in a plan leave the addresses, and who has just taken a dead machine out wants to see the cluster.
-    status_can_ask: "{{ not status_missing and (groups[status_group] | eventstore.cluster.es_plan(hostvars)).endpoints | length > 0 }}"
-    preflight_plan: "{{ groups[status_group] | eventstore.cluster.es_plan(hostvars) }}"
+    status_can_ask: "{{ status_plan.endpoints | length > 0 }}"
+    preflight_plan: "{{ status_plan }}" # not a fact, so that no later play takes a plan with problems
     status_asked:
       until: none
       user: "{{ eventstore_admin_user | default(omit) }}"
@@ -28,6 +26,13 @@
       problems: "{{ ansible_play_hosts | map('extract', hostvars, ['status_services', 'problems']) | select('defined') | flatten }}"
       healthy: "{{ status_fail | default(true) }}"
   tasks:
+    - name: Plan the cluster
+      ansible.builtin.set_fact:
+        status_plan: "{{ {'problems': status_missing, 'endpoints': []} if status_missing else groups[status_group] | eventstore.cluster.es_plan(hostvars) }}"
+      run_once: true
+      no_log: true # the plan holds every option, secret ones too
+      tags: always
+
     - name: Look at the nodes and services of each machine
       eventstore.cluster.es_servers:
         nodes: "{{ preflight_plan.hosts[inventory_hostname].nodes }}"
@@ -38,5 +43,5 @@
       eventstore.cluster.es_report:
         wait: "{{ status_asked if status_can_ask else omit }}"
         path: "{{ eventstore_report | default(omit) if status_can_ask else omit }}"
-        failure: "{{ status_problems | eventstore.cluster.es_problems }}"
+        failure: "{{ status_plan.problems | eventstore.cluster.es_problems }}"
       run_once: true

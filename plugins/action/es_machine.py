@@ -300,7 +300,7 @@ class ActionModule(Action):
         if results and self._read_schedules():
             self._call("es_timers", {})
         units = [result["item"] for result in results if result.get("unit")]
-        if not units:
+        if not units or all(result.get("is_protected") for result in results):
             return {"results": results}
         # Keep automatic updates from restarting these services.
         patched = self._call("es_patch", {"update": False, "services": units})

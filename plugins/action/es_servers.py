@@ -80,9 +80,6 @@ class ActionModule(HostAction):
         if "deployed" in found:
             moved = report_other_addresses(self.plan["hosts"][self.host], found["deployed"], self.plan["version"])
             found["problems"] += (problem.facts() for problem in moved)
-        if found.get("nodes"):  # in the same task and time, so that status stays short
-            asked = {"cluster": self.plan["cluster_name"], "data": nodes[0]["options"]["Db"]}
-            found["noted"] = self.run_step("es_backup_info", {**asked, "brief": True})
         return found
 
     def _inspect_nodes(self, look: t.Callable[[], Result]) -> Result:

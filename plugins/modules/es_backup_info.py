@@ -135,9 +135,7 @@ def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     if params["backup"] is not None:
         return {**found, "exists": Path(params["path"], params["cluster"], params["backup"], store.MANIFEST).exists()}
     if data:
-        found["last"] = results.read_last(data)
-        for job, result in results.read_results(data).items():
-            found["jobs"][job] = {"code": result["code"], "text": str(result.get("text", ""))}
+        found.update(results.describe_jobs(data))
     if not params["brief"]:
         backups = store.Store(params["path"], params["cluster"])
         missing = mounts.find_missing(str(backups.path), data)

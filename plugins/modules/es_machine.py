@@ -136,8 +136,21 @@ def run(module: DiscreetModule, changed_by: list[str]) -> dict[str, t.Any]:
             changed_by += [name] if results[-1]["changed"] else []
             if not module._diff:
                 results[-1].pop("diff", None)
+    if results[-1].get("unit"):
+        results[-1]["is_protected"] = _is_protected(module, part.params["name"])
     shown = {"module_args": secret.mask_task_arguments(part.params)}
     return {"changed": any(result["changed"] for result in results), "results": results, "invocation": shown}
+
+
+def _is_protected(module: DiscreetModule, service: str) -> bool:
+    """Tell whether automatic updates leave a service alone, so that es_patch would have nothing to do or to say."""
+    from ansible_collections.eventstore.cluster.plugins.module_utils.software import patches, reboots, vendor
+
+    module.run_command_environ_update = {"LC_ALL": "C.UTF-8"}
+    ask = module.run_command
+    return not (
+        vendor.list_database_packages(ask) or patches.find_unprotected([service]) or reboots.read_unattended_reboot(ask)
+    )
 
 
 def _copy_with_arguments(module: DiscreetModule, work: t.Any, arguments: dict[str, t.Any]) -> DiscreetModule:

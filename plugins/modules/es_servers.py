@@ -135,22 +135,27 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.checks.dotnet import get_planned_version
-from ansible_collections.eventstore.cluster.plugins.module_utils.checks.preflight import inspect_nodes
-from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.reading import read_record
-from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.types import follow_configs
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish, require_yaml
-from ansible_collections.eventstore.cluster.plugins.module_utils.log.lacking import date_replicas
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import lost_log
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.planned import find_second_services
-from ansible_collections.eventstore.cluster.plugins.module_utils.take_over.find_servers import (
-    report_stopped_services,
-    search_servers,
-)
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.payload import compile_once
 
 
 def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     """Find the servers with an address, or inspect the planned nodes."""
+    # Imported here, after compile_once.
+    from ansible_collections.eventstore.cluster.plugins.module_utils.checks.dotnet import get_planned_version
+    from ansible_collections.eventstore.cluster.plugins.module_utils.checks.preflight import inspect_nodes
+    from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.reading import read_record
+    from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.types import follow_configs
+    from ansible_collections.eventstore.cluster.plugins.module_utils.log.lacking import date_replicas
+    from ansible_collections.eventstore.cluster.plugins.module_utils.operations import results
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service import lost_log
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.planned import find_second_services
+    from ansible_collections.eventstore.cluster.plugins.module_utils.take_over.find_servers import (
+        report_stopped_services,
+        search_servers,
+    )
+
     nodes = params["nodes"]
     if nodes is None:
         found = search_servers(params["ip"], search=params["search"])
@@ -167,12 +172,17 @@ def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     for node in inspected:
         if node["name"] in voters:
             node["replicated_until"] = date_replicas(voters[node["name"]], params["replicas"])
+    try:
+        noted = results.describe_jobs(nodes[0]["options"]["Db"]) if inspected else {}
+    except (OSError, EventStoreError):  # as without become: the jobs are unknown, and the rest still counts
+        noted = {}
     return {
         **({"deployed": record} if record else {}),
         "changed": False,
         "problems": [problem.facts() for problem in find_second_services(nodes)],
         "lost_logs": [lost._asdict() for node in nodes for lost in lost_log.find_of_node(node["config"])],
         "nodes": inspected,
+        "noted": noted,
     }
 
 
@@ -188,6 +198,7 @@ def main() -> None:
         supports_check_mode=True,
     )
     require_yaml(module)
+    compile_once()
     finish(module, lambda: run(module.params))
 
 

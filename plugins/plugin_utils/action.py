@@ -24,7 +24,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     read_problem,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.payload import collect_garbage_rarely
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.group import VARIABLE as GROUP
 from ansible_collections.eventstore.cluster.plugins.plugin_utils import internals, own_group
@@ -80,7 +79,6 @@ class Action(internals.Base):
     spec: t.ClassVar[Spec] = {}  # of the arguments, if the action works on the controller or logs in to a node
 
     def run(self, tmp: str | None = None, task_vars: Result | None = None) -> Result:
-        collect_garbage_rarely()  # Ansible parses all that a module imports, in this worker
         self.variables = dict(task_vars or {})
         self._task.args = decrypt(self._task.args)
         result: Result = super().run(tmp, task_vars)

@@ -65,7 +65,7 @@ def test_action_group_names_every_module_and_nothing_else() -> None:
 
 def test_every_action_plugin_has_a_module() -> None:
     actions = {path.stem for path in ROOT.glob("plugins/action/*.py")}
-    assert actions <= set(MODULES)
+    assert actions - {"__init__"} <= set(MODULES)
 
 
 @pytest.mark.parametrize("module", MODULES)

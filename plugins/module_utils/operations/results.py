@@ -98,10 +98,17 @@ def find_failed_jobs(metrics: bytes, host: str, prefix: str) -> list[Problem]:
     return [report_failed_job(job, reason, host, prefix) for job, reason in failed.items()]
 
 
+def describe_jobs(data: str) -> dict[str, t.Any]:
+    """Return the last successful jobs of a node, and the outcome of each timer's last run, as modules report them."""
+    jobs = {job: {"code": run["code"], "text": str(run.get("text", ""))} for job, run in read_results(data).items()}
+    return {"last": read_last(data), "jobs": jobs}
+
+
 __all__ = [
     "FAILED_PROOF",
     "LAST_PROOF",
     "LAST_SENT",
+    "describe_jobs",
     "find_failed_jobs",
     "is_of_database",
     "is_of_earlier_boot",

@@ -1,0 +1,48 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Cuts the time that the controller spends on compiling and importing the collection.
+
+Ansible's loader compiles a file each time it is imported, and each task runs in a new worker process.
+``tests/bench/releases.py`` measures the effect.
+"""
+
+from __future__ import annotations
+
+import gc
+import importlib.util
+import os
+import sys
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import payload
+
+if t.TYPE_CHECKING:
+    from importlib.machinery import ModuleSpec
+
+PLUGINS = "ansible_collections.eventstore.cluster.plugins"
+
+
+class _LibraryFinder:
+    """Hands this collection's libraries to Python's own loader, which uses ``__pycache__``.
+
+    Plugins, packages and other collections are left to Ansible.
+    """
+
+    @staticmethod
+    def find_spec(name: str, path: t.Sequence[str] | None, _target: object = None) -> ModuleSpec | None:
+        if not path or not name.startswith((f"{PLUGINS}.module_utils.", f"{PLUGINS}.plugin_utils.")):
+            return None
+        file = os.path.join(path[0], f"{name.rpartition('.')[2]}.py")
+        return importlib.util.spec_from_file_location(name, file) if os.path.isfile(file) else None
+
+
+def prepare_controller() -> None:
+    """Prepare the main process, so that its workers inherit what each of them would otherwise load again."""
+    sys.meta_path.insert(0, _LibraryFinder)
+    gc.freeze()  # a search for cycles would make a worker copy its parent's memory
+    payload.collect_garbage_rarely()
+    payload.skip_last_collection()
+    importlib.import_module(f"{PLUGINS}.filter.es_plan")
+
+
+__all__ = ["prepare_controller"]
