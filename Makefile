@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # ARGS goes to ansible-playbook, T names single checks:  make lab ARGS=--check    make test T="unit types"
 .POSIX:
-.PHONY: help lab stop clean docs fuzz test test-all test-plays test-slow test-matrix rolling molecule soak bench requirements
+.PHONY: help lab stop clean docs fuzz test test-all test-plays test-slow test-release test-matrix rolling molecule soak bench requirements
 
 help: # This text
 	@sed -n 's/^\([a-z-]*\): # \(.*\)/\1|\2/p' Makefile | \
@@ -32,6 +32,10 @@ test-plays: # Of those, the playbooks, each on a whole cluster
 test-slow: # The tests that CI leaves out, as they take minutes and rarely break
 	@scripts/venv dev
 	@.venv/bin/python -m pytest -m slow -n 2 --dist loadfile --no-loadscope-reorder
+
+test-release: # The previous release's own playbook tests, against this tree
+	@scripts/venv dev
+	@.venv/bin/python scripts/previous_release.py $(ARGS)
 
 test-matrix: # Unit and integration tests on every supported ansible-core
 	@scripts/test-matrix

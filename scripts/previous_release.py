@@ -1,0 +1,69 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Run the previous release's own playbook tests against this tree. Arguments go to pytest.
+
+Exit codes, problem codes, changed counts, files and events must be what that release expected. The wording of messages
+may change, so an assertion about a phrase is evaluated but cannot fail.
+"""
+
+from __future__ import annotations
+
+import ast
+import os
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parent.parent
+sys.path.insert(0, str(ROOT))
+
+from scripts.test import BIN, apart  # noqa: E402 -- needs the path
+from tests.releases import COMMITS  # noqa: E402 -- needs the path
+
+# The product, and the stand-ins that import its private modules. Tests, inventories and examples are the release's.
+CURRENT = ("galaxy.yml", "meta", "playbooks", "plugins", "roles", "site.yml", "lab", "tests/doubles")
+PHRASE = re.compile(r"[A-Za-z][,:;.]? +\S|\S +[A-Za-z]")
+
+
+class IgnoreWording(ast.NodeTransformer):
+    """Turns each assertion about a phrase into a plain expression, so that a playbook inside it still runs."""
+
+    def visit_Assert(self, node: ast.Assert) -> ast.stmt:
+        texts = [part.value for part in ast.walk(node.test) if isinstance(part, ast.Constant)]
+        has_phrase = any(isinstance(text, str) and PHRASE.search(text) for text in texts)
+        return ast.Expr(node.test) if has_phrase and "returncode" not in ast.unparse(node.test) else node
+
+
+def ignore_wording(source: str) -> str:
+    return ast.unparse(IgnoreWording().visit(ast.parse(source)))
+
+
+def git(*arguments: str | Path) -> None:
+    subprocess.run(["git", *arguments], check=True)  # noqa: S607 -- the developer's own git
+
+
+def main() -> int:
+    release, commit = list(COMMITS.items())[-1]
+    with tempfile.TemporaryDirectory(prefix="previous-release-") as folder:
+        tree = Path(folder)
+        git("clone", "--quiet", "--shared", "--no-checkout", ROOT, tree)
+        git("-C", tree, "checkout", "--quiet", commit)
+        git("-C", tree, "rm", "--quiet", "-r", *CURRENT)
+        for name in CURRENT:
+            copy = shutil.copytree if (ROOT / name).is_dir() else shutil.copy
+            copy(ROOT / name, tree / name)
+        for name in (".venv", ".cache"):
+            (ROOT / name).mkdir(exist_ok=True)
+            (tree / name).symlink_to(ROOT / name)
+        for path in tree.glob("tests/plays/test_*.py"):
+            path.write_text(ignore_wording(path.read_text()))
+        print(f"Running the playbook tests of {release} against this tree", flush=True)
+        pytest = [sys.executable, "-m", "pytest", "tests/plays", "-m", "not slow", "-n", "3", "--dist", "loadfile"]
+        environment = {**os.environ, "PATH": f"{BIN}{os.pathsep}{os.environ['PATH']}"}
+        return subprocess.call([*apart(), *pytest, *sys.argv[1:]], cwd=tree, env=environment)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
