@@ -12,7 +12,7 @@ permissions:
   contents: read
 jobs:
   cluster:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 90
     strategy:
       fail-fast: false

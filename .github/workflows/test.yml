@@ -11,7 +11,7 @@ permissions:
   contents: read
 jobs:
   test:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04 # later images have Python 3.14, which the pinned ansible-core does not support
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v7
@@ -21,7 +21,7 @@ jobs:
       # Only root can make the machines, and networks in which the tests do not meet each other.
       - run: sudo .ci/run
   matrix:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04 # later images have no Python 3.9
     timeout-minutes: 90
     strategy:
       fail-fast: false
@@ -38,6 +38,7 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+          fetch-depth: 0
       - uses: actions/setup-python@v7
         with:
           python-version: ${{ matrix.python }}
