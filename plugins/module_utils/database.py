@@ -27,6 +27,7 @@ LAST_BACKUP, LAST_SCAVENGE = f"{NOTES}backup", f"{NOTES}scavenge"
 FORMER, MARK = "moved-from", "log-history"
 # Directories there that only root may read: a copy on its way into its place, and the data that were there before.
 COPY, ASIDE = ".restore-", "before-restore-"
+JOURNAL = "exchange.json"  # in COPY: which files come and go (backup/exchange.py)
 # VersionedPatternFileNamingStrategy.cs: the number of the chunk, and how often it was written again by scavenges.
 CHUNK = re.compile(r"chunk-(\d{6})\.(\d{6})")
 
@@ -52,7 +53,7 @@ LOG_DIRECTORY = re.compile(r"kontroller(?:-retired-[\dTZ_:.-]+)?|kurrent\.ddb\.t
 # A node makes these again, so no backup or move takes them: the key of the web UI's logins, and its socket.
 _LOCAL_FILE = re.compile(r"tag\.chk|(?:eventstore|kurrent)\.sock")
 OUR_FILE = re.compile(
-    rf"{NOTES}(?:backup(?:-disk)?|scavenge|sent|proof(?:-failed)?|run-[a-z]+)|{FORMER}|{MARK}|backup\.json"
+    rf"{NOTES}(?:backup(?:-disk)?|scavenge|sent|proof(?:-failed)?|run-[a-z]+)|{FORMER}|{MARK}|(?:backup|exchange)\.json"
 )
 # A node copies an index that it calls corrupt to index-backup-TIME.
 _DIRECTORY = re.compile(rf"index|index-backup-[\d_.-]+|{INDEX_DIRECTORY.pattern}|(?:{re.escape(COPY)}|{ASIDE}){_TIME}")
@@ -181,6 +182,7 @@ __all__ = [
     "INDEX_DIRECTORY",
     "INDEX_FILE",
     "INDEX_MAP",
+    "JOURNAL",
     "LAST_BACKUP",
     "LAST_SCAVENGE",
     "LOG_DIRECTORY",

@@ -74,8 +74,12 @@ def clear(data_dirs: DataDirectories, subdirectory: str, stays: Stays, disk: Dis
             leaving = _list_leaving(part, path, stays)
             taken = [name for name in leaving if (aside / name).exists()]
             for twice in taken:
-                disk.move(path / twice, _find_free_name(aside / twice))
-            disk.move_all(path, aside, [name for name in leaving if name not in taken])
+                disk.move(path / twice, find_free_name(aside / twice))
+            names = [name for name in leaving if name not in taken]
+            first = names.index(WRITER) + 1 if WRITER in names else 0
+            if first:  # synced first, as a power cut may keep a later rename and lose an earlier one
+                disk.move_all(path, aside, names[:first])
+            disk.move_all(path, aside, names[first:])
     look(data_dirs, disk)
     for part, path in data_dirs.items():
         if left := _list_leaving(part, path, stays):
@@ -99,7 +103,7 @@ def _belongs_to_node(part: str, name: str) -> bool:
     return is_note or bool(database.LOG_FILE.fullmatch(name) or database.LOG_DIRECTORY.fullmatch(name))
 
 
-def _find_free_name(path: Path) -> Path:
+def find_free_name(path: Path) -> Path:
     """Return the path, with ``~`` appended while it exists: a node that was started meanwhile has left such files."""
     while path.exists():
         path = path.with_name(f"{path.name}~")
@@ -116,6 +120,7 @@ __all__ = [
     "LAST_SENT",
     "DataDirectories",
     "clear",
+    "find_free_name",
     "format_time",
     "locate_data_directories",
     "locate_subdirectories",

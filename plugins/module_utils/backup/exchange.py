@@ -1,0 +1,187 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Exchanges files of a stopped node for staged ones, so that an interruption at any point can be finished later.
+
+New files are staged in ``.restore-TIME``, which is safe while the node runs. The exchange itself only renames: the old
+files move to ``before-restore-TIME``, writer.chk first, and the staged files move in, writer.chk last. No node starts
+without that file, and a staging directory that has it is complete. A key such as ``db/epoch.chk`` names a file.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import time
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import move_aside, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.disk import LOCAL, Disk
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB, INDEX, DataDirectories
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import ASIDE, COPY, JOURNAL, WRITER
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json
+
+LAST = f"{DB}/{WRITER}"
+FORMAT = 1
+
+
+class Journal(t.NamedTuple):
+    """What an exchange does. ``purpose``: the backup or the repair that it is for. ``history``: the name of a restore.
+
+    The files ``coming`` replace those of the same names. ``leaving`` lists what else moves aside; None means all files
+    of the node except those in ``staying``. ``shared``: the position up to which the old and the new log are equal.
+    """
+
+    purpose: str
+    coming: t.Sequence[str] = ()
+    leaving: t.Sequence[str] | None = None
+    staying: t.Sequence[str] = ()
+    history: str = ""
+    shared: int = 0
+
+
+class Exchange:
+    """One staging directory of a node. Hold ``disk.lock`` on the data directory while changing it."""
+
+    def __init__(self, data_dirs: DataDirectories, tag: str, disk: Disk = LOCAL) -> None:
+        self.data_dirs, self.tag, self._disk = data_dirs, tag, disk
+        self.staging = move_aside.locate_subdirectories(data_dirs, f"{COPY}{tag}")
+        self.aside = move_aside.locate_subdirectories(data_dirs, f"{ASIDE}{tag}")
+
+    def open(self) -> t.ContextManager[dict[str, Path]]:
+        """Create the staging directories, and yield paths to them that the node's account cannot redirect."""
+        self._disk.make_directories(self.data_dirs[INDEX], like=self.data_dirs[DB])
+        return self._disk.open_directories(self.staging)
+
+    def look(self) -> None:
+        """Refresh what is known about the staging directories of a Windows host."""
+        for directory in self.staging.values():
+            self._disk.look(directory)
+        for name in (JOURNAL, store.MANIFEST):
+            if (self.staging[DB] / name).exists():
+                self._disk.look_at_file(self.staging[DB] / name)
+        if self.aside[DB].exists():
+            self._disk.look(self.aside[DB])
+
+    @property
+    def journal(self) -> Journal:
+        """The journal, with an empty purpose if it is unreadable. Releases up to 2.3.0 stored the manifest instead."""
+        with contextlib.suppress(FileNotFoundError, FormatError, TypeError):
+            if not (self.staging[DB] / JOURNAL).exists():
+                backup = store.load(self.staging[DB])
+                return Journal(backup.name, list(backup.files))
+            content = parse_json((self.staging[DB] / JOURNAL).read_bytes())
+            if isinstance(content, dict) and content.pop("format", None) == FORMAT:
+                return Journal(**content)
+        return Journal("")
+
+    @property
+    def is_sealed(self) -> bool:
+        """Whether all new files were staged, so that only renames remain."""
+        return bool(self.journal.coming) and (self.staging[DB] / WRITER).exists()
+
+    @property
+    def has_begun(self) -> bool:
+        """Whether the old writer.chk is gone. Until then the node may have run, and the exchange can be dropped."""
+        has_moved = any(self.aside[DB].glob(f"{WRITER}*"))
+        return has_moved or (self.aside[DB].exists() and not (self.data_dirs[DB] / WRITER).exists())
+
+    def record(self, journal: Journal) -> None:
+        """Write the journal."""
+        with self.open() as staging:
+            self._disk.write(staging[DB] / JOURNAL, json.dumps({"format": FORMAT, **journal._asdict()}).encode())
+
+    def seal(self, journal: Journal, writer: int) -> None:
+        """Mark the staged files, which must be on disk, as complete. ``writer``: the value of the new writer.chk."""
+        self.record(journal._replace(coming=sorted({*journal.coming, LAST})))
+        with self.open() as staging:
+            self._disk.write(staging[DB] / WRITER, writer.to_bytes(8, "little", signed=True), like=self.data_dirs[DB])
+        self.look()
+
+    def swap(self) -> None:
+        """Do the renames of a sealed exchange, or the rest of them."""
+        disk, data_dirs, journal = self._disk, self.data_dirs, self.journal
+        coming = set(journal.coming)
+        with self.open() as staging:
+            # Before the old files move, one with the same name does not show that the new one has arrived.
+            self._require_all(coming, staging, *([data_dirs] if self.has_begun else []))
+
+            def stays(part: str, name: str) -> bool:
+                key = f"{part}/{name}"
+                if key in coming:
+                    return not (staging[part] / name).exists()
+                return key in journal.staying if journal.leaving is None else key not in journal.leaving
+
+            move_aside.clear(data_dirs, self.aside[DB].name, stays, disk)
+            if journal.leaving is not None:
+                self._mark_partial()
+            for part in (INDEX, DB):
+                names = [name for name in sorted(os.listdir(staging[part])) if f"{part}/{name}" in coming]
+                disk.move_all(staging[part], data_dirs[part], [name for name in names if name != WRITER])
+            move_aside.look(data_dirs, disk)
+            self._require_all(coming - {LAST}, data_dirs)
+            disk.move_all(staging[DB], data_dirs[DB], [WRITER])
+
+    def finish(self) -> str:
+        """Swap the files and remove the staging directories. Return the directory with the old files."""
+        self.swap()
+        self.drop()
+        return str(self.aside[DB])
+
+    def drop(self) -> None:
+        """Remove the staging directories, writer.chk first."""
+        with self.open() as staging:
+            self._disk.remove_notes(staging[DB], [WRITER])
+        for part in (INDEX, DB):
+            self._disk.remove_scratch(self.staging[part])
+        move_aside.look(self.data_dirs, self._disk)
+
+    def _mark_partial(self) -> None:
+        """Rename the old writer.chk, so that a few replaced files are not mistaken for a log to restore from."""
+        with self._disk.open_directories(self.aside) as aside:
+            if (aside[DB] / WRITER).exists():
+                self._disk.move(aside[DB] / WRITER, move_aside.find_free_name(aside[DB] / WRITER))
+
+    def _require_all(self, keys: t.Iterable[str], *places: DataDirectories) -> None:
+        """Raise ServiceError unless each file is in one of the places: a virus scanner can take one away."""
+        for key in keys:
+            part, _slash, name = key.partition("/")
+            if not any((place[part] / name).is_file() for place in places):
+                raise ServiceError(
+                    "is missing in the copy of the backup",
+                    where=str(self.staging[part] / name),
+                    hint=f"The old data were not removed. Move the directories {COPY}{self.tag} away, and try again",
+                )
+
+
+def find_all(data_dirs: DataDirectories, disk: Disk = LOCAL) -> list[Exchange]:
+    """List the exchanges that earlier runs have left, oldest first."""
+    return [Exchange(data_dirs, path.name[len(COPY) :], disk) for path in sorted(data_dirs[DB].glob(f"{COPY}*"))]
+
+
+def settle(data_dirs: DataDirectories, disk: Disk = LOCAL) -> str:
+    """Finish an interrupted exchange and drop all others. Return the directory with its old files, if any."""
+    aside = ""
+    for exchange in find_all(data_dirs, disk):
+        if exchange.is_sealed and exchange.has_begun:
+            aside = exchange.finish()
+        else:
+            exchange.drop()
+    return aside
+
+
+def begin(data_dirs: DataDirectories, purpose: str, disk: Disk = LOCAL) -> Exchange:
+    """Settle earlier exchanges, and create empty staging directories."""
+    settle(data_dirs, disk)
+    tag, moment = move_aside.now(), time.time()
+    while (taken := data_dirs[DB] / f"{ASIDE}{tag}").exists() and not taken.is_symlink():
+        moment += 1
+        tag = move_aside.format_time(moment)
+    exchange = Exchange(data_dirs, tag, disk)
+    exchange.record(Journal(purpose))
+    return exchange
+
+
+__all__ = ["LAST", "Exchange", "Journal", "begin", "find_all", "settle"]
