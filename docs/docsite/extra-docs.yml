@@ -3,6 +3,7 @@
 sections:
   - title: Setting up
     toctree:
+      - guide_requirements
       - guide_deploy
       - guide_modern
       - guide_take_over
@@ -12,8 +13,10 @@ sections:
       - guide_windows
       - guide_windows_data
       - guide_awx
+      - guide_uninstall
   - title: Operating
     toctree:
+      - guide_safety
       - guide_options
       - guide_restart
       - guide_upgrade
@@ -24,7 +27,7 @@ sections:
       - guide_move_data
       - guide_scavenge
       - guide_inventory
-  - title: Watching and recovering
+  - title: Monitoring and recovery
     toctree:
       - guide_monitoring
       - guide_logs

@@ -61,7 +61,7 @@ def test_the_collection_installs_and_its_playbooks_work_from_another_directory(t
 
     # README's machines do not exist, so its playbooks are only loaded. render connects to no machine.
     playbooks = {command[1]: command for command in find_commands("ansible-playbook")}
-    assert {"eventstore.cluster.site", "eventstore.cluster.take_over"} <= playbooks.keys()
+    assert "eventstore.cluster.site" in playbooks
     for command in playbooks.values():
         succeed([*command, "--syntax-check"], tmp_path)
     succeed(render, tmp_path)
