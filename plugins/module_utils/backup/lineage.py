@@ -13,6 +13,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.identity import ANY_HISTORY
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import SECOND, format_second, read_time
+from ansible_collections.eventstore.cluster.plugins.module_utils.restore_name import RestoreName
 
 _PROMOTION = re.compile(r"promotion-(\d{1,18})@\w+")
 
@@ -31,7 +32,7 @@ def read_fork(history: str) -> int | None:
 
 def read_beginning(history: str) -> int:
     """Return when a restore or a promotion has begun this history, in ticks; 0 for the first history of a cluster."""
-    return read_time(history.rpartition("@")[2]) or 0
+    return read_time(RestoreName.parse(history).time or history) or 0
 
 
 def find_promotion(of_nodes: t.Iterable[str], of_copies: t.Iterable[str] = ()) -> str:

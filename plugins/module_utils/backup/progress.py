@@ -9,15 +9,14 @@ from before the stop until all nodes are in sync again.
 from __future__ import annotations
 
 import contextlib
-import re
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.lineage import read_fork
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Again, ConfigError, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.log import points
+from ansible_collections.eventstore.cluster.plugins.module_utils.restore_name import RestoreName
 
 _SINCE = "all events written since"
-_NO_BACKUP = "log"  # in the name of a restore to a point in the logs of the nodes
 
 
 class Step(t.TypedDict):
@@ -34,38 +33,31 @@ def name_point(backup: str, until: str) -> str:
     with contextlib.suppress(ConfigError):  # the step that looks for the point says what is wrong with it
         point = points.parse_point(until, where="restore_until")
         until = points.format_time(point.value).replace(".0000000", "") if point.is_time else str(point.value)
-    return f"{backup or _NO_BACKUP}~{until}"
-
-
-def _describe_point(point: str) -> str:
-    backup, _tilde, until = point.partition("~")
-    source = "the log" if until and backup == _NO_BACKUP else f"backup {backup}"
-    return f"{source} up to {until}" if until else source
+    return RestoreName(backup, until).target
 
 
 def name_restore(backup: str, time: str) -> str:
     """Name a restore of this backup that begins at this time."""
-    return re.sub(r"[\s/]", "_", f"{backup}@{time}")
+    return str(RestoreName(backup, time=time))
 
 
 def find_unfinished_backup(nodes: t.Mapping[str, t.Mapping[str, t.Any]], until: str) -> str:
     """Return the backup of the unfinished restore that ends at this point; empty if there is none."""
     for node in nodes.values():
-        point = str(node.get("restore", "")).rpartition("@")[0]
-        backup = point.partition("~")[0]
-        if point and backup != _NO_BACKUP and name_restore(name_point(backup, until), "") == f"{point}@":
-            return backup
+        name = RestoreName.parse(str(node.get("restore", "")))
+        if name.backup and name_restore(name_point(name.backup, until), name.time) == str(name):
+            return name.backup
     return ""
 
 
 def check_latest_is_meant(nodes: t.Mapping[str, t.Mapping[str, t.Any]], latest: str, since: str) -> Problem | None:
     """Report that the latest backup was made after a restore that began after ``since``: the command may be its own."""
     for node in nodes.values():
-        point, _at, began = str(node.get("history", "")).rpartition("@")
-        if point and read_fork(f"{point}@{began}") is None and since <= began <= latest.partition("-")[0]:
+        name = RestoreName.parse(str(node.get("history", "")))
+        if name.target and read_fork(str(name)) is None and since <= name.time <= latest.partition("-")[0]:
             return Problem(
                 "restored-before",
-                f"{_describe_point(point)} was restored at {began}, and that restore has finished. The latest backup "
+                f"{name.describe()} was restored at {name.time}, and that restore has finished. The latest backup "
                 f"is now {latest}, and its restore discards all events written since",
                 "Nothing was restored",
                 remedies=[Remedy("If you want that, name it", Again({"backup_name": latest}), discards=_SINCE)],
@@ -96,10 +88,10 @@ def decide(
         if is_put or not is_clone:
             return Step(history=name, is_put=is_put)
     elif not again:
-        for name in (name for name in histories if name.startswith(prefix)):
+        for done in (RestoreName.parse(name) for name in histories if name.startswith(prefix)):
             return Problem(
                 "restored-before",
-                f"{_describe_point(backup)} was restored at {name.removeprefix(prefix)}, and that restore has "
+                f"{done.describe()} was restored at {done.time}, and that restore has "
                 "finished. Another one discards all events written since",
                 "Nothing was restored",
                 remedies=[Remedy("To do it once more", Again({"restore_again": cluster}), discards=_SINCE)],

@@ -25,6 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.files.notes import read_if_exists, write
 from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import quorum
+from ansible_collections.eventstore.cluster.plugins.module_utils.restore_name import RestoreName
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json
 
 HOLD_SUFFIX, RESTORE_SUFFIX = ".hold", ".restore"
@@ -210,8 +211,8 @@ def find_operations(nodes: Seen, cluster: str) -> list[Problem]:
     if problems or not restores:
         return problems
     restore = max(restores.values())
-    backup, _tilde, until = restore.rpartition("@")[0].partition("~")
-    variables = {"backup_name": "" if until and backup == "log" else backup, "restore_until": until}
+    backup, until, _time = RestoreName.parse(restore)
+    variables = {"backup_name": backup, "restore_until": until}
     finish = Playbook("restore", {**{name: text for name, text in variables.items() if text}, "stop_cluster": cluster})
     remedies = [Remedy("To finish it", finish), *_advise_to_abandon(Hold("restore", "", "", finish.variables), nodes)]
     text = f"the restore {restore} has not finished"

@@ -15,6 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import E
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import discovery
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import client
 from ansible_collections.eventstore.cluster.plugins.module_utils.identity import ANY_HISTORY
+from ansible_collections.eventstore.cluster.plugins.module_utils.restore_name import RestoreName
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.last_data import read_mark
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable, parse_json
 
@@ -54,7 +55,7 @@ def _read_history(node: Node) -> str:
 
 def _get_time(history: str) -> str:
     """Return when a restore began, in a form that sorts; empty for data that were never restored."""
-    return history.rpartition("@")[2] if "@" in history else ""
+    return RestoreName.parse(history).time
 
 
 async def _list_peers(manager: Effective) -> list[Endpoint]:
