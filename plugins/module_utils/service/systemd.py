@@ -353,8 +353,9 @@ class SystemdProvider(Provider):
             # unit, which have the exit code.
             whose = [f"_PID={pid}", f"_SYSTEMD_UNIT={self._id}", "+", "_PID=1", f"UNIT={self._id}"]
         since = [] if self._heard_from is None else [f"--since=@{self._heard_from:.6f}"]
-        lines = ["--quiet", "--output=cat", f"--lines={OUTPUT_LINES}"]
-        return programs.said("journalctl", *lines, *since, *whose).strip()
+        # With --since, systemd 252 counts --lines from the start unless the order is reversed.
+        lines = ["--quiet", "--output=cat", "--reverse", f"--lines={OUTPUT_LINES}"]
+        return "\n".join(reversed(programs.said("journalctl", *lines, *since, *whose).splitlines())).strip()
 
     def _belongs_to_others(self) -> bool:
         fragment = self._state["FragmentPath"]

@@ -140,12 +140,17 @@ def systemctl(arguments: list[str]) -> None:
 
 
 def journalctl(arguments: list[str]) -> None:
-    known = r"--unit=[\w.-]+\.service|--quiet|--no-pager|--output=cat|--lines=\d+|--since=@\d+\.\d{6}"
+    known = r"--unit=[\w.-]+\.service|--quiet|--no-pager|--reverse|--output=cat|--lines=\d+|--since=@\d+\.\d{6}"
     known += r"|_PID=\d+|(_SYSTEMD_)?UNIT=[\w.-]+\.service|\+"
     for argument in arguments:
         if not re.fullmatch(known, argument):
             refuse(f"journalctl: unrecognized option '{argument}'")
-    print((WORLD / "journal").read_text(), end="")
+    options = dict(argument.partition("=")[::2] for argument in arguments)
+    lines = (WORLD / "journal").read_text().splitlines()
+    count = int(options.get("--lines", len(lines)))
+    if "--reverse" in options:
+        lines.reverse()
+    print(*(lines[:count] if options.keys() & {"--reverse", "--since"} else lines[-count:]), sep="\n")
 
 
 with (WORLD / "log").open("a") as log:
