@@ -12,7 +12,7 @@ import struct
 import typing as t
 import uuid
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
+from lab.node.failures import DamagedLog, UnexpectedContent
 
 if t.TYPE_CHECKING:
     from pathlib import Path
@@ -30,7 +30,7 @@ DEFAULT_SIZE = 256 * 1024 * 1024
 FORMER = "events.log"
 
 
-class MissingChunk(EventStoreError):
+class MissingChunk(DamagedLog):
     """The files are no whole log."""
 
 
@@ -42,17 +42,21 @@ class Chunks:
         self._directory = directory
         names = sorted(path.name for path in directory.glob("chunk-" + "[0-9]" * 6 + ".??????"))
         self.size = int(os.environ.get(SIZE, DEFAULT_SIZE))
-        if names:
-            with (directory / names[0]).open("rb") as first:
-                self.size = HEADER.unpack(first.read(HEADER.size))[2]
+        for name in names[: max(1, -(-written // self.size))]:
+            with (directory / name).open("rb") as stream:
+                header = stream.read(HEADER_BYTES)
+            if len(header) < HEADER_BYTES:
+                raise MissingChunk(f"Chunk file '{directory / name}' is too short to even read ChunkHeader.")
+            if header[0] != CHUNK_FILE:
+                raise MissingChunk("Exception of type 'EventStore.Core.Exceptions.InvalidFileException' was thrown.")
+            if name == names[0]:
+                self.size = HEADER.unpack_from(header)[2]
         for number in range(-(-written // self.size)):
             if self._name(number) not in names:
-                raise MissingChunk(f"Could not find any chunk #{number}.", where=str(directory))
+                raise MissingChunk(f"{directory / self._name(number)} not found.")
         excess = names[written // self.size + 1 :]
         if excess:
-            raise MissingChunk(
-                f"Corrupt database detected. Unexpected files: {', '.join(excess)}.", where=str(directory)
-            )
+            raise MissingChunk(f"Unexpected files: {', '.join(excess)}.", where=str(directory))
         self._files = [os.open(directory / name, os.O_RDWR | os.O_CLOEXEC) for name in names]
         self._used: dict[int, int] = {}  # of each complete chunk, the bytes that have records
         self._unsynced: set[int] = set()
@@ -85,8 +89,15 @@ class Chunks:
         for number, file in enumerate(self._files[: written // self.size]):
             footer = os.pread(file, FOOTER.size, max(os.fstat(file).st_size - FOOTER_BYTES, 0))
             if len(footer) != FOOTER.size or footer[0] != IS_COMPLETE:
-                raise MissingChunk(f"Chunk #{number} should be completed, but is not.", where=str(self._directory))
+                raise UnexpectedContent("Wrong MapSize 1633771873 -- not divisible by PosMap.Size 8.")
             self._used[number] = FOOTER.unpack(footer)[1]
+
+    def has_wrong_checksum(self, number: int) -> bool:
+        """Tell whether a chunk is complete and does not match the MD5 in its footer."""
+        if number not in self._used:
+            return False
+        content = os.pread(self._files[number], os.fstat(self._files[number]).st_size, 0)
+        return hashlib.md5(content[:-16], usedforsecurity=False).digest() != content[-16:]
 
     def skip_unused(self, position: int) -> int:
         """Return the position, or the start of the next chunk if a complete one has no record there."""

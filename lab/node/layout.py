@@ -85,9 +85,11 @@ class ServerLayout:
         while not found or (isinstance(found[-1], Prepare) and not found[-1].flags & ENDS):
             position = self._chunks.skip_unused(end)
             size = int.from_bytes(self._chunks.read(LENGTH.size, position), "little") + 2 * LENGTH.size
-            framed = self._chunks.read(size, position) if self._chunks.has_room(size, position) else b""
+            framed = b""
+            if self._chunks.has_room(size, position):  # the server's files are preallocated with zeros
+                framed = self._chunks.read(size, position).ljust(size, b"\0")
             if len(framed) != size:
-                raise ValueError(f"{len(framed)} bytes where a record of {size} is expected")
+                raise ValueError(f"There is not enough space to read full record (length prefix: {size - 8}).")
             found.append(records.unpack(framed))
             end = position + size
         return Stored(_to_entry(found), found[0].position, end)
@@ -122,6 +124,14 @@ class ServerLayout:
         return record._replace(position=position, batch=before[0].position if before else position)
 
 
+def _parse_data(data: bytes) -> t.Any:
+    """Parse an event's data. The server never does, so corrupt JSON is served as text."""
+    try:
+        return json.loads(data or "null")
+    except ValueError:
+        return data.decode("utf-8", "replace")
+
+
 def _to_entry(batch: t.Sequence[Record]) -> Entry:
     first = batch[0]
     fields: dict[str, object] = {"position": first.position, "ticks": first.ticks}
@@ -129,7 +139,7 @@ def _to_entry(batch: t.Sequence[Record]) -> Entry:
         fields |= {"epochId": first.id, "voters": first.voters, **SERVER_LAYOUT}
         return Entry(first.number, Kind.EPOCH, json.dumps(fields).encode())
     events = [
-        {"eventId": record.id, "eventType": record.type, "data": json.loads(record.data or "null")}
+        {"eventId": record.id, "eventType": record.type, "data": _parse_data(record.data)}
         for record in batch
         if isinstance(record, Prepare)
     ]

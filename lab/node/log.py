@@ -24,6 +24,7 @@ from array import array
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
 from lab.node.chunks import FORMER, Chunks, take_former
+from lab.node.failures import DamagedLog, UnexpectedContent, fail_chaser, fail_verification
 from lab.node.former_layout import FormerLayout, read_first_epoch
 from lab.node.frames import MAX_PAYLOAD_BYTES
 from lab.node.layout import Layout, ServerLayout, Stored
@@ -35,10 +36,6 @@ if t.TYPE_CHECKING:
 CHECKPOINT = struct.Struct("<q")  # as the server writes them
 
 
-class DamagedLog(EventStoreError):
-    """What is on disk is not what was written."""
-
-
 class DiskFull(EventStoreError):
     """There is no room for what the node could be told to store."""
 
@@ -47,8 +44,9 @@ class Checkpoint:
     """A position in its own file; written in place, since eight bytes never cross a sector."""
 
     def __init__(self, path: Path, empty: int = 0) -> None:
-        """``empty``: the position in a new file."""
+        """``empty``: the position in a new file. Like the server, it reads an existing file without bytes as 0."""
         self.path = path
+        empty = 0 if path.exists() else empty
         self._fd = os.open(path, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o644)
         stored = os.pread(self._fd, CHECKPOINT.size, 0)
         if stored and len(stored) != CHECKPOINT.size:
@@ -87,11 +85,14 @@ class FileLog:
             )
         self.writer = Checkpoint(directory / "writer.chk")
         self.chaser = Checkpoint(directory / "chaser.chk")
+        if self.chaser.position and not self.writer.position:
+            raise DamagedLog("Checkpoint 'chaser' has greater value than writer checkpoint.")
         take_former(directory, self.writer.position)
         self._chunks = Chunks(directory, self.writer.position)
         self._epoch = Checkpoint(directory / "epoch.chk")
         self._layout: Layout
         self.cut_bytes = self._load()
+        self._check_epoch()
         self._note_epoch()
         if not existed:
             _sync_directory(directory)
@@ -164,6 +165,11 @@ class FileLog:
                 raise DamagedLog(f"{error}, at byte {self._starts[index]}", where=str(self.path)) from None
         return entries
 
+    def verify_chunk(self, number: int) -> None:
+        """Raise Terminating if a complete chunk has a wrong checksum."""
+        if self._chunks.has_wrong_checksum(number):
+            raise fail_verification(number)
+
     def lists_of_voters(self) -> t.Iterable[tuple[int, Entry]]:
         for index in range(1, self.last_index + 1):
             if self._kinds[index] != Kind.EVENTS:
@@ -190,6 +196,10 @@ class FileLog:
             while self._chunks.skip_unused(self.end) < (durable if is_servers else size):
                 self._remember(self._layout.read(self.end))
         except ValueError as error:
+            if is_servers:
+                number = self._chunks.skip_unused(self.end) // self.chunk_size
+                self.verify_chunk(number)
+                raise fail_chaser(str(error), number) from None
             if self.end < durable:
                 raise self._damage(f"{error}, at byte {self.end} of {size}") from None
         self._ends[-1] = self._chunks.skip_unused(self.end)
@@ -206,6 +216,12 @@ class FileLog:
     def _damage(self, problem: str) -> DamagedLog:
         hint = "Restore the whole directory from a backup, or empty it: the node then replicates from scratch"
         return DamagedLog(problem, where=str(self.path), hint=hint)
+
+    def _check_epoch(self) -> None:
+        position = self._epoch.position
+        epochs = {start for start, kind in zip(self._starts, self._kinds) if kind == Kind.EPOCH}
+        if isinstance(self._layout, ServerLayout) and 0 < position < self.end and position not in epochs:
+            raise UnexpectedContent(f"LogRecord is not SystemLogRecord: LogPosition: {position}")
 
     def _note_epoch(self) -> None:
         index = self.last_epoch()

@@ -19,6 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import d
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import EMPTY_ID, Member
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.client import Answer, request
 from lab.node import index as index_files
+from lab.node.failures import Terminating
 from lab.node.log import FileBallotBox, FileLog
 from lab.node.membership import Membership
 from lab.node.modern import truncation
@@ -37,6 +38,8 @@ STARTUP_ROUNDS, STARTUP_INTERVAL_S = 20, 0.1
 WRITE_TIMEOUT_SLACK_S = 0.6
 FORWARD_TIMEOUT_S = 20.0
 ELECTION = "LAB_ELECTION_S"
+# Seconds until the check of the chunks finds a wrong checksum. A real node with 2 GiB took 7 to 36.
+VERIFYING = "LAB_VERIFYING_S"
 
 
 class NotReady(Exception):
@@ -108,7 +111,19 @@ class Node:
     def start(self) -> None:
         if self.is_cluster:
             self._spawn(self._gossip())
+        if not self.options.value("SkipDbVerify"):
+            self._spawn(self._verify_chunks(self.disk.end // self.disk.chunk_size))
         self._drive(lambda: None)
+
+    async def _verify_chunks(self, complete: int) -> None:
+        """Verify the chunks that were complete at the start, newest first, while the node already serves."""
+        await asyncio.sleep(float(os.environ.get(VERIFYING, "2")))
+        try:
+            for number in reversed(range(complete)):
+                self.disk.verify_chunk(number)
+                await asyncio.sleep(0)
+        except Terminating as error:
+            self._end(1, str(error))
 
     async def stop(self) -> None:
         for task in self._tasks:

@@ -22,7 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.http.server imp
     Response,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.server_traits import traits
-from lab.node.log import DamagedLog
+from lab.node.failures import AFTERWARDS, CORRUPT, DamagedLog, Terminating, UnexpectedContent
 from lab.node.modern import truncation
 from lab.node.node import Node
 from lab.node.scavenge import Scavenges
@@ -71,8 +71,12 @@ def main() -> int:
         return _exit(0, "WhatIf option specified")
     try:
         return asyncio.run(_run(effective, dump))
+    except Terminating as error:
+        return _exit(1, str(error))
+    except UnexpectedContent as error:
+        return _exit(FAILED, str(error))
     except DamagedLog as error:
-        return _exit(FAILED, f"Corrupt database detected. {error}")
+        return _exit(FAILED, f"{CORRUPT}\n{error}")
     except EventStoreError as error:
         return _exit(FAILED, str(error))
     except OSError as error:
@@ -126,6 +130,8 @@ def _raw(setting: layers.Setting) -> str:
 
 def _exit(code: int, reason: str) -> int:
     print(f"Exiting with exit code: {code}.\nExit reason: {reason}", flush=True)
+    if "terminating" in reason.lower():
+        print(*(f"[{os.getpid():05},19,00:00:00.000] {line}" for line in AFTERWARDS), sep="\n", flush=True)
     return code
 
 

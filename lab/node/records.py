@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Records as servers from 4.0 on write them: prepares that commit themselves, and epochs. No code of the collection.
 
-A record is its length, its body, and its length again. The server's have no checksum. The stand-in hides one where the
-server has a random id, so that a node notices damage.
+A record is its length, its body, and its length again. It has no checksum, so a node serves a changed byte. Where the
+server has a random id, the stand-in writes a hash of the fields, so that all nodes write the same bytes.
 """
 
 from __future__ import annotations
@@ -68,13 +68,15 @@ def pack(record: Record) -> bytes:
 def unpack(framed: bytes) -> Record:
     """Read what ``pack`` has made. ValueError says what is wrong."""
     body = framed[LENGTH.size : -LENGTH.size]
+    (prefix,), (suffix,) = LENGTH.unpack_from(framed), LENGTH.unpack(framed[-LENGTH.size :])
+    if prefix <= 0:
+        raise ValueError(f"Log record has non-positive length: {prefix}.")
+    if prefix != suffix:
+        raise ValueError(f"Prefix/suffix length inconsistency: prefix length ({prefix}) != suffix length ({suffix}).")
     try:
-        record = _unpack_epoch(body) if body[0] == SYSTEM else _unpack_prepare(body)
-        if pack(record) == framed:
-            return record
+        return _unpack_epoch(body) if body[0] == SYSTEM else _unpack_prepare(body)
     except (ValueError, LookupError, TypeError, AttributeError, OverflowError, struct.error):
-        pass  # damage, as below
-    raise ValueError("the record's checksum is wrong")
+        raise ValueError("Unable to read beyond the end of the stream.") from None
 
 
 def _pack_prepare(record: Prepare, checksum: bytes) -> bytes:
@@ -138,7 +140,10 @@ def _unpack_text(body: bytes, at: int) -> tuple[str, int]:
         length |= (body[at] & 0x7F) << shift
         at, shift = at + 1, shift + 7
         if body[at - 1] < 0x80:
-            return body[at : at + length].decode("utf-8", "surrogatepass"), at + length
+            try:
+                return body[at : at + length].decode("utf-8", "surrogatepass"), at + length
+            except UnicodeDecodeError:
+                return body[at : at + length].decode("utf-8", "replace").replace("\ufffd", "?"), at + length
 
 
 __all__ = ["LENGTH", "Epoch", "Prepare", "Record", "pack", "unpack"]

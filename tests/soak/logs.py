@@ -11,6 +11,7 @@ import tempfile
 import uuid
 from pathlib import Path
 
+from lab.node import records
 from lab.node.log import FileLog
 from lab.node.raft import SERVER_LAYOUT, Entry, Kind
 from tests.soak.invariants import Backup
@@ -33,12 +34,25 @@ def find_events(log: FileLog) -> frozenset[str]:
     return frozenset(found)
 
 
+def check_records(chunk: Path) -> None:
+    """Raise ValueError if a record has changed. No node notices that, but the stand-in derives an id from each."""
+    content, at = chunk.read_bytes(), 128
+    end = len(content) - 128 if content[-128:-127] == b"\3" and len(content) % 4096 == 0 else len(content)
+    while at < end and (length := int.from_bytes(content[at : at + 4], "little")):
+        framed = content[at : at + length + 8]
+        if records.pack(records.unpack(framed)) != framed:
+            raise ValueError(f"{chunk.name}: the record's checksum is wrong at byte {at}")
+        at += len(framed)
+
+
 def open_backup(machine: str, directory: Path) -> Backup:
-    """Open a copy of a backup as a node does, which checks each record."""
+    """Open a copy of a backup as a node does, and check each record."""
     with tempfile.TemporaryDirectory() as scratch:
         copy = Path(shutil.copytree(directory / "db", f"{scratch}/db"))
         try:
             with contextlib.closing(FileLog(copy)) as log:
+                for chunk in copy.glob("chunk-*") if b'"ticks"' in log.read(1, 0)[0].payload else ():
+                    check_records(chunk)
                 database = json.loads(log.read(1, 0)[0].payload)["epochId"]
                 return Backup(machine, directory.name, database, log.end, find_events(log))
         except Exception as error:  # whatever ends a node

@@ -21,8 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.options 
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.server import HttpServer
-from lab.node.chunks import MissingChunk
-from lab.node.log import DamagedLog
+from lab.node.failures import AFTERWARDS, CORRUPT, DamagedLog, Terminating, UnexpectedContent
 from lab.node.modern import licences, tls, truncation
 from lab.node.modern.log import ERROR, FATAL, WARNING, Log
 from lab.node.modern.node import ModernNode, newest_names
@@ -41,6 +40,7 @@ EARLY_END = 128 + signal.SIGTERM
 # Where the lab's own name server is. The servers know no such variable, and none with their prefix may be unknown.
 NAMESERVERS = "LAB_NAMESERVERS"
 OPENING = "LAB_OPENING_S"
+START_LINES = 600  # a real node prints its first error at line 466 to 579
 LICENCE_S = 1.0  # measured: before it led
 REFUSING = "lab-refuses"
 INSECURE = """
@@ -139,6 +139,7 @@ def _run(effective: Effective, log: Log, reread: t.Callable[[], dict[str, t.Any]
     log(dump(effective))
     if effective.value("WhatIf"):
         return 0
+    print(*(f"    setting {number}" for number in range(len(effective), START_LINES)), sep="\n", flush=True)
     if named["Insecure"]:
         log(INSECURE, WARNING)
     try:
@@ -149,13 +150,25 @@ def _run(effective: Effective, log: Log, reread: t.Callable[[], dict[str, t.Any]
         return TRAITS.failed_start
     except Refusal as refusal:
         return refusal.code
-    except (DamagedLog, MissingChunk) as error:
-        corrupt = "EventStore.Core.Exceptions.CorruptDatabaseException: Corrupt database detected."
-        log("Exiting", FATAL, exception=f"{corrupt}\n ---> {error}")
+    except Terminating as error:
+        return _terminate(str(error), log)
+    except DamagedLog as error:
+        corrupt = f"EventStore.Core.Exceptions.CorruptDatabaseException: {CORRUPT}\n ---> {error}"
+        exception = f"System.Exception: {error}" if isinstance(error, UnexpectedContent) else corrupt
+        log("Hosting failed to start", ERROR, exception=exception)
+        log("Exiting", FATAL, exception=exception)
         return TRAITS.failed_start
     except (EventStoreError, OSError) as error:
         log("Host terminated unexpectedly.", FATAL, exception=f"System.IO.IOException: {error}")
         return TRAITS.failed_start
+
+
+def _terminate(reason: str, log: Log) -> int:
+    log(reason.splitlines()[0], FATAL)
+    log(EXITING.format(code=1, reason=reason), ERROR, source="Application")
+    for line in AFTERWARDS:
+        log(line)
+    return 1
 
 
 def dump(effective: Effective) -> str:
@@ -212,6 +225,8 @@ async def _serve(
             await server.stop()
         await node.stop()
     log(f"{node.title} IS SHUT DOWN.", source="ClusterVNodeController")
+    if "terminating" in reason:
+        return _terminate(reason, log)
     if reason:
         log(EXITING.format(code=code, reason=log.quoted(reason)))
     return code

@@ -295,12 +295,12 @@ def test_a_torn_write_is_cut_and_damage_refuses_the_start(healthy: t.Any) -> Non
     assert "cut off 37 bytes" in healthy.output(number).read_text()
     healthy.kill(number)
     whole = log.read_bytes()
-    place = HEADER_BYTES + 40
+    place = len(whole) - 4
     log.write_bytes(whole[:place] + bytes([whole[place] ^ 1]) + whole[place + 1 :])
     healthy.start(number)
     assert healthy.processes.pop(number).wait(30) == 1
     text = healthy.output(number).read_text()
-    assert f"{log.parent}: the record's checksum is wrong, at byte 0 of {len(whole) - HEADER_BYTES}" in text
+    assert "Exit reason: Error in StorageChaser. Terminating...\nError: Prefix/suffix length inconsistency" in text
 
 
 def test_a_surplus_node_is_a_clone(healthy: t.Any) -> None:

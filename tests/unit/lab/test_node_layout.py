@@ -105,18 +105,35 @@ def test_a_follower_writes_the_leaders_bytes_also_after_a_truncation(entries: li
         assert read_records(follower) == read_records(leader)
 
 
-@settings(max_examples=40, derandomize=True)
-@given(data=st.data())
-def test_damage_to_any_byte_refuses_the_start(data: st.DataObject) -> None:
-    with tempfile.TemporaryDirectory() as name:
-        append(Path(name), FIRST, make_batch("orders", 1, 2))
-        chunk = Path(name, "chunk-000000.000000")
-        content = bytearray(chunk.read_bytes())
-        content[data.draw(st.integers(128, len(content) - 1))] ^= data.draw(st.integers(1, 255))
-        chunk.write_bytes(content)
-        with pytest.raises(DamagedLog):
-            FileLog(Path(name))
-        assert chunk.read_bytes() == content
+def test_a_changed_byte_is_served_until_its_chunk_is_verified(tmp_path: Path) -> None:
+    append(tmp_path, FIRST, make_batch("orders", *range(12)))
+    chunk = tmp_path / "chunk-000000.000000"
+    chunk.write_bytes(chunk.read_bytes().replace(b"[1,1,", b"[1-1,"))
+    with contextlib.closing(FileLog(tmp_path)) as log:
+        assert b"[1-1," in log.read(2, 0)[0].payload
+        with pytest.raises(DamagedLog, match=r"Verification of chunk #0-0 \(chunk-000000.000000\) failed"):
+            log.verify_chunk(0)
+
+
+@pytest.mark.parametrize(
+    ("name", "corrupt", "message"),
+    [
+        ("chunk-000000.000000", lambda old: old[:-40] + bytes(40), "(?s)StorageChaser.*suffix length"),
+        ("chunk-000000.000000", lambda _old: b"", "too short"),
+        ("chunk-000000.000000", lambda old: b"x" + old[1:], "InvalidFileException"),
+        ("writer.chk", lambda _old: struct.pack("<q", 900), "(?s)StorageChaser.*non-positive length"),
+        ("epoch.chk", lambda _old: struct.pack("<q", 300), "not SystemLogRecord"),
+    ],
+)
+def test_corruption_ends_a_start_with_the_servers_message(
+    tmp_path: Path, name: str, corrupt: t.Callable[[bytes], bytes], message: str
+) -> None:
+    append(tmp_path, FIRST, make_batch("orders", 1, 2))
+    content = corrupt((tmp_path / name).read_bytes())
+    (tmp_path / name).write_bytes(content)
+    with pytest.raises(DamagedLog, match=message):
+        FileLog(tmp_path)
+    assert (tmp_path / name).read_bytes() == content
 
 
 @pytest.mark.parametrize("kept", [3, 4, 5, 6, 7, 8, 9])

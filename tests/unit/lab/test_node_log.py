@@ -255,7 +255,7 @@ def test_a_log_goes_over_many_chunks_and_a_copy_with_one_too_many_or_too_few_is_
     with pytest.raises(MissingChunk, match="Unexpected files"):
         FileLog(excess)
     (hole / names[1]).unlink()
-    with pytest.raises(MissingChunk, match="any chunk #1"):
+    with pytest.raises(MissingChunk, match=r"chunk-000001\.000000 not found"):
         FileLog(hole)
     log = FileLog(source)
     log.truncate(2)
