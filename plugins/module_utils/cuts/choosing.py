@@ -2,7 +2,7 @@
 # Private to this collection: may change in any release.
 """Chooses the log that is cut, from the surveys of all machines. Does no I/O.
 
-A time means the database as it was then, whichever restores came later. A position means the log that was written last.
+A time means the database as it was then, whichever restores came later. A position refers to the current log.
 """
 
 from __future__ import annotations
@@ -15,7 +15,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup.lineage 
     read_beginning,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.sources import ASIDE, BACKUP, NODE, list_forks
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Remedy, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    ConfigError,
+    Playbook,
+    Remedy,
+    ServiceError,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.finding import AMBIGUOUS
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import Point, format_time
 
 if t.TYPE_CHECKING:
@@ -48,6 +54,7 @@ def choose(surveys: t.Mapping[str, Survey], point: Point, *, named: str = "", un
     """
     offers = [offer for offer in collect_offers(surveys) if not unfinished or offer["history"] != unfinished]
     histories = {name for survey in surveys.values() for name in survey["histories"]}
+    _refuse_ambiguous(surveys, offers)
     try:
         best, witnesses = _find_witnesses(offers if named else _drop_old_site(offers, point), histories, point)
     except _Missing as missing:
@@ -69,6 +76,59 @@ def choose(surveys: t.Mapping[str, Survey], point: Point, *, named: str = "", un
     return chosen
 
 
+def _refuse_ambiguous(surveys: t.Mapping[str, Survey], offers: list[Offer]) -> None:
+    """Raise ConfigError if a log passes the time twice, unless a restore had replaced that log by then."""
+    for survey in surveys.values():
+        for log in survey["ambiguous"]:
+            if not any(_had_replaced(offer, log["history"]) for offer in offers):
+                hint = "Give a position instead of the time"
+                raise ConfigError(log["problem"], where=log["name"], hint=hint, codes=[AMBIGUOUS])
+
+
+def _had_replaced(offer: Offer, history: str) -> bool:
+    """Tell whether an offer is from a later history, which was already being written at the time."""
+    is_later = bool(history) and read_beginning(history) < read_beginning(offer["history"]) <= offer["time_before"]
+    return is_later and offer["reaches"]
+
+
+def _drop_replaced(offers: list[Offer]) -> list[Offer]:
+    """Leave out logs that were discarded before the time. They can reach it only if their clock was ahead."""
+    kept = []
+    for offer in offers:
+        related = (other for other in offers if other["kept"]["database"] == offer["kept"]["database"])
+        diverged = (other for other in related if other["epoch"] not in offer["kept"]["epochs"])
+        if not any(_had_replaced(other, offer["history"]) for other in diverged):
+            kept.append(offer)
+    return kept
+
+
+def _find_current(offers: list[Offer]) -> Offer:
+    """Return the longest log of the history that the cluster has now.
+
+    Timestamps of records decide only between unrelated logs: a discarded log can have the latest ones.
+    """
+    nodes = [offer for offer in offers if offer["kind"] == NODE]
+    database = max(nodes or offers, key=lambda offer: offer["last_time"])["kept"]["database"]
+    related = [offer for offer in offers if offer["kept"]["database"] == database]
+    running = {offer["history"] for offer in nodes}
+    of_host = {offer["machine"]: offer["history"] for offer in nodes}
+    # A node that missed a restore still runs the history that the others have set aside.
+    replaced = {
+        offer["history"]
+        for offer in related
+        if offer["kind"] == ASIDE and of_host.get(offer["machine"]) not in (None, "", offer["history"])
+    }
+    is_known = any(offer["history"] for offer in related)
+
+    def rank(offer: Offer) -> tuple[bool, bool, int, list[int]]:
+        history = offer["history"]
+        is_running = offer["kind"] == NODE or (offer["kind"] == BACKUP and history in running - {""})
+        order = read_beginning(history) if is_known else offer["last_time"]
+        return is_running, history not in replaced, order, offer["progress"]
+
+    return max(related, key=rank)
+
+
 def _drop_old_site(offers: list[Offer], point: Point) -> list[Offer]:
     """Leave out the logs that would bring what an old site has written after a promotion."""
     kept = []
@@ -87,10 +147,10 @@ def _find_witnesses(offers: list[Offer], histories: t.Collection[str], point: Po
     if not offers:
         raise _Missing(f"no log was found that could be cut at {point}")
     if point.is_time:
-        witnesses = _list_witnesses_of_time(offers, histories, point)
+        witnesses = _list_witnesses_of_time(_drop_replaced(offers), histories, point)
         best = max(witnesses, key=lambda offer: (offer["reaches"], offer["progress"]))
     else:
-        best = max(offers, key=lambda offer: (offer["last_time"], offer["progress"]))
+        best = _find_current(offers)
         if point.value > best["progress"][1]:
             raise _Missing(f"{point} is beyond the newest log, which ends at {best['progress'][1]}")
         witnesses = [offer for offer in offers if point.value <= offer["progress"][1]]
@@ -137,7 +197,8 @@ def _choose_whole(best: Offer, witnesses: t.Iterable[Offer], point: Point) -> Of
             codes=[SCAVENGED],
             remedies=[_SPANS],
         )
-    return max(whole, key=lambda offer: (offer["base_end"], bool(offer["machine"]), offer["kind"] == BACKUP))
+    exact = [offer for offer in whole if not offer["may_revive"]]
+    return max(exact or whole, key=lambda offer: (offer["base_end"], bool(offer["machine"]), offer["kind"] == BACKUP))
 
 
 def describe_source(offer: Offer) -> str:

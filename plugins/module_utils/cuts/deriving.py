@@ -96,11 +96,11 @@ class _Deriver:
 
     def fill(self, proposal: int) -> None:
         log, cut = self._donor.log, self._new.position
-        seam = joining.find_seam(self._base.log if self._base else None, log)
-        donated = [chunk for chunk in log.chunks if seam <= chunk.start < cut]
+        chunks = joining.list_chunks(self._base.log if self._base else None, log, cut)
+        donated = [chunk for chunk in chunks if chunk.path.parent == log.directory]
         if self._base:
             base = store.load(self._base.directory.parent)
-            names = [f"{DB}/{chunk.path.name}" for chunk in self._base.log.chunks if chunk.end <= seam]
+            names = [f"{DB}/{chunk.path.name}" for chunk in chunks if chunk.path.parent != log.directory]
             for name in (*names, *(name for name in base.files if name.startswith(f"{INDEX}/"))):
                 self._share(base, name)
         if not self._donor_backup:

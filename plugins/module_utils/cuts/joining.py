@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import Chunk, read_ends
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.records import SCAVENGE_POINTS
 
 if t.TYPE_CHECKING:
@@ -65,4 +66,42 @@ def is_whole(base: Log | None, donor: Log, cut: int) -> bool:
     return safe is not None and safe <= cut and not (last and last.is_scavenged and last.start < cut)
 
 
-__all__ = ["find_first_scavenged", "find_safe_start", "find_seam", "is_beginning", "is_whole"]
+def list_chunks(base: Log | None, donor: Log, cut: int) -> list[Chunk]:
+    """List the files that make up the log before the cut. The path of each tells which of the two logs has it.
+
+    The base still has the events that a later scavenge or redaction erased. So wherever the donor has rewritten a
+    chunk, its file is used, unless that scavenge may also have removed events that were visible at the cut.
+    """
+    donated = [chunk for chunk in donor.chunks if chunk.start < cut]
+    seam = find_seam(base, donor)
+    older = {chunk.start: chunk for chunk in base.chunks if chunk.end <= seam} if base else {}
+    if not is_whole(None, donor, cut):
+        return [*older.values(), *(chunk for chunk in donated if chunk.start >= seam)]
+    return [older[chunk.start] if _can_replace(older.get(chunk.start), chunk) else chunk for chunk in donated]
+
+
+def may_revive(base: Log | None, donor: Log, cut: int) -> bool:
+    """Tell whether the cut needs chunks of the base from which the donor has since erased events."""
+    if base is None or is_whole(None, donor, cut):
+        return False
+    seam = find_seam(base, donor)
+    rewritten = (chunk for chunk in donor.chunks if chunk.end <= seam and chunk.is_rewritten)
+    return not all(_can_replace(base.find_chunk(chunk.start), chunk) for chunk in rewritten)
+
+
+def _can_replace(older: Chunk | None, chunk: Chunk) -> bool:
+    """Tell whether a chunk of the base has no event that was erased from this chunk of the donor."""
+    if older is None or (older.start, older.end) != (chunk.start, chunk.end):
+        return False
+    return not chunk.is_rewritten or (older.path.name == chunk.path.name and read_ends(older) == read_ends(chunk))
+
+
+__all__ = [
+    "find_first_scavenged",
+    "find_safe_start",
+    "find_seam",
+    "is_beginning",
+    "is_whole",
+    "list_chunks",
+    "may_revive",
+]

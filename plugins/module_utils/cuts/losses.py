@@ -78,6 +78,24 @@ def format_loss(loss: Loss, kept: Kept) -> list[str]:
     return [*lines, f"Deletions undone: {dropped['deletion_count']:,}", *(f"  {line}" for line in table)]
 
 
+def format_revival(base: str) -> str:
+    """Warn that the chunks of this backup can bring erased events back."""
+    return (
+        f"Warning: events that a scavenge or a redaction erased after backup {base} come back. Scavenge and redact "
+        "again before you rebuild read models. With UnsafeIgnoreHardDelete, first delete those streams again"
+    )
+
+
+def warn_of_rebuild(directory: Path) -> list[str]:
+    """Warn if a node has the database of its secondary indexes and schema registry, which no restore brings back."""
+    if not (directory / "kurrent.ddb").exists():
+        return []
+    return [
+        "Warning: secondary indexes give incomplete results until they are rebuilt, and the schema registry may be "
+        "empty after the restore. If you use it, save its schemas first"
+    ]
+
+
 def advise_clients(shared: int | None) -> list[str]:
     """Say what clients must do after a restore that has kept the log up to ``shared``; None if that is not known."""
     place = f"at or after position {shared}" if shared else "after the last event that was kept"
@@ -86,9 +104,19 @@ def advise_clients(shared: int | None) -> list[str]:
         "Positions and event numbers of dropped events are used again: a subscriber skips the new events in silence.",
         f"Reset each client whose checkpoint is {place}, and rebuild its read model.",
         *(other if shared == 0 else []),
-        "Persistent subscriptions and connectors deliver again.",
+        "Persistent subscriptions and connectors deliver again. From 25.1 on, wait for the secondary indexes to be "
+        "rebuilt, and check the schema registry.",
         f"Passwords and ACLs went back too: run {Playbook('users')}.",
     ]
 
 
-__all__ = ["Loss", "advise_clients", "find_shared_end", "format_kept", "format_loss", "measure"]
+__all__ = [
+    "Loss",
+    "advise_clients",
+    "find_shared_end",
+    "format_kept",
+    "format_loss",
+    "format_revival",
+    "measure",
+    "warn_of_rebuild",
+]

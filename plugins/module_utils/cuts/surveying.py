@@ -10,7 +10,7 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import joining
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.sources import BACKUP, Source
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import PROPOSAL
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, FormatError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, EventStoreError, FormatError
 from ansible_collections.eventstore.cluster.plugins.module_utils.log import finding
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import Point, format_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import read_checkpoint
@@ -39,6 +39,7 @@ class Offer(t.TypedDict):
     time of the first one after, if that is an epoch. ``progress``: the number of its last epoch, and its end.
     ``epoch``: the ID of the one in force at the cut. ``base``: the backup that fits best, or empty.
     ``around``: names the records around a position at which none begins or ends; else empty.
+    ``may_revive``: the chunks that it needs from the base can have events that were erased before the point.
     """
 
     machine: str
@@ -55,8 +56,17 @@ class Offer(t.TypedDict):
     base: str
     base_end: int
     is_whole: bool
+    may_revive: bool
     around: str
     kept: Kept
+
+
+class Ambiguous(t.TypedDict):
+    """A log that passes the time more than once."""
+
+    name: str
+    history: str
+    problem: str
 
 
 class Survey(t.TypedDict):
@@ -64,18 +74,21 @@ class Survey(t.TypedDict):
 
     offers: list[Offer]
     unread: list[str]
+    ambiguous: list[Ambiguous]
     histories: list[str]
 
 
 def survey(sources: t.Sequence[Source], point: Point | None, named: str) -> Survey:
     """Survey all logs, or only the ``named`` backup. Without a point, a log is kept up to its end."""
-    found = Survey(offers=[], unread=[], histories=sorted({source.history for source in sources}))
+    found = Survey(offers=[], unread=[], ambiguous=[], histories=sorted({source.history for source in sources}))
     for source in sources:
         if named in ("", source.name):
             try:
                 found["offers"] += [_make_offer(source, sources, point)] if source.log.epochs else []
             except (FormatError, OSError) as error:
                 found["unread"].append(str(error))
+            except ConfigError as error:
+                found["ambiguous"].append(Ambiguous(name=source.name, history=source.history, problem=error.problem))
     return found
 
 
@@ -112,6 +125,7 @@ def _make_offer(source: Source, sources: t.Sequence[Source], point: Point | None
         base=base.name if base else "",
         base_end=base.log.end if base else 0,
         is_whole=joining.is_whole(base.log if base else None, log, cut),
+        may_revive=joining.may_revive(base.log if base else None, log, cut),
         around="" if position == log.end else _name_neighbours(position, before, after),
         kept=describe_kept(log, cut),
     )

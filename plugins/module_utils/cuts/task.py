@@ -55,6 +55,7 @@ def choose(params: Params, results: t.Mapping[str, Result]) -> Result:
                 if offer["base"]
                 else ["No earlier backup fits, so each node builds its index anew, which takes time"]
             ),
+            *([losses.format_revival(offer["base"])] if offer["may_revive"] else []),
         ]
     elif offers := choosing.collect_offers(surveys):
         offer = offers[0]
@@ -75,7 +76,8 @@ def compare(params: Params) -> Result:
     """Say what the restore drops of the log of a node."""
     kept = params["offer"]["kept"]
     loss = losses.measure(Path(params["data"][0]), kept)
-    return {"changed": False, "lines": losses.format_loss(loss, kept), "shared": loss["shared"]}
+    lines = [*losses.warn_of_rebuild(Path(params["data"][0])), *losses.format_loss(loss, kept)]
+    return {"changed": False, "lines": lines, "shared": loss["shared"]}
 
 
 def derive(params: Params, *, check: bool) -> Result:

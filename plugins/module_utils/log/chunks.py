@@ -52,6 +52,11 @@ class Chunk(t.NamedTuple):
     is_encrypted: bool
 
     @property
+    def is_rewritten(self) -> bool:
+        """Whether a scavenge or a redaction has replaced the file that the node first wrote."""
+        return self.is_scavenged or self.path.suffix != ".000000"
+
+    @property
     def active_bytes(self) -> int:
         """The size of the file while a node writes to it."""
         needed = HEADER_BYTES + self.size + FOOTER_BYTES
@@ -89,6 +94,13 @@ def read_chunk(path: Path) -> Chunk:
         )
     is_encrypted = version == NEWEST_VERSION and transform != 0
     return Chunk(path, version, size, first * size, (last + 1) * size, scavenged > 0, is_encrypted)
+
+
+def read_ends(chunk: Chunk) -> bytes:
+    """Read the header and the footer, whose ID and checksum identify the content of a complete chunk."""
+    with open_file(chunk.path) as descriptor:
+        footer_at = max(0, os.fstat(descriptor).st_size - FOOTER_BYTES)
+        return os.pread(descriptor, HEADER_BYTES, 0) + os.pread(descriptor, FOOTER_BYTES, footer_at)
 
 
 @contextlib.contextmanager
@@ -230,4 +242,4 @@ class Reader:
         )
 
 
-__all__ = ["UNREADABLE", "Chunk", "Reader", "open_chunk", "open_file", "read_chunk", "refuse"]
+__all__ = ["UNREADABLE", "Chunk", "Reader", "open_chunk", "open_file", "read_chunk", "read_ends", "refuse"]

@@ -169,6 +169,7 @@ def test_the_preview_names_what_is_kept_dropped_and_undone(machine: Machine) -> 
     base = machine.back_up(real("26.1.0", "before"))
     machine.give(real("26.1.0", "after"))
     lines = machine.preview(BEFORE_DELETIONS["26.1.0"])
+    assert "schema registry" in lines.pop(3)
     assert lines[1] == f"It comes from {machine.db} on es1, and backup {base.name}"
     assert lines[2].startswith("Last event kept:     12@orders-2 ")
     assert lines[3].startswith("First event dropped: 9223372036854775807@hard ($streamDeleted)")
@@ -347,3 +348,46 @@ def test_a_number_at_which_no_record_begins_or_ends_is_refused(machine: Machine,
     machine.give(real("26.1.0", "after"))
     with pytest.raises(ServiceError, match=rf"at position {position}. The nearest begin at \d+ \(2026.* and \d+"):
         machine.choose(position)
+
+
+@pytest.mark.parametrize("server", logs.SERVERS[1:])
+def test_erased_events_stay_erased_or_the_preview_warns(machine: Machine, server: str) -> None:
+    machine.back_up(real(server, "after"))
+    machine.give(real(server, "later"))
+    until = logs.read_lines(logs.unpack(server) / "later/all.jsonl")[-1]["position"]
+    is_warned = "Scavenge and redact again" in "".join(machine.preview(until))
+    # Only a scavenge point proves that the scavenge came before the cut.
+    assert (list_streams(machine.derive(until)).count("hard"), is_warned) == (
+        (46, True) if server == "4.1.4" else (1, False)
+    )
+
+
+def test_a_redaction_is_not_undone(machine: Machine) -> None:
+    machine.back_up(real("26.1.0", "before"))
+    machine.give(real("26.1.0", "after"))
+    (machine.db / "chunk-000001.000000").rename(machine.db / "chunk-000001.000001")
+    assert "db/chunk-000001.000001" in machine.derive(BEFORE_DELETIONS["26.1.0"]).files
+
+
+@pytest.mark.parametrize("steps_back", [False, True])
+def test_a_discarded_log_whose_clock_was_ahead_is_not_chosen(
+    machine: Machine, tmp_path: Path, steps_back: bool
+) -> None:
+    old = logs.Writer(tmp_path / "old")
+    old.elect()
+    new = old.fork(tmp_path / "new")
+    new.time = NOON + 70 * SECOND
+    new.elect()
+    written = [new.write(b"new") for _count in range(4)]
+    for second in (72.5, 9000, 20 if steps_back else 9001, 9002, 9003, 9004):
+        old.time = NOON + int(second * SECOND)
+        old.write(b"old")
+    machine.give(old.close(), "before-restore-20261218T120100Z")
+    machine.give(new.close(), of_history=RESTORED)
+    missed = Machine(tmp_path / "es2")
+    missed.give(old.directory)
+    for until in (written[2], at(72.7)):
+        assert machine.choose(until, missed)["offer"]["kept"]["last"]["position"] == written[1]
+    if steps_back:
+        with pytest.raises(ConfigError, match="more than once"):
+            machine.choose(at(30))

@@ -1,0 +1,8 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+bugfixes:
+  - >-
+    Data loss: after a clock had been ahead, ``restore_until`` could choose the log that an earlier restore had discarded, and drop all newer events.
+  - >-
+    ``restore_until`` no longer brings back events that were scavenged or redacted before the target. Where it has to use older chunks, the preview warns.
+    It also warns about the schema registry and secondary indexes.
