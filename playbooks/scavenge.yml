@@ -5,6 +5,7 @@
 #   eventstore_admin_password    password of eventstore_admin_user
 #   -e scavenge_stop=true        stops a running scavenge, from version 22.10 on
 #   -e scavenge_backup=false     makes no backup first, although backups are scheduled
+#   -e scavenge_discard_undeleted=true   scavenges even if that removes events whose deletion was undone
 #   -e break_lease=<owner>       releases the lease of a killed run; the error message shows the owner
 #   -e scavenge_every=<hours>    skips nodes whose last scavenge ended less than that many hours ago, so that you can continue after an interruption
 - name: Check the plan
@@ -78,6 +79,7 @@
         index: "{{ scavenge_node.options.Index | default(omit, true) }}"
         sync_only: "{{ 'success' in scavenge_outcomes or 'ended' in scavenge_outcomes }}"
         log: "{{ scavenge_node.log | default(omit, true) }}"
+        discard_undeleted: "{{ scavenge_discard_undeleted | default(omit) }}"
         every: "{{ scavenge_every | default(omit) }}"
         user: "{{ eventstore_admin_user | default(omit) }}"
         password: "{{ eventstore_admin_password | default(omit) }}"

@@ -1817,6 +1817,14 @@ codes:
     remedy: >-
       Run `scale` again. To abandon a shrink, add `-e eventstore_leaving=false`. To abandon a growth, first set
       `eventstore_leaving` for the new machines.
+  scavenge-repeats-deletion:
+    severity: [refusal]
+    meaning: >-
+      A deletion was undone after a scavenge point that this node has not completed. Its next scavenge would still
+      remove the events.
+    remedy: >-
+      Export the events with playbook `inspect` and append them again, or restore to a time before the deletion. If they
+      are no longer needed, run `scavenge` with `scavenge_discard_undeleted=true`.
   second-service:
     severity: [alert, preflight]
     meaning: >-

@@ -127,6 +127,7 @@ summary:
     deletions: {description: "The last 1,000 of them, with C(position), C(time), C(stream) and C(how).", type: list}
     elections: {description: "The last 1,000 elections, with C(position), C(time) and C(epoch).", type: list}
     scavenged_until: {description: "The end of the last scavenged chunk in the span, or 0.", type: int}
+    scavenge_point: {description: "The last scavenge point, if it follows a listed deletion.", type: dict}
     timeline: {description: The C(events) in each interval of C(seconds) from C(start) on., type: dict}
 """
 

@@ -36,6 +36,12 @@ options:
     type: bool
     default: false
     version_added: 2.1.0
+  discard_undeleted:
+    description: From 22.10 on, a node that catches up with an earlier scavenge point repeats the deletions that were
+      undone after that point. The module fails if that would remove events, unless this is V(true).
+    type: bool
+    default: false
+    version_added: 2.4.0
   log:
     description: The directory of the node's logs, C(Log), by default that of the server. Up to 21.10, only the logs
       show when the scavenge has ended.
@@ -105,6 +111,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     **exclusive.ARGUMENTS,
     "index": {"type": "path"},
     "sync_only": {"type": "bool", "default": False},
+    "discard_undeleted": {"type": "bool", "default": False},
     "log": {"type": "path"},
     "state": {"type": "str", "choices": ["scavenged", "stopped"], "default": "scavenged"},
     "every": {"type": "float", "default": 0},

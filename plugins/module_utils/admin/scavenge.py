@@ -19,7 +19,17 @@ import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    Again,
+    FormatError,
+    GossipError,
+    Playbook,
+    Remedy,
+    ServiceError,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.log import undeleted, wording
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import format_second
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
@@ -85,6 +95,9 @@ class NodeFiles:
     def is_on_one_disk(self) -> bool:
         return self.index.stat().st_dev == self.data.stat().st_dev
 
+    def find_endangered(self) -> undeleted.Endangered | None:
+        return undeleted.find_endangered(Log(self.data), self.index)
+
     def has_temporary_file(self) -> bool:
         return any(self.data.glob(TEMPORARY))
 
@@ -137,6 +150,35 @@ class Scavenge:
                 "nothing and reports success",
                 "Upgrade to 25.0 or later first. Do not change the ChunkSize of a database",
             )
+
+    def protect_undeleted(self) -> None:
+        """Raise ServiceError if the node would apply a deletion that was undone after its scavenge point."""
+        try:
+            found = self._files.find_endangered() if self._traits.scavenge_points else None
+        except (FormatError, OSError) as error:
+            reason = error.problem if isinstance(error, FormatError) else error.strerror
+            self.notes.append(f"could not check the log for undone deletions, which a scavenge can repeat: {reason}")
+            return
+        if found is None:
+            return
+        names = [stream.decode("utf-8", "replace") for stream in found.streams]
+        listed = ", ".join(map(wording.format_name, names[:10])) + (", ..." if len(names) > 10 else "")
+        export = Playbook(
+            "inspect", {"stream": names[0], "export": "events.jsonl"}, [self._node.name.partition("/")[0]]
+        )
+        skip = "If another node has completed that scavenge, scavenge it first with --limit: it writes a new point. "
+        raise ServiceError(
+            f"not scavenged: it would remove events that were undeleted after the scavenge point of "
+            f"{format_second(found.point.time)}, in {wording.format_count(len(names), 'stream')}: {listed}",
+            where=self._node.name,
+            hint=f"{'' if found.has_begun else skip}To keep the events on all nodes, export them and append them "
+            "again, or restore to a time before the deletion",
+            codes=["scavenge-repeats-deletion"],
+            remedies=[
+                Remedy("To export a stream", export),
+                Remedy("To scavenge anyway", Again({"scavenge_discard_undeleted": "true"}), discards="these events"),
+            ],
+        )
 
     def _build_refusal(self, problem: str, hint: str) -> ServiceError:
         return ServiceError(f"not scavenged: {problem}", where=self._node.name, hint=hint)

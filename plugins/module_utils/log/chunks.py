@@ -37,6 +37,7 @@ _COMPLETE, _WIDE_MAP = 1, 2
 _FOOTERS = (struct.Struct("<xi4xi"), struct.Struct("<xi8xi"))
 _ENTRIES = (struct.Struct("<ii"), struct.Struct("<iq"))
 _unpack_length = struct.Struct("<i").unpack_from
+_MISSES = 16  # a search costs as much as parsing this many records
 _SAME_HIGH_BYTES = 0x10000  # so many positions in a row differ only in their two low bytes
 
 
@@ -196,15 +197,15 @@ class Reader:
             offset += record.length
         return offset
 
-    def _look_up(self, position: int) -> int:
-        """Return the offset of the last record before a position, by the map."""
+    def _look_up(self, position: int, before: int = sys.maxsize) -> int:
+        """Return the offset of the last record before a position and ``before`` an offset, by the map."""
         low, high, offset = 0, self._entries, 0
         while low < high:
             middle = (low + high) // 2
             found, relative = self._entry.unpack(self._read(self.used + middle * self._entry.size, self._entry.size))
             if not 0 <= found < self.used:
                 raise FormatError("its map points beyond its records")
-            if self._chunk.start + relative < position:
+            if self._chunk.start + relative < position and found < before:
                 low, offset = middle + 1, found
             else:
                 high = middle
@@ -234,12 +235,31 @@ class Reader:
         except FormatError:  # these bytes are a part of an event
             return False
 
-    def contains(self, text: bytes) -> bool:
-        """Tell whether these bytes occur anywhere in the records, which is much faster than a walk."""
-        return any(
-            text in self._read(offset, min(BLOCK_BYTES + len(text), self.used - offset))
-            for offset in range(0, self.used, BLOCK_BYTES)
-        )
+    def find_streams(self, text: bytes, offset: int, limit: int) -> t.Iterator[Record]:
+        """Like ``walk``, but yield only records with ``text`` in their stream's name, and skip bytes that lack it."""
+        while (hit := self._find_bytes(text, offset)) is not None:
+            position = self._chunk.start + hit
+            offset = max(
+                offset, self._look_up(sys.maxsize, hit) if self._chunk.is_scavenged else self._search(position)
+            )
+            misses = 0
+            for record in self.walk(offset, limit):
+                offset += record.length
+                misses += offset > hit
+                if text in record.stream:
+                    misses = 0
+                    yield record
+                elif misses > _MISSES:
+                    break
+            else:
+                return
+
+    def _find_bytes(self, text: bytes, offset: int) -> int | None:
+        for start in range(offset, self.used, BLOCK_BYTES):
+            found = self._read(start, min(BLOCK_BYTES + len(text), self.used - start)).find(text)
+            if found >= 0:
+                return start + found
+        return None
 
 
 __all__ = ["UNREADABLE", "Chunk", "Reader", "open_chunk", "open_file", "read_chunk", "read_ends", "refuse"]

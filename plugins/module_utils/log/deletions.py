@@ -16,6 +16,13 @@ TRUNCATE_BEFORE = "$tb"
 HARD, SOFT = "hard delete", "soft delete"
 _LIMIT = re.compile(rb"tb|max")  # most metadata have none, and need not be parsed
 _LONGEST_BYTES = 256 * 1024  # of metadata that are parsed; JSON takes many times its size in memory
+_LONGEST_LENIENT_BYTES = 4096
+_LENIENT = re.compile(
+    rb"""(?P<kept>"(?:[^"\\]|\\.)*")|'(?P<quoted>(?:[^'\\]|\\.)*)'|(?<![\w$])(?P<bare>[\w$]+)(?=\s*:)"""
+    rb"|,(?=\s*[}\]])|/\*.*?\*/|//[^\n]*",
+    re.DOTALL,
+)
+_LINK_STREAMS = (b"$ce-", b"$et-", b"$bc-", b"$category-", b"$streams")
 
 
 def read_limits(record: Record) -> dict[str, int]:
@@ -24,10 +31,28 @@ def read_limits(record: Record) -> dict[str, int]:
         return {}
     try:
         content = parse_json(record.data)
-    except FormatError:  # the server takes such metadata for empty ones
-        return {}
+    except FormatError:
+        content = _parse_leniently(record.data)
     given = content if isinstance(content, dict) else {}
     return {name: given[name] for name in (TRUNCATE_BEFORE, "$maxCount", "$maxAge") if isinstance(given.get(name), int)}
+
+
+def _parse_leniently(data: bytes) -> object:
+    """Parse what the server's Json.NET accepts beyond JSON: single quotes, bare keys, comments and trailing commas."""
+
+    def normalize(token: re.Match[bytes]) -> bytes:
+        name = token["quoted"] if token["bare"] is None else token["bare"]
+        return (token["kept"] or b"") if name is None else b'"%b"' % re.sub(rb'["\\]', b"_", name)
+
+    try:
+        return parse_json(_LENIENT.sub(normalize, data)) if len(data) <= _LONGEST_LENIENT_BYTES else None
+    except FormatError:  # the server treats such metadata as empty
+        return None
+
+
+def is_housekeeping(stream: bytes) -> bool:
+    """Tell whether the server sets the limits of this stream itself, as it does for checkpoints and statistics."""
+    return stream.startswith(b"$") and not stream.startswith(_LINK_STREAMS)
 
 
 def is_soft_delete(limits: t.Mapping[str, int]) -> bool:
@@ -42,10 +67,19 @@ def describe_deletion(event: Record) -> tuple[bytes, str] | None:
     stream, limits = event.stream[len(METADATA) :], read_limits(event)
     if is_soft_delete(limits):
         return stream, SOFT
-    if stream.startswith(b"$"):  # the server limits its own streams all the time
+    if is_housekeeping(stream):
         return None
     words = [f"{name} {value}" for name, value in limits.items() if value > 0]
     return (stream, ", ".join(words)) if words else None
 
 
-__all__ = ["HARD", "METADATA", "SOFT", "TRUNCATE_BEFORE", "describe_deletion", "is_soft_delete", "read_limits"]
+__all__ = [
+    "HARD",
+    "METADATA",
+    "SOFT",
+    "TRUNCATE_BEFORE",
+    "describe_deletion",
+    "is_housekeeping",
+    "is_soft_delete",
+    "read_limits",
+]

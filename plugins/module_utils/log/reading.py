@@ -80,13 +80,14 @@ class Log:
         end = self.end if end is None else min(end, self.end)
         return itertools.chain.from_iterable(self._walk_chunks(start, end))
 
-    def _walk_chunks(self, start: int, end: int) -> t.Iterator[t.Iterator[Record]]:
+    def _walk_chunks(self, start: int, end: int, text: bytes = b"") -> t.Iterator[t.Iterator[Record]]:
         for number in range(bisect.bisect_right(self._ends, start), len(self.chunks)):
             chunk = self.chunks[number]
             if max(start, chunk.start) >= end:
                 return
             with open_chunk(chunk, self.end) as reader:
-                yield reader.walk(reader.seek(start), end)
+                offset = reader.seek(start)
+                yield reader.find_streams(text, offset, end) if text else reader.walk(offset, end)
 
     def walk_back(self, end: int) -> t.Iterator[Record]:
         """Yield the records that begin before ``end``, the last one first."""
@@ -103,17 +104,29 @@ class Log:
         """Return the last record before a position."""
         return next(self.walk_back(position), None)
 
+    def find_streams(self, text: bytes, start: int, end: int) -> t.Iterator[Record]:
+        """Yield the records between two positions with ``text`` in their stream's name, much faster than a walk."""
+        return itertools.chain.from_iterable(self._walk_chunks(start, min(end, self.end), text))
+
+    def list_ranges_back(self, end: int) -> list[tuple[int, int]]:
+        """List the start and end position of each chunk before ``end``, newest first."""
+        return [(chunk.start, min(chunk.end, end)) for chunk in reversed(self.chunks) if chunk.start < end]
+
     def find_last_of(self, stream: bytes, end: int) -> Record | None:
         """Return the last record of a stream that begins before ``end``."""
-        for chunk in reversed([chunk for chunk in self.chunks if chunk.start < end]):
-            with open_chunk(chunk, self.end) as reader:
-                if not reader.contains(stream):
-                    continue
-            last = None
-            for record in self.walk(chunk.start, min(chunk.end, end)):
-                if record.stream == stream:
-                    last = record
-            if last:
+        for low, high in self.list_ranges_back(end):
+            found = (record for record in self.find_streams(stream, low, high) if record.stream == stream)
+            if last := collections.deque(found, maxlen=1):
+                return last[0]
+        return None
+
+    def find_scavenge_point(self, after: int = 0) -> Record | None:
+        """Return the last scavenge point, if it is after a position. It is the last record of its chunk."""
+        for _low, high in self.list_ranges_back(self.end):
+            last = self.find_previous(high)
+            if last is None or last.position < after:
+                break
+            if last.stream == records.SCAVENGE_POINTS:
                 return last
         return None
 

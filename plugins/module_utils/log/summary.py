@@ -72,6 +72,7 @@ class Summary(t.TypedDict):
     deletions: list[DeletionFacts]
     elections: list[dict[str, t.Any]]
     scavenged_until: int
+    scavenge_point: EventFacts | None
     timeline: dict[str, t.Any]
 
 
@@ -112,6 +113,8 @@ def summarize(log: Log, start: int, end: int, *, rows: int = ROWS, stream: bytes
     scavenged = [
         min(chunk.end, end) for chunk in log.chunks if chunk.is_scavenged and start < chunk.end and chunk.start < end
     ]
+    reversible = [each["position"] for each in counter.deletions if each["how"] != deletions.HARD]
+    point = log.find_scavenge_point(reversible[0]) if reversible else None
     return Summary(
         start=start,
         end=end,
@@ -130,6 +133,7 @@ def summarize(log: Log, start: int, end: int, *, rows: int = ROWS, stream: bytes
             {"position": each.position, "time": format_time(each.time), "epoch": each.number} for each in elections
         ],
         scavenged_until=max(scavenged, default=0),
+        scavenge_point=describe_event(point) if point else None,
         timeline={"start": format_time(counter.origin), "seconds": counter.width // SECOND, "events": counter.bars},
     )
 

@@ -61,6 +61,11 @@ def format_summary(summary: Summary, part: str = ALL) -> list[str]:
         ]
     if summary["scavenged_until"]:
         lines.append(f"A scavenge may have removed events before position {summary['scavenged_until']}")
+    if point := summary["scavenge_point"]:
+        lines.append(
+            f"Warning: a scavenge began at {point['time']}, position {point['position']}. Undoing an earlier deletion "
+            "with metadata will not last: export the events, or use restore_until"
+        )
     if not summary["events"]:
         return lines
     if part != DELETIONS:

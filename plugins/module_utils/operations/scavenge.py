@@ -51,9 +51,11 @@ def run(params: t.Mapping[str, t.Any], *, check: bool, machine: Machine | None =
     stops.require_spare(node)
     work.require_space()
     work.require_chunk_size()
+    if not params.get("discard_undeleted"):
+        work.protect_undeleted()
     before = files.measure_chunks()
     if check:
-        return {"changed": True, "notes": [], "before": before}
+        return {"changed": True, "notes": work.notes, "before": before}
     with stops.held(node) as keep:
         outcome = work.run(keep, sync_only=bool(params.get("sync_only")))
     if outcome in (scavenge.FAILED, scavenge.CUT_OFF):

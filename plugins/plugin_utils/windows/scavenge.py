@@ -11,6 +11,7 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin import scavenge as admin
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import LAST_SCAVENGE
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import scavenge
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import logs
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.backups import mount_data
@@ -77,6 +78,9 @@ class WindowsFiles(admin.NodeFiles):
 
     def is_on_one_disk(self) -> bool:
         return self._mirror.get_drive(self.data) == self._mirror.get_drive(self.index)
+
+    def find_endangered(self) -> None:
+        raise FormatError("reading the log is not supported on Windows")
 
     def has_temporary_file(self) -> bool:
         self._mirror.look(self.data)
