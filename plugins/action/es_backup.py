@@ -26,6 +26,7 @@ class ActionModule(ExclusiveAction):
     """Runs the module es_backup on a POSIX host, or on Windows does its work from here."""
 
     work = "backup"
+    shows_progress = True
 
     def run_on_posix(self) -> Result:
         fetch = functools.partial(transfer.fetch, transfer.Machine(self), subject=self.subject)

@@ -11,6 +11,8 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import H
 class ActionModule(HostAction):
     """Runs the module es_backup_proof on a POSIX host."""
 
+    shows_progress = True
+
     def describe(self, result: Result) -> t.Iterator[str]:
         if "seconds" in result:
             event = result["event"].partition(" ")[0]

@@ -13,6 +13,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.runs import fin
 class ActionModule(HostAction):
     """Runs the module es_move_data on a POSIX host."""
 
+    shows_progress = True
     on_windows_hint = f"Stop the node, copy its data, change eventstore_data_dir, and run {Playbook('site')}"
 
     def run_on_posix(self) -> Result:

@@ -18,6 +18,7 @@ class ActionModule(ExclusiveAction):
     """Runs the module es_scavenge on a POSIX host, or on Windows does its work from here."""
 
     work = "scavenge"
+    shows_progress = True
     spec = ARGUMENTS
 
     def on_windows(self, host: WindowsHost) -> Result:

@@ -10,6 +10,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import P
 
 MIB = 1024 * 1024
 CHUNK_BYTES = 256 * MIB
+_UNITS = ("KiB", "MiB", "GiB", "TiB")
 FULL, NEARLY_FULL = "disk-full", "disk-nearly-full"
 
 
@@ -46,4 +47,15 @@ def _find_free_bytes(drive: t.Any) -> int | None:
     return next((inner for inner in map(_find_free_bytes, drive.values()) if inner is not None), None)
 
 
-__all__ = ["CHUNK_BYTES", "FULL", "MIB", "NEARLY_FULL", "check_free_space", "read_free_bytes"]
+def format_byte_size(number: float) -> str:
+    """Format a number of bytes for people: ``0 B``, ``16.0 MiB``."""
+    if number < 1024:
+        return f"{number:.0f} B"
+    for unit in _UNITS:
+        number /= 1024
+        if number < 1023.95 or unit == _UNITS[-1]:
+            break
+    return f"{number:.1f} {unit}"
+
+
+__all__ = ["CHUNK_BYTES", "FULL", "MIB", "NEARLY_FULL", "check_free_space", "format_byte_size", "read_free_bytes"]

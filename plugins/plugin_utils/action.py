@@ -13,6 +13,7 @@ from ansible import constants
 from ansible.errors import AnsibleActionFail, AnsibleError
 from ansible.utils.display import Display
 
+from ansible_collections.eventstore.cluster.plugins.module_utils import meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     EventStoreError,
     HostError,
@@ -26,7 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.group import VARIABLE as GROUP
-from ansible_collections.eventstore.cluster.plugins.plugin_utils import internals, own_group
+from ansible_collections.eventstore.cluster.plugins.plugin_utils import internals, own_group, watching
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.passwords import warn_of_undefined
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import router
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.task import Inventory, route_requests
@@ -77,6 +78,7 @@ class Action(internals.Base):
 
     variables: Result
     spec: t.ClassVar[Spec] = {}  # of the arguments, if the action works on the controller or logs in to a node
+    shows_progress: t.ClassVar[bool] = False  # its module can run for a long time
 
     def run(self, tmp: str | None = None, task_vars: Result | None = None) -> Result:
         self.variables = dict(task_vars or {})
@@ -88,7 +90,7 @@ class Action(internals.Base):
         inventory = Inventory(self.target, self.variables.get("hostvars", {}), self._list_endpoints)
         with own_group.use_group(self.resolve(self.variables.get(GROUP))):
             try:
-                with route_requests(inventory, self.query_from):
+                with route_requests(inventory, self.query_from), meter.report_to(self._show_progress):
                     result.update(self.act())
             except EventStoreError as error:
                 raise TaskFailure(str(error), codes=error.codes, remedies=error.remedies) from None
@@ -140,7 +142,18 @@ class Action(internals.Base):
 
     def run_module(self, arguments: Result | None = None, **how: t.Any) -> Result:
         """Run the module on the host and return its result; by default with the arguments of the task."""
-        return self.execute_module(arguments, self.variables, **how)
+        if not self.shows_progress or self._task.async_val:
+            return self.execute_module(arguments, self.variables, **how)
+        before = self._task.environment
+        with watching.watch(self.target, self.variables.get("hostvars", {}), self._show_progress) as environment:
+            self._task.environment = [*(before if isinstance(before, list) else [before]), environment]
+            try:
+                return self.execute_module(arguments, self.variables, **how)
+            finally:
+                self._task.environment = before
+
+    def _show_progress(self, line: str) -> None:
+        show(f"{self.target}: {line}")
 
     def validate_argument_spec(self, *given: t.Any, **rules: t.Any) -> tuple[t.Any, dict[str, t.Any]]:
         try:

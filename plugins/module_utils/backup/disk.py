@@ -16,6 +16,7 @@ import typing as t
 import zlib
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils import meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import contents
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import ASIDE, COPY
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
@@ -261,6 +262,7 @@ def copy_file(source: Path, target: Path, used: int, keep: Keep = lambda: None, 
             checksum = zlib.crc32(block[:length], checksum)
             writer.write(block[:length])
             todo -= length
+            meter.advance(length)
             if (used - todo) % SLICE_BYTES < length:
                 os.posix_fadvise(reader.fileno(), used - todo, SLICE_BYTES, os.POSIX_FADV_WILLNEED)  # read meanwhile
                 os.fdatasync(writer.fileno())
@@ -287,6 +289,7 @@ def is_sound(path: Path, file: File, keep: Keep = lambda: None) -> bool:
                 keep()
                 checksum = zlib.crc32(block, checksum)
                 todo -= len(block)
+                meter.advance(len(block))
     except PermissionError:  # says nothing about the file
         raise
     except OSError:

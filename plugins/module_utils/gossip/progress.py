@@ -8,12 +8,12 @@ import typing as t
 from dataclasses import dataclass, field
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import JOINING, STOPPING
+from ansible_collections.eventstore.cluster.plugins.module_utils.space import format_byte_size
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
     from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ClusterView, ServerView
 
-_UNITS = ("KiB", "MiB", "GiB", "TiB")
 # A node that finds a leader with another log exits, truncates its own, exits again, and joins at the third start.
 _STARTS = 3
 # It is silent while it opens a large database, for minutes. The time limit of a wait is multiplied by this for it.
@@ -85,17 +85,6 @@ class Progress:
         if rate <= 0:
             return f"{text}, no progress for {now - began:.0f} s"
         return f"{text}, {format_byte_size(rate)}/s, about {lag / rate:.0f} s left"
-
-
-def format_byte_size(number: float) -> str:
-    """Format a number of bytes for people: ``0 B``, ``16.0 MiB``."""
-    if number < 1024:
-        return f"{number:.0f} B"
-    for unit in _UNITS:
-        number /= 1024
-        if number < 1023.95 or unit == _UNITS[-1]:
-            break
-    return f"{number:.1f} {unit}"
 
 
 __all__ = ["Advance", "Progress", "format_byte_size"]

@@ -43,6 +43,15 @@ def knock(endpoint: Endpoint, timeout_s: float) -> int:
     return OPEN
 
 
+def read_progress(name: str, timeout_s: float) -> str:
+    """Return the progress line of the module that listens under this name (see ``meter``); empty if none does."""
+    with socket.socket(socket.AF_UNIX) as module, contextlib.suppress(OSError):
+        module.settimeout(timeout_s)
+        module.connect(f"\0{name}")
+        return module.recv(4096).decode(errors="replace")
+    return ""
+
+
 def pack_record(record: t.Any) -> Message:
     """Convert a result of a sweep, or an answer, to the types of JSON."""
     fields = record._asdict().items()
@@ -149,6 +158,7 @@ _WORK: dict[str, t.Callable[[Message], object]] = {
     "sweep": _sweep,
     "send": _send,
     "addresses": _list_addresses,
+    "progress": lambda asked: read_progress(asked["name"], asked["timeout_s"]),
 }
 
 
@@ -180,6 +190,7 @@ __all__ = [
     "pack_record",
     "parse_listening_addresses",
     "parse_local_addresses",
+    "read_progress",
     "serve",
     "unpack_record",
 ]

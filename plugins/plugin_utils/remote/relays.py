@@ -182,11 +182,14 @@ def find_last_reason(errors: bytes | str) -> str:
 
 
 class Relay:
-    """One machine that sends requests for the controller; threads may ask it at the same time."""
+    """One machine that sends requests for the controller; threads may ask it at the same time.
 
-    def __init__(self, login: Login) -> None:
+    ``notes_failures``: if it does not answer, later tasks of the run treat the machine as down.
+    """
+
+    def __init__(self, login: Login, *, notes_failures: bool = True) -> None:
         self.host = login.host
-        self._login = login
+        self._login, self._notes_failures = login, notes_failures
         self._route: tuple[t.Any, str] | None = None
         self._lock = threading.Lock()
         self._idle: list[_Stream | _Commands] = []
@@ -265,7 +268,7 @@ class Relay:
             is_first_doubt = seconds <= SHORT_LOGIN_S + self._extra_s and not notes.is_slow(self.host)
             if isinstance(error, TimeIsUp) and is_first_doubt:
                 notes.mark_slow(self.host)
-            elif not self._is_closed:
+            elif self._notes_failures and not self._is_closed:
                 notes.mark_down(self.host, why)
             raise Down(why) from None
         self._ahead_s = answer["clock"] - time.time()
