@@ -7,13 +7,14 @@ A unit asks with a shell command, as it must not depend on Python; the built-in 
 
 from __future__ import annotations
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import MARK, WRITER, find
-from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data, unfinished
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import MARK, TRUNCATE, WRITER, find
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data, truncation, unfinished
 
 _EXCHANGED = (
     "are not those with which this node ran last. It could delete its own events, or those of the other nodes. Start "
     "it with playbook eventstore.cluster.start, which compares the data of all nodes"
 )
+_INCOMPLETE = f"{truncation.INCOMPLETE}. Reset it with playbook eventstore.cluster.repair"
 _HOLD, _DIRECTORY, _MARKS = unfinished.HOLD_SUFFIX, last_data.DIRECTORY_SUFFIX, last_data.MARKS_SUFFIX
 # $1: the node's configuration.
 _CHECK = (
@@ -24,14 +25,21 @@ _CHECK = (
     '[ -n "$found" ] || { echo "There is no database in $dir, where this node had its data '
     f"(as $1{_DIRECTORY} says). Mount its disk; where the data were moved, start it with playbook "
     'eventstore.cluster.start" >&2; exit 1; }; '
+    f'[ ! -e "$dir/{TRUNCATE}" ] || [ "$(wc -c <"$dir/{TRUNCATE}")" -ge 8 ] || for file in "$dir"/chunk-*; do '
+    f'[ ! -e "$file" ] || {{ echo "$dir/{TRUNCATE} {_INCOMPLETE}" >&2; exit 1; }}; done; '
     f'[ ! -e "$1{_MARKS}" ] || grep -qxF -e "$(head -n 1 "$dir/{MARK}" 2>/dev/null)" '
     f'"$1{_MARKS}" || {{ echo "The data in $dir {_EXCHANGED}" >&2; exit 1; }}'
 )
 
 
 def make_check(config: str) -> list[str]:
-    """Make a command that exits with 1 if the node is held, has lost its data, or has other data."""
+    """Make a command that exits with 1 if the node is held, has lost its data, has other data, or would delete them."""
     return ["/bin/sh", "-c", _CHECK, "sh", config]
+
+
+def find_truncation(db: str) -> str:
+    """Say why a node would delete the log in this directory; empty if it would not."""
+    return f"{db}/{TRUNCATE} {_INCOMPLETE}" if truncation.is_incomplete(db) else ""
 
 
 def find_obstacle(config: str) -> str:
@@ -43,7 +51,7 @@ def find_obstacle(config: str) -> str:
     directory = last_data.read_directory(config)
     if directory and last_data.read(config, directory).is_exchanged and find(directory):
         return f"the data in {directory} {_EXCHANGED}"
-    return ""
+    return find_truncation(directory) if directory else ""
 
 
-__all__ = ["find_obstacle", "make_check"]
+__all__ = ["find_obstacle", "find_truncation", "make_check"]

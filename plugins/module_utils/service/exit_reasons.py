@@ -27,6 +27,7 @@ class End(t.NamedTuple):
 
 # The node has more than the leader, truncates its log at the next start, and from 24.10 on exits once more after that.
 TRUNCATES = re.compile("(?i)offline truncation|Setting the truncate checkpoint to|Truncation successful")
+_ORDERLY = re.compile("Shut|Cancel|Received|WhatIf")
 _SURPLUS = "SURPLUS OF NODES IN THE CLUSTER"
 _LICENCE = re.compile("Shutting down due to licensing error: (.+)")
 # systemd's own line in the journal of a unit.
@@ -40,6 +41,9 @@ _EMPTY = re.compile(
     "Exiting$|Exiting with exit code|Error occurred during setup|Host terminated|Hosting failed|Found unknown options"
 )
 _REASONS = 3
+EXIT_REASON = "Exit reason:"
+# The detail, if there is one, is on the next line. Each later log entry begins with a bracket.
+_EXIT = re.compile(rf"(?:Exiting with exit code: -?\d+\.\s+)?{EXIT_REASON}.*(?:\n(?!\[|Exiting).+)?")
 # Where an exception was thrown. Its first line has the message, and the end of its stack tells nothing.
 _STACK = re.compile(r"\s*(?:at \S|--- End of )")
 _COMPLAINTS = ("WRN", "ERR", "FTL")
@@ -67,8 +71,16 @@ def read(output: str) -> End:
     if licence:
         return End(licence[1].strip(), "Remove the section from the options, or set a licence key", final=True)
     reasons = list(dict.fromkeys(_find_errors(output.splitlines())))[-_REASONS:]
+    said = " ".join(select_exit_reason(output)).partition(EXIT_REASON)[2].strip(' "')
+    if not reasons and said and not _ORDERLY.match(said):  # up to 5.x, lines have no level
+        reasons = [said]
     status = _STATUS.findall(output)[-1:]
     return End("; ".join(reasons or filter(None, map(_SIGNALLED.get, status))))
+
+
+def select_exit_reason(output: str) -> list[str]:
+    """Return the lines in which the node last said why it exits. It keeps logging after them."""
+    return [line.strip() for said in _EXIT.findall(output)[-1:] for line in said.splitlines()]
 
 
 def select_last_lines(output: str, count: int) -> list[str]:
@@ -117,4 +129,4 @@ def _find_errors(lines: t.Sequence[str]) -> t.Iterator[str]:
                 yield following.strip()
 
 
-__all__ = ["TRUNCATES", "End", "read", "read_manager_output", "select_last_lines"]
+__all__ = ["EXIT_REASON", "TRUNCATES", "End", "read", "read_manager_output", "select_exit_reason", "select_last_lines"]

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import contextlib
+import os
 import re
 import shlex
 import subprocess
@@ -142,6 +143,12 @@ def _render_start(definition: Definition) -> list[str]:
     # One from 20.6 on takes seconds of the processor for each start, and exits without end on a wrong option.
     pause_s = 5 if definition.is_dotnet else 1
     return [*lines, f"ExecStart={quote_command(definition.argv)}", "Restart=always", f"RestartSec={pause_s}"]
+
+
+def _changes_only_the_check(file: _FileChange) -> bool:
+    """Tell whether a unit differs only in the check before a start, which does not affect a running node."""
+    before, after = (re.sub("(?m)^ExecStartPre=.*", "", text or "") for text in (file.before, file.after))
+    return bool(before) and before == after
 
 
 def _find_writable(definition: Definition) -> list[str]:
@@ -300,7 +307,10 @@ class SystemdProvider(Provider):
                 file.path.unlink()
             else:
                 file.path.parent.mkdir(exist_ok=True)
+                written = file.path.stat() if _changes_only_the_check(file) else None
                 write(file.path, file.after, file.mode)
+                if written:  # a later time would mean that a restart is required
+                    os.utime(file.path, ns=(written.st_atime_ns, written.st_mtime_ns))
         if is_removal:
             with contextlib.suppress(OSError):  # not there, or others have drop-ins too
                 self._drop_in.parent.rmdir()
@@ -324,7 +334,8 @@ class SystemdProvider(Provider):
 
     def reasons(self, pid: int) -> list[str]:
         started = procfs.started_at(pid)
-        pending = [f"{file.path} would be written" for file in self._find_file_changes(True)]
+        changes = (file for file in self._find_file_changes(True) if not _changes_only_the_check(file))
+        pending = [f"{file.path} would be written" for file in changes]
         return pending + [
             f"{path} was written after pid {pid} was started"
             for path in (self._own_unit, self._drop_in, self._environment)

@@ -315,3 +315,16 @@ def test_no_unit_is_written_that_would_make_the_data_read_only(place, world):
         refused = place.run(place.database(provider="systemd", writable=[str(place.path / "new")]), state)
         assert (refused["codes"], world.files()) == (["not-writable-in-unit"], [])
     assert place.run(place.database(provider="systemd", writable=[str(place.path / "old")]), "installed")["changed"]
+
+
+def test_a_new_check_before_the_start_requires_no_restart(place, world):
+    args = place.database(provider="systemd")
+    place.run(args)
+    unit = world.etc / "es-database.service"
+    wanted = unit.read_text()
+    unit.write_text(wanted.replace("truncate.chk", "earlier"))
+    os.utime(unit, (1, 1))
+    subprocess.run(["systemctl", "daemon-reload"], check=True)  # noqa: S607
+    again = place.run(args)
+    assert (again["changed"], unit.read_text()) == (True, wanted)
+    assert not again["restart_needed"]

@@ -53,6 +53,8 @@ def obstacle(node: Node, last: End) -> str:
     for directory in node.data:
         if not directory.is_dir():  # before the first start
             continue
+        if reason := boot.find_truncation(str(directory)):  # also where no playbook has recorded the directory
+            return reason
         for path in (directory, directory / WRITER):
             if path.exists() and not os.access(path, os.W_OK):
                 if os.statvfs(path).f_flag & os.ST_RDONLY:

@@ -30,9 +30,10 @@ def size(path: Path) -> int:
 
 
 def last_lines(path: Path, count: int = 5, *, since: int = 0) -> str:
-    """The last lines of a node's output from the byte ``since`` on, as one line: of an exception its message."""
+    """Return a node's exit reason, or else its last lines, from the byte ``since`` on and as one line."""
     try:
-        lines = exit_reasons.select_last_lines("\n".join(_read_tail(path, since)), count)
+        text = "\n".join(_read_tail(path, since))
+        lines = exit_reasons.select_exit_reason(text) or exit_reasons.select_last_lines(text, count)
     except OSError as error:
         return f"not readable ({error})"
     return " | ".join(line[:MAX_LINE] for line in lines) or "none"
@@ -64,13 +65,14 @@ def says(words: t.Collection[str], files: t.Mapping[Path, int]) -> bool:
 
 
 async def given_up(path: Path, since: int) -> str:
-    """Wait until the node prints that it exits, after the byte ``since``, and return its last lines."""
+    """Wait until the node prints that it exits, after the byte ``since``, and return its reason."""
     while True:
         await asyncio.sleep(LOOK_S)
         end = size(path)
         since = since if since <= end else 0  # someone emptied or removed it
         if says([SAYS_IT_EXITS], {path: since}):
-            await asyncio.sleep(LOOK_S)  # the reason is the line after it
+            if not says([exit_reasons.EXIT_REASON], {path: since}):
+                await asyncio.sleep(LOOK_S)  # the reason is the line after it
             return last_lines(path, 2, since=since)
         since = max(since, end - len(SAYS_IT_EXITS))
 

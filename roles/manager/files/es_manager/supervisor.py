@@ -17,6 +17,7 @@ import collections
 import contextlib
 import functools
 import logging
+import re
 import signal
 import time
 import typing as t
@@ -25,6 +26,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret i
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import client
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.readiness import SAYS_IT_EXITS
 from es_manager import conditions, output
 from es_manager.background_tasks import described, lasting
 from es_manager.process import POLL_S, STOP_GRACE_S, AddressHeldError, Node, Process, Running, find_running, look_for
@@ -266,13 +268,15 @@ class Supervisor:
             return
         when = f"in {pause_s:g} s" if pause_s else "at once"
         # Killed, it had no time to say why.
-        if process.gave_up:
+        if process.gave_up and how.startswith("signal"):
             when += f". It had given up: {process.gave_up}"
         elif not how.startswith("signal"):
             logs = {path: process.marks.get(path, 0) for path in output.marks(node.log)}
             truncates = output.says(output.TRUNCATION, {node.output: since, **logs})
             when += ". It truncates its database to what the leader has" if truncates else ""
-            when += f". Its last output: {output.last_lines(node.output, since=since)}"
+            when += f". Its last output: {process.gave_up or output.last_lines(node.output, since=since)}"
+        elif output.says([SAYS_IT_EXITS], {node.output: since}):  # Mono can abort while it shuts down
+            when += f". It had given up: {output.last_lines(node.output, since=since)}"
         log.warning("node %s exited after %.1f s (%s): started again %s", node.name, ran_s, how, when)
 
     def _save(self) -> None:
@@ -290,7 +294,7 @@ class Supervisor:
             node.name,
             process.running.pid,
             process.gave_up,
-            _advise_on_port(node),
+            _advise_on_port(node) if re.search("(?i)address|listen", process.gave_up) else "",
         )
         process.send(signal.SIGTERM)
         await asyncio.sleep(STOP_GRACE_S)  # its exit cancels this task

@@ -107,3 +107,12 @@ def test_a_restore_is_continued_and_repeated_only_by_another_word() -> None:
     assert decide(put, done, again=True) == {"history": "b@1", "is_put": True}
     assert isinstance(decide(done, done), Problem)
     assert decide(done, done, again=True) == {"history": "b@2", "is_put": False}
+
+
+@pytest.mark.parametrize("length", [0, 1, 7, 8])
+def test_a_node_does_not_start_with_an_incomplete_truncate_checkpoint(config: str, tmp_path: Path, length: int) -> None:
+    (tmp_path / "data/truncate.chk").write_bytes(b"\xff" * length)
+    assert starts(config) == (length == 8)
+    for chunk in tmp_path.glob("data/chunk-*"):
+        chunk.unlink()
+    assert starts(config), "a first start that was killed has no log to lose"

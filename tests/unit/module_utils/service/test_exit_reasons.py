@@ -9,6 +9,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.exit_re
     End,
     read,
     read_manager_output,
+    select_exit_reason,
     select_last_lines,
 )
 
@@ -152,3 +153,10 @@ def test_what_a_manager_says_of_a_node_that_does_not_run(lines, found):
     said = read_manager_output("\n".join(lines))
     assert list(said) == (["a"] if found else [])
     assert found is None or found in said["a"]
+
+
+def test_the_exit_reason_is_kept_when_the_node_goes_on_logging() -> None:
+    said = ["Exiting with exit code: 1.", "Exit reason: Corrupt database detected.", "chunk-000001.000000 not found."]
+    output = "\n".join([*said, *["[20047,19,09:52:29.552] ELECTIONS: (V=2) SHIFT TO LEADER ELECTION."] * 40])
+    assert select_exit_reason(output) == said
+    assert read(output).reason == "Corrupt database detected. chunk-000001.000000 not found."
