@@ -12,7 +12,7 @@ import contextlib
 import os
 import re
 import typing as t
-from datetime import datetime, timedelta, timezone
+from datetime import datetime
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document
@@ -23,11 +23,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret i
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import SECOND, UNIX_EPOCH, parse_time
 
 Files = t.Iterator[tuple[str, bytes]]
 
-_SPAN = re.compile(r"([0-9]{1,5}) ?(m|h|d)")
-_UNITS = {"m": 60, "h": 3600, "d": 86400}
 # A line of a node of 3.x can have the time of the day only.
 _TIME = re.compile(rb"(?:(\d{4}[-.]\d\d[-.]\d\d)[T ])?(\d\d:\d\d:\d\d)(?:[.,]\d+)?(Z|[+-]\d\d:\d\d)?")
 LOGS = (".log", ".json", ".txt")
@@ -67,15 +66,9 @@ def read_span(since: str, until: str, now: datetime) -> Span:
 
 
 def _parse_moment(name: str, text: str, now: datetime) -> float:
-    ago = _SPAN.fullmatch(text.strip())
-    if ago or not text:
-        return (now - timedelta(seconds=int(ago[1]) * _UNITS[ago[2]] if ago else 0)).timestamp()
-    try:
-        moment = datetime.fromisoformat(text.strip().replace("Z", "+00:00"))
-    except ValueError:
-        hint = "Write 24h, or 2026-11-28 09:30 in UTC, or 2026-11-28T09:30+02:00"
-        raise ConfigError(f"{text!r} is neither a time nor a duration", where=name, hint=hint) from None
-    return (moment if moment.tzinfo else moment.replace(tzinfo=timezone.utc)).timestamp()
+    if not text:
+        return now.timestamp()
+    return (parse_time(text, where=name, now=now.timestamp()) - UNIX_EPOCH) / SECOND
 
 
 def collect_logs(directories: t.Iterable[str], span: Span, budget: int) -> Files:
@@ -123,7 +116,7 @@ def _parse_line_time(found: re.Match[bytes], day: str, machine_zone: str) -> flo
         return moment
     # Near midnight the machine's clock and UTC are of two days.
     begin = datetime.fromisoformat(f"{day}T00:00+00:00").timestamp()
-    return begin + (moment - begin) % _UNITS["d"]
+    return begin + (moment - begin) % 86400
 
 
 def collect_journal(services: t.Iterable[str], span: Span, budget: int) -> Files:

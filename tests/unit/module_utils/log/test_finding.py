@@ -22,6 +22,10 @@ from tests.doubles.logs import NOON, SECOND
         ("2026-12-18T12:00Z", 0),
         ("2026-12-18T13:00:01+01:00", SECOND),
         ("2026-12-18 06:30:00-0530", 0),
+        (" 2026-12-18 12:00 utc ", 0),
+        ("2026-12-18 12:00 GMT", 0),
+        ("Fri Dec 18 12:00:00 UTC 2026", 0),
+        ("@1797595200", 0),
         ("20261218T120002Z", 2 * SECOND),
         ("2026-12-18T12:00:00.0000001Z", 1),
         ("2026-12-18T12:00:00.5Z", SECOND // 2),
@@ -31,7 +35,9 @@ def test_a_time_is_read_with_its_zone(text: str, ticks: int) -> None:
     assert parse_point(text, where="x") == Point(NOON + ticks, is_time=True)
 
 
-@pytest.mark.parametrize("text", ["", "14:04", "2026-12-18", "2026-12-18T14:05:00", "2026-02-30T00:00Z", "-1", "1.5"])
+@pytest.mark.parametrize(
+    "text", ["", "14:04", "2026-12-18", "2026-12-18T14:05:00", "2026-02-30T00:00Z", "-1", "1.5", "0824"]
+)
 def test_anything_else_is_refused(text: str) -> None:
     with pytest.raises(ConfigError, match="until: expected a time with a zone or a position"):
         parse_point(text, where="until")
@@ -103,3 +109,15 @@ def test_a_clients_truncation_right_after_a_reopening_is_a_write_of_its_own(tmp_
     reopening, own = (writer.write(b"$$order-1", number, b'{"$tb": 3}') for number in (1, 2))
     log = Log(writer.close())
     assert [finding.find_cut(log, Point(position, is_time=False)) for position in (reopening, own)] == [write, own]
+
+
+@pytest.mark.parametrize("text", ["90m", "5400s", "2026-12-18", "2026-12-18 00:00"])
+def test_only_reading_accepts_a_duration_or_no_zone(monkeypatch: pytest.MonkeyPatch, text: str) -> None:
+    monkeypatch.setattr("time.time", lambda: 1797557400.0)
+    assert parse_point(text, where="x", needs_zone=False) == Point(NOON - 12 * 3600 * SECOND, is_time=True)
+    with pytest.raises(ConfigError, match="2026-12-18T00:00:00Z"):
+        parse_point(text, where="x")
+
+
+def test_a_clients_position_means_its_commit() -> None:
+    assert parse_point("C:4156/P:4000", where="x") == Point(4156, is_time=False)
