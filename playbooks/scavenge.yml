@@ -39,7 +39,8 @@
     backup_hosts: "{{ scavenge_scheduled | intersect(ansible_play_hosts) }}"
   tasks:
     - name: Keep the events that the scavenge removes
-      when: scavenge_scheduled | length > 0 and scavenge_backup | default(true) | bool and not scavenge_stop | default(false) | bool
+      when: scavenge_scheduled | length > 0 and scavenge_backup | default(eventstore_scavenge_backup) | default(true) | bool
+        and not scavenge_stop | default(false) | bool
       block:
         - name: Make the backup
           ansible.builtin.include_tasks: tasks/back_up.yml
@@ -52,6 +53,12 @@
               - purpose: To go on without one, as after an interrupted scavenge
                 discards: the way back to the events that are scavenged
                 commands: [{again: true, variables: {scavenge_backup: "false"}}]
+          when: scavenge_backup is defined or eventstore_scavenge_backup is defined or 'backup-storage' not in ansible_failed_result.codes | default([])
+
+        - name: Warn that the scavenge has no new backup
+          ansible.builtin.debug:
+            msg: >-
+              WARNING: scavenging without a new backup, because the backup disk is unusable. To stop in this case, set eventstore_scavenge_backup to true.
 
 - name: Scavenge all nodes except the leader
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"

@@ -152,6 +152,13 @@ codes:
       Mount the disk. If it is gone permanently, remove what the message names: the entry in `/etc/fstab`, the mount unit,
       or the file in which the mount point was recorded.
 
+  backup-storage:
+    severity: [refusal]
+    meaning: >-
+      No backup was made, because the disk of `eventstore_backup_dir` is full, not mounted or not writable.
+    remedy: >-
+      Free space or repair the disk, and run playbook `backup` again.
+
   backup-unknown:
     severity: [refusal]
     meaning: >-

@@ -52,11 +52,18 @@ class ActionModule(ControllerAction):
         backup, having = places.find(name), places.find_machines(name)
         if name and not problem:
             show(backups.describe_choice(name, backup, having))
+        is_away, warnings = bool(name) and places.must_receive(name), []
+        if is_away and not problem and self._task.check_mode and places.away is None:
+            warnings.append(
+                f"Backup {name} must come from other storage, and a dry run cannot confirm that it is there. "
+                "Set eventstore_backup_list to have its name checked"
+            )
         return {
+            "warnings": warnings,
             "changed": False,
             "name": name,
             "machines": having,
-            "is_away": bool(name) and backup is None,
+            "is_away": is_away,
             "problems": [problem.facts()] if problem else [],
         }
 

@@ -124,7 +124,7 @@ options:
     type: str
     required: true
   timeout:
-    description: Seconds until the node must be leader. A large database opens slowly.
+    description: Seconds to wait for the node to become leader. The wait continues as long as it reads or writes.
     type: int
     default: 900
 """

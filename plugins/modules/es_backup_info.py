@@ -65,6 +65,7 @@ backups:
     size: {description: "Its size in bytes, including the files that it shares with other backups.", type: int}
     verified: {description: When it last passed M(eventstore.cluster.es_backup_proof)., type: float}
     failed: {description: When it failed a check., type: float}
+    corrupt_files: {description: The files that failed a checksum., type: list, elements: str, version_added: 2.4.0}
     sent: {description: When it was sent., type: float}
     due: {description: Whether it waits to be sent., type: bool}
     may_be_sent:

@@ -75,7 +75,7 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     receiving.require_name(params["backup"])
     backups = store.Store(params["path"], params["cluster"])
     directory = backups.path / params["backup"]
-    is_missing = not (directory / store.MANIFEST).exists()
+    is_missing = not (directory / store.MANIFEST).exists() or bool(backups.damaged_files(params["backup"]))
     if is_missing and not check:
         receiving.receive(backups, params["backup"], params["command"])
     return {"changed": is_missing, "directory": str(directory)}

@@ -54,6 +54,19 @@ def run_timers(cluster: Cluster, patience_s: float = PATIENCE_S) -> list[Backup]
     return made
 
 
+def run_timers_of_empty_cluster(cluster: Cluster) -> None:
+    """The timers may skip the backup of a database that waits for its restore, but must not claim to have made one."""
+    check_backups(cluster)
+    hosts = _start_jobs(cluster, "backup")
+    watch(lambda: not any(_is_busy(host, "backup") for host in hosts), PATIENCE_S)
+    if not cluster.list_new_backups(cluster.backups):
+        for host in hosts:
+            said = host.locate(f"{host.read_data_directory()}/last-run-backup").read_text()
+            if _has_succeeded(host, "backup") and "no client has written" not in said:
+                cluster.note([Finding("no-backup", f"there is no new backup, and {host.name} says: {said}")])
+    check_backups(cluster)
+
+
 def _check_copy(cluster: Cluster, backup: Backup) -> None:
     host = cluster.hosts[backup.machine]
 

@@ -11,7 +11,7 @@ from tests.soak.checks import check_bystanders, settle
 from tests.soak.cluster import NAME, WORK, Cluster
 from tests.soak.hosts import BACKUP_DISK, STORE, Host
 from tests.soak.invariants import Backup, Broken, Finding
-from tests.soak.nights import back_up
+from tests.soak.nights import back_up, run_timers_of_empty_cluster
 from tests.soak.operating import Work, carry_out
 from tests.soak.runs import wait, watch
 from tests.soak.services import allow_outage, more_machines
@@ -121,7 +121,7 @@ def remove(cluster: Cluster, step: Step) -> None:
         carry_out(cluster, Work("site"))
         cluster.history = (frozenset(), len(cluster.clients.acks))
         for _ in range(cluster.variables["eventstore_backup_keep"]):
-            back_up(cluster)
+            run_timers_of_empty_cluster(cluster)
         carry_out(cluster, Work("restore", ("-e", f"backup_name={backup.name}", *allow_outage(cluster))))
     accept_restore(cluster, backup, since)
 

@@ -47,12 +47,20 @@ class Places:
         return [*self.machines.values(), self.controller]
 
     def find_machines(self, name: str) -> list[str]:
-        """Return the machines that have a backup."""
-        return [host for host, listed in self.machines.items() if any(backup["name"] == name for backup in listed)]
+        """Return the machines that have a backup, without those whose copy has failed a check if another has not."""
+        copies = {host: each for host, listed in self.machines.items() for each in listed if each["name"] == name}
+        best = self.find(name)
+        return [host for host, each in copies.items() if not each["failed"] or (best and best["failed"])]
 
     def find(self, name: str) -> t.Mapping[str, t.Any] | None:
-        """Return a backup that a machine or the controller has."""
-        return next((backup for listed in self.stores for backup in listed if backup["name"] == name), None)
+        """Return a backup that a machine or the controller has, if possible a copy that has not failed a check."""
+        copies = [backup for listed in self.stores for backup in listed if backup["name"] == name]
+        return min(copies, key=lambda backup: bool(backup["failed"]), default=None)
+
+    def must_receive(self, name: str) -> bool:
+        """Tell whether a backup has to come from other storage: it is not here, or was sent and is corrupt here."""
+        best = self.find(name)
+        return not best or bool(self.can_receive and best.get("corrupt_files") and best["sent"])
 
 
 def read_names(text: str) -> list[str]:
@@ -126,18 +134,11 @@ def _offer_own(known: Listed, promotion: str) -> Remedy:
 
 
 def check_exists(name: str, places: Places, *, is_check: bool) -> Problem | None:
-    """Report that a backup is nowhere, or that check mode cannot tell. A real run tries to receive it in any case."""
+    """Report that a backup is nowhere. A real run tries to receive it in any case."""
     if name and places.find(name):
         return None
-    if name and places.can_receive and (name in (places.away or ()) or not is_check):
+    if name and places.can_receive and (places.away is None or name in places.away or not is_check):
         return None
-    if name and places.can_receive and places.away is None:
-        return Problem(
-            "backup-unknown",
-            f"no machine has backup {name}, and --check does not run eventstore_backup_receive",
-            "Set eventstore_backup_list. Or run the playbook without --check and without stop_cluster: it then gets "
-            "the backup, says what it would do, and stops nothing",
-        )
     looked = [*places.machines, "the controller", *([] if places.away is None else ["eventstore_backup_list"])]
     text = f"there is no backup {name}. Asked: {', '.join(looked)}" if name else "no backup was named"
     if name in (places.away or ()):

@@ -30,6 +30,7 @@ def describe(backups: store.Store, last_sent: t.Mapping[str, t.Any] | None = Non
                 "size": _add_sizes(entry) if entry.size is None else entry.size,
                 "verified": backups.noted(entry.name, store.VERIFIED),
                 "failed": backups.noted(entry.name, store.FAILED),
+                "corrupt_files": backups.damaged_files(entry.name),
                 "sent": sent,
                 "may_be_sent": not entry.sequence and entry.name < (last_sent["name"] if last_sent else ""),
                 "due": backups.noted(entry.name, store.DUE) is not None,

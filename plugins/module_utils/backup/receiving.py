@@ -54,6 +54,10 @@ def receive(backups: store.Store, name: str, command: str) -> store.Backup:
         for file in (store.MANIFEST, *backup.files):
             with open(backup.path / file, "rb") as stream:
                 os.fsync(stream.fileno())
+        if backups.damaged_files(name):  # an intact copy replaces the corrupt one
+            for entry in backups.all():
+                if entry.name == name:
+                    backups.remove(entry)
         backups.publish(backup)
     backups.note(name, store.SENT)
     return backup

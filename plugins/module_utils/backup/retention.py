@@ -6,7 +6,8 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup.store import FAILED, Entry, Store
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.store import EXTRA, FAILED, Entry, Store
+from ansible_collections.eventstore.cluster.plugins.module_utils.restore_name import RestoreName
 
 
 class Outcome(t.NamedTuple):
@@ -19,7 +20,10 @@ class Outcome(t.NamedTuple):
 def is_replaced(entry: Entry, later: t.Iterable[Entry]) -> bool:
     """Return whether a later backup has all events of this one: the same database and history, and as long a log."""
     for other in later:
-        is_fork = bool(entry.history and other.history) and entry.history != other.history
+        if entry.history:
+            is_fork = other.history not in ("", entry.history)
+        else:  # releases before 2.3.0 did not record it, so look for a restore or failover after the backup
+            is_fork = RestoreName.parse(other.history).time >= entry.time
         if other.database == entry.database and not is_fork and other.position >= entry.position:
             return True
     return False
@@ -28,17 +32,22 @@ def is_replaced(entry: Entry, later: t.Iterable[Entry]) -> bool:
 def apply(backups: Store, keep: int, made: str) -> Outcome:
     """Remove the backups before the newest ``keep`` ones that a later, undamaged one replaces; never ``made``.
 
-    A backup that was cut from another one displaces none, and any later, undamaged one replaces it.
+    A backup that was cut from another one displaces none, and any later, undamaged one replaces it. Failed and
+    extra backups displace no regular one. A corrupt backup is also replaced by one with no other corrupt files.
     """
     entries = backups.all()
     copies = [entry for entry in entries if not entry.cut_of]
     sound = {entry.name for entry in copies if not backups.noted(entry.name, FAILED)}
     kept = copies[-max(keep, 1) :]
+    regular = [entry.name for entry in copies if entry.name in sound and not backups.noted(entry.name, EXTRA)]
+    protected = {made, *regular[-max(keep, 1) :]}
+    damage = {entry.name: set(backups.damaged_files(entry.name)) for entry in copies if entry.name not in sound}
     outcome = Outcome([], [])
     for number, entry in enumerate(entries[: entries.index(kept[0])] if kept else [], start=1):
-        if entry.name == made:
+        if entry.name in protected:
             continue
-        later = [other for other in entries[number:] if other.name in sound]
+        no_worse = {name for name, files in damage.items() if files and files <= damage.get(entry.name, set())}
+        later = [other for other in entries[number:] if other.name in sound or other.name in no_worse]
         if not (later if entry.cut_of else is_replaced(entry, later)):
             outcome.spared.append(entry.name)
         elif backups.remove(entry):

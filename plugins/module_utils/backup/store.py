@@ -39,7 +39,8 @@ REMOVED = ".removed-"
 FORMAT = 1
 NOTES = ".notes"
 # The kinds of notes. DUE: the backup waits to be sent. FAILED has the names of the damaged files, one in each line.
-DUE, SENT, VERIFIED, FAILED = KINDS = "due", "sent", "verified", "failed"
+# EXTRA: it was made for a scheduled scavenge, and does not count towards the number to keep.
+DUE, SENT, VERIFIED, FAILED, EXTRA = KINDS = "due", "sent", "verified", "failed", "extra"
 # backup.json begins with the fields that a list of backups needs. The files come after them, and can be thousands.
 _HEAD_BYTES = 4096
 _FILES = re.compile(rb',\s*"files"\s*:')

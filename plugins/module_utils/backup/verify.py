@@ -10,13 +10,14 @@ from __future__ import annotations
 
 import contextlib
 import os
+import resource
 import signal
 import socket
 import subprocess
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils import meter, server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import contents, copying
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.store import (
     DIRECTORY,
@@ -35,6 +36,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.files import ga
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import Target
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.sweep import Access, Request, Result, Sweeper
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import activity
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable, parse_json
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
@@ -51,6 +53,13 @@ ATTEMPTS = 2
 _LEADS = ("master", "leader")
 # Sections and options without which a node cannot open chunks that it has encrypted.
 _READS_WITH = ("transform", "encryptionatrest", "licensing")
+# With other values of these, a node rejects the index of the backup, or rewrites it.
+_INDEX_OPTIONS = ("maxautomergeindexlevel", "indexbitnessversion", "useindexbloomfilters", "dblogformat")
+_INHERITED = (*_READS_WITH, *_INDEX_OPTIONS)
+# Ends the node when its standard input closes, which also happens if this process is killed.
+_GUARD = 'exec 3<&0; (read -r _ <&3; trap "" TERM; kill 0; sleep 30; kill -9 0) & exec "$@" </dev/null 3<&-'
+_OUT_OF_RESOURCES = (b"Too many open files", b"No space left on device", b"OutOfMemoryException")
+_SEARCHED_BYTES = 64 * 1024
 _CERTIFICATES = ("Certificate", "TrustedRoot")
 # Up to 4.1 everyone may read; nodes of 20.6 and later run with Insecure here. Others know no such variable.
 _OPEN = {"EVENTSTORE_DISABLE_FIRST_LEVEL_HTTP_AUTHORIZATION": "true"}
@@ -200,7 +209,7 @@ def run_as_leader(
     access = {name: value for name, value in given if tls and name.startswith(_CERTIFICATES)} or {"Insecure": True}
     options = {
         **isolated.build_standalone_options(software.version, iter(_find_free_ports()), access),
-        **{name: value for name, value in given if name.lower() in _READS_WITH},
+        **{name: value for name, value in given if name.lower() in _INHERITED},
         **{"Db": str(scratch / copying.DB), "Index": str(scratch / copying.INDEX), "Log": str(scratch / "log")},
     }
     if option_set("database", software.version).find("ChunkSize"):  # some do not start with chunks of another size
@@ -210,11 +219,10 @@ def run_as_leader(
     config.chmod(0o644)
     node = Target(Endpoint(isolated.LOOPBACK, options[addresses.list_http_ports(options)[-1]]), server_name=server_name)
     owner, is_root = scratch.stat(), os.geteuid() == 0
+    _raise_open_files_limit()
     with open(scratch / "output", "w+b") as output:
-        # timeout stops the node even if this process is killed.
-        limit = ["timeout", "--kill-after=30", f"{timeout_s + STOP_S:g}"]
         process = programs.Program(
-            [*limit, software.executable, "--config", str(config)],
+            ["/bin/sh", "-c", _GUARD, "sh", software.executable, "--config", str(config)],
             cwd=os.path.dirname(software.executable),
             env={
                 "PATH": os.environ.get("PATH", os.defpath),
@@ -222,7 +230,7 @@ def run_as_leader(
                 "LANG": "C.UTF-8",
                 **_build_environment(software),
             },
-            stdin=subprocess.DEVNULL,
+            stdin=subprocess.PIPE,
             stdout=output,
             stderr=output,
             start_new_session=True,
@@ -231,44 +239,76 @@ def run_as_leader(
             extra_groups=[] if is_root else None,
         )
         try:
-            waited = wait_until(
-                lambda: process.poll() is not None or _is_leader(node, tls),
-                bool,
-                timeout_s=timeout_s,
-                longest_pause_s=0.5,
-            )
-            if process.poll() is not None or not waited.ok:
-                output.seek(-min(OUTPUT_BYTES, output.seek(0, os.SEEK_END)), os.SEEK_END)
-                said = make_printable(output.read().decode("utf-8", "replace"), OUTPUT_BYTES)
-                if process.returncode is None:
-                    raise ServiceError(
-                        f"a node of {software.version} has not become leader with the backup in {timeout_s:g} s, and "
-                        f"may still be opening it. Its output: {said}",
-                        where=backup.name,
-                        hint="That is no fault of the backup",
-                        remedies=[Remedy("To wait longer", Again({"backup_timeout": f"{4 * timeout_s:g}"}))],
-                    )
-                raise Failed(
-                    f"a node of {software.version} does not start with the backup: it exited with code "
-                    f"{process.returncode}. Its output: {said}",
-                    where=backup.name,
-                    hint="Make and verify a new one. An encrypted log needs its options and its master keys",
-                )
+            if not _await_leader(process, node, tls, timeout_s):
+                output.seek(-min(_SEARCHED_BYTES, output.seek(0, os.SEEK_END)), os.SEEK_END)
+                raise _explain_failed_start(process.returncode, output.read(), backup, software, timeout_s)
             yield node
         finally:
             _stop(process)
+            t.cast("t.IO[bytes]", process.stdin).close()
+
+
+def _raise_open_files_limit() -> None:
+    """Give the node the hard limit. Up to 24.2 it opens each chunk five times, and a login allows 1,024 files."""
+    hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    for limit in (max(hard, 2**20), hard):  # root may raise the hard limit too
+        with contextlib.suppress(ValueError, OSError):
+            resource.setrlimit(resource.RLIMIT_NOFILE, (min(limit, 2**20), limit))
+            return
+
+
+def _await_leader(process: programs.Program, node: Target, tls: ssl.SSLContext | None, timeout_s: float) -> bool:
+    """Wait until the node is leader, for as long as it keeps reading or writing."""
+
+    def count_work() -> float:
+        return activity.count_steps(procfs.list_process_group(process.pid))
+
+    def has_ended() -> bool:
+        step.add(max(0, int(count_work() * activity.STEP_BYTES) - step.done))
+        return process.poll() is not None or _is_leader(node, tls)
+
+    with meter.step("starting a node with the backup", read_only=True) as step:
+        waited = activity.wait_while_working(has_ended, bool, timeout_s=timeout_s, work=count_work)
+    return waited.ok and process.poll() is None
+
+
+def _explain_failed_start(
+    code: int | None, output: bytes, backup: Backup, software: Software, timeout_s: float
+) -> ServiceError:
+    """Return Failed if the backup is to blame, and otherwise an error that leaves it unmarked."""
+    said = make_printable(output[-OUTPUT_BYTES:].decode("utf-8", "replace"), OUTPUT_BYTES)
+    if code is None:
+        return ServiceError(
+            f"a node of {software.version} has not become leader with the backup, and has made no progress for "
+            f"{timeout_s / 2:g} s. Its output: {said}",
+            where=backup.name,
+            hint="The backup was not marked as failed",
+            remedies=[Remedy("To wait longer", Again({"backup_timeout": f"{4 * timeout_s:g}"}))],
+        )
+    reasons = [text.decode() for text in _OUT_OF_RESOURCES if text in output]
+    if reasons or code == -signal.SIGKILL:
+        return ServiceError(
+            f"this host lacks the resources to start a node with the backup: {', '.join(reasons) or 'it was killed'}",
+            where=backup.name,
+            hint="The backup was not marked as failed. Check free memory, disk space and the hard limit of open files",
+        )
+    return Failed(
+        f"a node of {software.version} does not start with the backup: it exited with code {code}. Its output: {said}",
+        where=backup.name,
+        hint="Make and verify a new one. An encrypted log needs its options and its master keys",
+    )
 
 
 def _build_environment(software: Software) -> dict[str, str]:
     """Return the variables that open an encrypted log, and that turn off what the machine's JSON files turn on."""
     traits = server_traits.traits(software.version)
-    if traits.managers:
-        return _OPEN
     found = {}
     for name, value in software.environment.items():
         prefix, _underscore, rest = name.partition("_")
-        if f"{prefix.upper()}_" in traits.prefixes and rest.replace("_", "").lower().startswith(_READS_WITH):
+        if f"{prefix.upper()}_" in traits.prefixes and rest.replace("_", "").lower().startswith(_INHERITED):
             found[name] = str(value)
+    if traits.managers:
+        return {**_OPEN, **found}
     quiet = isolated.build_quiet_options(software.version)
     return {**found, **{f"{traits.prefixes[0]}{section.upper()}__ENABLED": "false" for section in quiet}}
 

@@ -37,6 +37,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.versions import
 
 ATTEMPTS = 5
 REFUSED = "no backup was made"
+STORAGE = "backup-storage"
 
 
 class Machine(t.Protocol):
@@ -126,7 +127,8 @@ def run(
     require_quiet(node.name, source)
     move_aside.look(data_dirs, disk)
     require_local(node.name, str(db))
-    machine.require_mounted(backups.path, db)
+    with _blame_storage(backups):
+        machine.require_mounted(backups.path, db)
     began = time.time()
     new = store.Backup(
         cluster=params["cluster"]["name"],
@@ -140,7 +142,8 @@ def run(
     needed = copying.estimate_bytes(str(db), str(data_dirs[INDEX]), last, has_holes=disk.has_holes)
     directory = str(backups.path / new.name)
     if check:
-        copying.require_space(backups.path, needed, disk)
+        with _blame_storage(backups):
+            copying.require_space(backups.path, needed, disk)
         return {"changed": True, "directory": directory, "size": needed}
     if params.get("current"):
         stops.require_current(node)
@@ -150,11 +153,14 @@ def run(
             renew()
             alive()
 
-        backups.create()
-        backups.clear()  # what a killed run has left takes space
-        copying.require_space(backups.path, needed, disk)
+        with _blame_storage(backups):
+            backups.create()
+            backups.clear()  # what a killed run has left takes space
+            copying.require_space(backups.path, needed, disk)
         new.keys = _find_keys(source, version)
         copied = make(source, new, last, keep)
+        if params.get("is_extra"):
+            backups.note(new.name, store.EXTRA)
         warnings = machine.note(new, db, began)
         outcome = retention.apply(backups, params["keep"], new.name)
     warnings += [*stops.warnings, *_warn(backups, new, copied, outcome)]
@@ -168,6 +174,21 @@ def run(
         "removed": outcome.removed,
         **({"warnings": warnings} if warnings else {}),
     }
+
+
+@contextlib.contextmanager
+def _blame_storage(backups: store.Store) -> t.Iterator[None]:
+    """Give errors the code that tells a scavenge that the backup disk is at fault, and not the cluster."""
+    try:
+        yield
+    except ServiceError as error:
+        error.codes += (STORAGE,)
+        raise
+    except OSError as error:
+        hint = "Check the disk of eventstore_backup_dir"
+        raise ServiceError(
+            f"{REFUSED}: {error.strerror}", where=str(backups.path), hint=hint, codes=[STORAGE]
+        ) from None
 
 
 def read_history(db: str) -> str:
@@ -264,4 +285,14 @@ def require_readable(backup: store.Backup, version: str) -> None:
         )
 
 
-__all__ = ["REFUSED", "Machine", "Source", "explain_overlap", "make", "open_source", "require_readable", "run"]
+__all__ = [
+    "REFUSED",
+    "STORAGE",
+    "Machine",
+    "Source",
+    "explain_overlap",
+    "make",
+    "open_source",
+    "require_readable",
+    "run",
+]

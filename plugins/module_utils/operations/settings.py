@@ -18,12 +18,13 @@ if t.TYPE_CHECKING:
 Variables = t.Mapping[str, t.Any]
 
 KEEP = 7
+_NO = ("false", "no", "off", "0")
 SCHEDULES = {
     units.BACKUP: "eventstore_backup_schedule",
     units.SCAVENGE: "eventstore_scavenge_schedule",
     units.CERTIFICATES: "eventstore_certificates_schedule",
 }
-_OTHERS = ("backup_dir", "backup_keep", "backup_send", "backup_list", "admin_user", "admin_password")
+_OTHERS = ("backup_dir", "backup_keep", "backup_send", "backup_list", "scavenge_backup", "admin_user", "admin_password")
 # The variables that are read here.
 VARIABLES = (*SCHEDULES.values(), *(f"eventstore_{name}" for name in _OTHERS))
 
@@ -53,7 +54,9 @@ def build_settings(
     ``peers``: the machines with the same backup schedule, by default all.
     """
     machine = plan["hosts"][host]
+    backup_first = str(variables.get("eventstore_scavenge_backup")).lower()
     return {
+        **({"scavenge_backup": backup_first not in _NO} if backup_first not in ("", "none") else {}),
         "units": build_unit_prefix(machine),
         "cluster": {
             "name": plan["cluster_name"],

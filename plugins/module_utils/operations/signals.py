@@ -26,7 +26,8 @@ if t.TYPE_CHECKING:
 
 # Next to the ports of claims, which stopping/claim.py explains.
 _FIRST = 560 if os.geteuid() == 0 else 62000
-WORKING, DONE = range(_FIRST, _FIRST + 20), range(_FIRST + 20, _FIRST + 40)
+WORKING, DONE = range(_FIRST, _FIRST + 15), range(_FIRST + 20, _FIRST + 40)
+SKIPPED = range(_FIRST + 15, _FIRST + 20)  # the database is empty, and waits for its restore
 LOOK_S = 0.5
 HOLD_S = 3.0  # several looks
 RENEW_S = 8.0  # a server with TLS closes a silent connection after 10 s
@@ -48,12 +49,12 @@ class Beacon:
             self._signal(WORKING)
             self._renewed = time.monotonic()
 
-    def done(self) -> None:
-        """Signal that the backup is finished.
+    def done(self, ports: range = DONE) -> None:
+        """Signal that the backup is finished, or with SKIPPED that none is needed.
 
         The nodes are made to close first: their kernels then remember the signal for 60 s, for a timer that is late.
         """
-        self._signal(DONE)
+        self._signal(ports)
         time.sleep(HOLD_S if self._held else 0)
         for peer, connection in self._held.items():
             with contextlib.suppress(OSError):
@@ -83,23 +84,32 @@ class Beacon:
         self._held = fresh
 
 
-def await_backup(own: t.Sequence[Endpoint], patience_s: float) -> str:
+def _find_sender(own: t.Sequence[Endpoint], ports: range, connections: t.Iterable[tuple[Endpoint, Endpoint]]) -> str:
+    for local, remote in connections:
+        if remote.port in ports and any(procfs.overlap(local, endpoint) for endpoint in own):
+            return remote.host
+    return ""
+
+
+def find_skipper(own: t.Sequence[Endpoint]) -> str:
+    """Return the address of a machine that has skipped the backup in the last minute; empty if none has."""
+    return _find_sender(own, SKIPPED, procfs.recent_connections())
+
+
+def await_backup(own: t.Sequence[Endpoint], patience_s: float, is_empty: bool = False) -> str:
     """Return the address of the machine that has made the backup; empty if none signals for ``patience_s``.
 
-    ``own``: where the nodes of this machine listen.
+    ``own``: where the nodes of this machine listen. ``is_empty``: the database is new. A signal that has already ended
+    may then be about the previous database, and a machine that skips the backup ends the wait too.
     """
-
-    def find_sender(ports: range, connections: t.Iterable[tuple[Endpoint, Endpoint]]) -> str:
-        for local, remote in connections:
-            if remote.port in ports and any(procfs.overlap(local, endpoint) for endpoint in own):
-                return remote.host
-        return ""
+    stale = {*procfs.recent_connections()} - {*procfs.connections()} if is_empty else set()
 
     def find_maker() -> str:
-        return find_sender(DONE, procfs.recent_connections())
+        skipper = find_skipper(own) if is_empty else ""
+        return skipper or _find_sender(own, DONE, {*procfs.recent_connections()} - stale)
 
     def is_signalled() -> bool:
-        return bool(find_maker() or find_sender(WORKING, procfs.connections()))
+        return bool(find_maker() or _find_sender(own, WORKING, procfs.connections()))
 
     while wait_until(is_signalled, bool, timeout_s=patience_s, longest_pause_s=LOOK_S).ok:
         if maker := find_maker():
@@ -108,4 +118,4 @@ def await_backup(own: t.Sequence[Endpoint], patience_s: float) -> str:
     return ""
 
 
-__all__ = ["DONE", "WORKING", "Beacon", "await_backup"]
+__all__ = ["DONE", "SKIPPED", "WORKING", "Beacon", "await_backup", "find_skipper"]

@@ -262,6 +262,10 @@ argument_specs:
       eventstore_clone_of:
         description: Name of the cluster of which this one is a copy, for example for staging. The playbook C(clone) replaces the data of this cluster only if
           this is set. From 24.6 on, the nodes then run without connectors and scheduled scavenges, because both would be those of the other cluster.
+      eventstore_scavenge_backup:
+        description: Whether a scavenge, by playbook or timer, makes a backup first where backups are scheduled. With V(true), nothing is scavenged if that
+          backup fails. By default the same applies, except that a full, unmounted or unwritable backup disk only causes a warning.
+        type: bool
       eventstore_scavenge_schedule:
         description: When to scavenge the nodes without a controller, one after the other, as in C(OnCalendar) of systemd.time(7). If this is empty, the
           playbook C(site) removes the timers.

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import typing as t
 from pathlib import Path
 
@@ -118,4 +119,32 @@ def test_nothing_is_scavenged_if_the_backup_fails(tmp_path: Path, settings, monk
     monkeypatch.setattr(jobs.backup, "run", refuse)
     with pytest.raises(LeaseHeld):
         jobs.scavenge_nodes(settings)
+    assert settings["done"] == []
+
+
+@pytest.mark.parametrize(("first", "done"), [(None, ["scavenge"]), (False, ["scavenge"]), (True, [])])
+def test_a_full_backup_disk_stops_the_scavenge_only_on_request(tmp_path: Path, settings, monkeypatch, first, done):
+    def refuse(_task: t.Any, **_how: t.Any) -> t.NoReturn:
+        raise jobs.ServiceError("0 MiB are free", codes=["backup-storage"])
+
+    data = make_log(tmp_path / "data", b"order-1")
+    monkeypatch.setattr(jobs.backup, "run", refuse)
+    with pytest.raises(jobs.ServiceError) if first else contextlib.nullcontext():
+        jobs.scavenge_nodes({**settings, "scavenge_backup": first})
+    assert settings["done"] == done
+    assert (data / "last-run-backup").exists() == (first is None)
+
+
+def test_a_skipped_backup_is_not_reported_as_made(tmp_path: Path, settings, monkeypatch) -> None:
+    """The signal of the previous database's last backup is still in the kernel's table."""
+    here = jobs.Endpoint("192.0.2.4", 2113)
+    stale, skipped = (
+        (here, jobs.Endpoint("192.0.2.1", ports[0])) for ports in (jobs.signals.DONE, jobs.signals.SKIPPED)
+    )
+    tables = iter([[stale]] * 6)
+    monkeypatch.setattr(jobs.signals.procfs, "recent_connections", lambda: next(tables, [stale, skipped]))
+    monkeypatch.setattr(jobs, "_look", lambda _settings: judge(*two_sites.sweep(two_sites.HEALTHY).views))
+    monkeypatch.setattr(jobs, "_split_addresses", lambda *_arguments: ([here], []))
+    nodes = [{"name": "es4/database", "data": str(make_log(tmp_path / "data"))}]
+    assert jobs.back_up({**settings, "nodes": nodes, "peers": ["es1", "es4"]}).startswith("no backup was made")
     assert settings["done"] == []

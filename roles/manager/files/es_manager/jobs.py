@@ -19,6 +19,7 @@ import time
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils import meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin import canary, nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import choice, emptiness, listing, mounts, store
@@ -61,6 +62,7 @@ PAUSE_S, PAUSE_OF_MASTER_S = 60.0, 600.0
 HEAD_START_S = 180.0
 # So long does a machine wait for a signal, for each machine that is before it in the order of backups.
 TURN_S = 60.0
+AWAITS_RESTORE = "no backup was made: no client has written to this database yet, and it would hide the older backups"
 BEFORE_SCAVENGE = "before the scavenge: "
 
 
@@ -76,7 +78,7 @@ def main(arguments: t.Sequence[str]) -> int:
         return 0
     data = settings["nodes"][0]["data"]
     try:
-        with _noting_signals(data, options.job):
+        with _noting_signals(data, options.job), meter.report_to(functools.partial(print, flush=True)):
             results.note_start(data, options.job)
             text, code = _JOBS[options.job](settings), ""
     except EventStoreError as error:
@@ -134,12 +136,18 @@ def back_up(settings: Settings) -> str:
     peers = settings.get("peers") or sorted({member["host"] for member in gossip["members"]})
     order = [member["name"] for member in choice.rank(gossip, peers)]
     place = next((number for number, name in enumerate(order) if name in nodes_here), len(order))
-    if place < len(order) and _awaits_restore(settings, nodes_here[order[place]]["data"]):
-        return "no backup was made: no client has written to this database yet, and it would hide the older backups"
     here, others = _split_addresses(settings, peers)
+    data = nodes_here[order[place]]["data"] if place < len(order) else ""
+    if data and _awaits_restore(settings, data):
+        with contextlib.closing(signals.Beacon(others, _load_trust(settings))) as beacon:
+            beacon.done(signals.SKIPPED)
+        return AWAITS_RESTORE
     if place:
         print(f"waiting for the backup of {order[0]}", flush=True)
-        if maker := signals.await_backup(here, place * TURN_S):
+        is_empty = bool(data) and emptiness.is_empty(Path(data))
+        if maker := signals.await_backup(here, place * TURN_S, is_empty):
+            if is_empty and maker == signals.find_skipper(here):
+                return f"{AWAITS_RESTORE} on {maker}"
             return f"the machine {maker} has made the backup"
         print(f"no machine has signalled a backup for {place * TURN_S:g} s", flush=True)
         order = [member["name"] for member in choice.rank(_look(settings), peers)]
@@ -206,19 +214,26 @@ def send(settings: Settings) -> str:
 
 def scavenge_nodes(settings: Settings) -> str:
     """Scavenge the nodes of this machine, each when no other node of the cluster is scavenged."""
-    if units.BACKUP in settings.get("schedules", {}):
+    if units.BACKUP in settings.get("schedules", {}) and settings.get("scavenge_backup") is not False:
         _back_up_first(settings)
     return "; ".join(f"{node['name']}: {_scavenge(settings, node)}" for node in settings["nodes"])
 
 
 def _back_up_first(settings: Settings) -> None:
-    """Keep the events that the scavenge removes, once for all its attempts: each backup displaces an older one."""
+    """Keep the events that the scavenge removes, once for all its attempts."""
     data = settings["nodes"][0]["data"]
     last = results.read_results(data).get(units.BACKUP, {})
     has_backup = str(last.get("text")).startswith(BEFORE_SCAVENGE) and time.time() - last["time"] < EVERY_H * 3600
     is_due = any(scavenge.hours_since(Path(node["data"], LAST_SCAVENGE)) >= EVERY_H for node in settings["nodes"])
     if is_due and not has_backup:
-        text = f"{BEFORE_SCAVENGE}{back_up(settings)}"
+        try:
+            text = BEFORE_SCAVENGE + back_up({**settings, "is_extra": True})
+        except ServiceError as error:
+            if settings.get("scavenge_backup") or backup.STORAGE not in error.codes:
+                raise
+            print(f"scavenging without a new backup: {error}", file=sys.stderr, flush=True)
+            results.note(data, units.BACKUP, error.codes[0], str(error))
+            return
         print(text, flush=True)
         results.note(data, units.BACKUP, "", text)
 

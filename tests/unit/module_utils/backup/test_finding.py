@@ -55,13 +55,13 @@ def test_the_latest_backup_is_not_guessed(places: Places) -> None:
         ("", {"can_receive": True}, "backup-missing", "backup-missing"),
         (NEW, {}, "backup-missing", "backup-missing"),
         (NEW, {"controller": [listed(NEW)]}, None, None),
-        (NEW, {"can_receive": True}, "backup-unknown", None),
+        (NEW, {"can_receive": True}, None, None),
         (NEW, {"can_receive": True, "away": [NEW]}, None, None),
         (NEW, {"can_receive": True, "away": [OLD]}, "backup-missing", None),
         (NEW, {"away": [NEW]}, "backup-missing", "backup-missing"),
     ],
 )
-def test_check_mode_approves_only_a_backup_that_is_known_to_exist(name: str, given, in_check, in_run) -> None:
+def test_check_mode_refuses_only_a_backup_that_is_known_to_be_missing(name: str, given, in_check, in_run) -> None:
     places = Places({"es1": [listed(OLD)]}, **given)
     problems = [finding.check_exists(name, places, is_check=is_check) for is_check in (True, False)]
     assert [getattr(problem, "code", None) for problem in problems] == [in_check, in_run]
@@ -113,3 +113,12 @@ def test_no_variable_of_the_playbooks_is_taken_for_a_misnamed_point() -> None:
     names = set(re.findall(r"\b[a-z]+_[a-z_]+\b", texts)) - {"restore_until"}
     assert "quorum_until" in names
     assert finding.check_point_is_named(dict.fromkeys(names, "set")) is None
+
+
+def test_a_corrupt_copy_is_used_only_if_there_is_no_other() -> None:
+    bad, good = [listed(OLD, failed=1, corrupt_files=["db/chunk-000000.000000"], sent=1)], [listed(OLD)]
+    assert Places({"es1": bad, "es2": good}).find_machines(OLD) == ["es2"]
+    assert Places({"es1": bad}, controller=good).find_machines(OLD) == []
+    assert Places({"es1": bad}).find_machines(OLD) == ["es1"]
+    assert Places({"es1": bad}, can_receive=True).must_receive(OLD)
+    assert not Places({"es1": bad, "es2": good}, can_receive=True).must_receive(OLD)
