@@ -53,7 +53,9 @@
               - purpose: To go on without one, as after an interrupted scavenge
                 discards: the way back to the events that are scavenged
                 commands: [{again: true, variables: {scavenge_backup: "false"}}]
-          when: scavenge_backup is defined or eventstore_scavenge_backup is defined or 'backup-storage' not in ansible_failed_result.codes | default([])
+          when: scavenge_backup is defined or eventstore_scavenge_backup is defined or 'backup-storage' not in scavenge_backup_codes
+          vars:
+            scavenge_backup_codes: "{{ ansible_play_hosts_all | map('extract', hostvars) | map(attribute='backup_made.codes', default=[]) | flatten }}"
 
         - name: Warn that the scavenge has no new backup
           ansible.builtin.debug:

@@ -44,4 +44,5 @@
     cluster: "{{ preflight_plan.cluster | combine({'break_lease': break_lease | default(none)}) }}"
   vars:
     backup_options: "{{ (preflight_plan.hosts[inventory_hostname].nodes | selectattr('name', 'eq', backup_node.split('/') | last) | first).options }}"
+  register: backup_made
   when: backup_node.split('/') | first == inventory_hostname

@@ -264,7 +264,7 @@ def _await_leader(process: programs.Program, node: Target, tls: ssl.SSLContext |
         return activity.count_steps(procfs.list_process_group(process.pid))
 
     def has_ended() -> bool:
-        step.add(max(0, int(count_work() * activity.STEP_BYTES) - step.done))
+        step.add(max(0, activity.count_read_bytes(procfs.list_process_group(process.pid)) - step.done))
         return process.poll() is not None or _is_leader(node, tls)
 
     with meter.step("starting a node with the backup", read_only=True) as step:

@@ -8,12 +8,14 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils import meter, server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin import scavenge
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import store
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import LAST_SCAVENGE
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import activity
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import exclusive
 
 REFUSED = "not scavenged"
@@ -56,7 +58,15 @@ def run(params: t.Mapping[str, t.Any], *, check: bool, machine: Machine | None =
     before = files.measure_chunks()
     if check:
         return {"changed": True, "notes": work.notes, "before": before}
-    with stops.held(node) as keep:
+    with stops.held(node) as renew, meter.step("scavenging (estimated as one pass over the log)", before) as step:
+        # The server reports no progress, so what it reads stands in for it.
+        pids = procfs.find_writers(str(files.data), procfs.all_pids())
+        start = activity.count_read_bytes(pids)
+
+        def keep() -> None:
+            renew()
+            step.add(max(0, activity.count_read_bytes(pids) - start - step.done))
+
         outcome = work.run(keep, sync_only=bool(params.get("sync_only")))
     if outcome in (scavenge.FAILED, scavenge.CUT_OFF):
         raise ServiceError(

@@ -23,12 +23,21 @@ _COUNTERS = ("rchar", "wchar", "read_bytes")
 
 def count_steps(pids: t.Iterable[int]) -> float:
     """Return how much the processes have read and written; nothing of those that may not be seen."""
+    return _add_counters(pids, _COUNTERS) / STEP_BYTES
+
+
+def count_read_bytes(pids: t.Collection[int]) -> int:
+    """Return how much the processes have read, by system calls or through mapped files."""
+    return max(_add_counters(pids, ["rchar"]), _add_counters(pids, ["read_bytes"]))
+
+
+def _add_counters(pids: t.Iterable[int], names: t.Container[str]) -> int:
     total = 0
     for pid in pids:
         with contextlib.suppress(OSError):
             lines = (line.partition(": ") for line in (procfs.PROC / str(pid) / "io").read_text().splitlines())
-            total += sum(int(value) for name, _colon, value in lines if name in _COUNTERS)
-    return total / STEP_BYTES
+            total += sum(int(value) for name, _colon, value in lines if name in names)
+    return total
 
 
 def wait_while_working(
@@ -44,4 +53,4 @@ def wait_while_working(
     return Waited(waited.ok, waited.last, elapsed_s)
 
 
-__all__ = ["count_steps", "wait_while_working"]
+__all__ = ["count_read_bytes", "count_steps", "wait_while_working"]

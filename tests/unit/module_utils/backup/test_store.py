@@ -81,7 +81,7 @@ def test_backups_of_a_timer_of_release_2_0_take_their_place_among_numbered_ones(
     assert [entry.time for entry in backups.all()] == ["9", "12", "13", "14", "15", "16"]
 
 
-@pytest.mark.parametrize(("former", "spared"), [("original", ["2-n"]), ("", []), ("1-n@then", [])])
+@pytest.mark.parametrize(("former", "spared"), [("original", ["2-n"]), ("", ["2-n"]), ("1-n@then", [])])
 def test_a_longer_log_of_another_history_does_not_replace_a_backup(
     tmp_path: Path, backups: store.Store, former: str, spared: list[str]
 ) -> None:
