@@ -7,10 +7,12 @@ import os
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils import meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import inspecting
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import HostError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic, gate
 from ansible_collections.eventstore.cluster.plugins.module_utils.log import exporting, wording
+from ansible_collections.eventstore.cluster.plugins.module_utils.space import format_byte_size
 from ansible_collections.eventstore.cluster.plugins.modules.es_inspect import ARGUMENTS, RULES
 from ansible_collections.eventstore.cluster.plugins.plugin_utils import page_log
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result, TaskFailure
@@ -19,11 +21,14 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 
+LARGE_BYTES, BYTES_PER_S = 2**30, 100e6
+
 
 class ActionModule(HostAction):
     """Runs the module es_inspect on a POSIX host, or does its work on a backup of the controller."""
 
     _supports_async = False
+    shows_progress = True
 
     def on_windows(self, host: WindowsHost) -> Result:
         raise HostError(
@@ -34,7 +39,12 @@ class ActionModule(HostAction):
 
     def run_on_posix(self) -> Result:
         params = self.read_arguments(ARGUMENTS, **RULES)
-        inspecting.read_span(params)
+        for name, point in zip(("since", "until"), inspecting.read_span(params)):
+            if point and point.is_time:  # a duration must mean the same time in each part of an export
+                params[name] = self._task.args[name] = str(point)
+        hosts = inspecting.order_hosts(params["located"], params["leader"]) or list(params["located"])
+        if hosts and hosts[0] != self.host:
+            return {"changed": False, "skipped": True}
         if params["export"] and params["stream"] is None and params["since"] is None:
             raise TaskFailure(
                 "export needs stream or since. Nothing was read. For all events of the log, set since to 0"
@@ -52,11 +62,20 @@ class ActionModule(HostAction):
         here = inspecting.locate(_locate_here(params)) if params["backup"] and params["fetch"] else {}
         if here.get("rank", []) <= params["rank"]:
             params["fetch"] = None
-        result = self._read(params)
-        found = result["summary"]
+        condition = None if params["fetch"] else params["located"].get(self.host, {}).get("condition")
+        if condition and condition["end"] > LARGE_BYTES and params["since"] is None:
+            size, duration = format_byte_size(condition["end"]), meter.format_duration(condition["end"] / BYTES_PER_S)
+            show(f"Reading up to {size} on {self.host}, which can take {duration}. To read less, add -e since=2h")
+        result = self._read(params, export=None if self._task.check_mode else params["export"])
+        found, page = result["summary"], {key: result.pop(key, None) for key in ("page", "next")}
+        if condition and not params["backup"]:
+            found["warnings"] += inspecting.compare_hosts(params["located"], self.host, found["end"])
         place = f"{result['directory']} on {'the controller' if params['fetch'] else self.host}"
         if params["stream"] is not None:
-            place += f", stream {wording.format_name(params['stream'])}"
+            place += f", stream {params['stream']!r}"
+        place += "".join(
+            f", {name} {params[name].replace('.0000000', '')}" for name in ("since", "until") if params[name]
+        )
         for line in (f"{params['cluster']}: {place}", *wording.format_summary(found, params["show"])):
             show(line)
         if params["report"]:
@@ -64,28 +83,35 @@ class ActionModule(HostAction):
             atomic.write(_expand(params["report"]), page.encode(), mode=0o644, durable=False)
             show(f"HTML report written to {_expand(params['report'])}")
         if params["export"] and not self._task.check_mode:
-            count = self._export(params, found["start"], found["end"])
+            count = self._export(params, page, found["end"])
+            if found["generated"] and params["stream"] is None:
+                show('Events marked "generated" come from projections or the server. Do not append them again')
             show(f"{wording.format_count(count, 'event')} exported to {_expand(params['export'])}")
         return {**result, "changed": bool(params["export"])}
 
     def _read(self, params: Result, **more: t.Any) -> Result:
         if params["fetch"]:
             return inspecting.inspect({**_locate_here(params), **more})
-        result = self.run_module({**self._task.args, **more})
+        result = self.run_module({**self._task.args, "located": {}, **more})
         if result.get("failed"):
             raise TaskFailure(str(result.get("msg")), codes=result.get("codes"))
         return result
 
-    def _export(self, params: Result, position: int, end: int) -> int:
+    def _export(self, params: Result, page: Result, end: int) -> int:
         """Write the export, which gets its name when it is complete, and return the number of its events."""
         path, count = _expand(params["export"]), 0
         with atomic.staged(path, b"") as unfinished:
-            with open(unfinished, "ab") as stream:
-                while position < end:
-                    page = self._read(params, export_from=position, since=None, until=str(end))
-                    lines, position = inspecting.unpack_page(page["page"]), page["next"]
-                    stream.write(lines)
-                    count += lines.count(b"\n")
+            with open(unfinished, "ab") as stream, meter.step("exporting", end - page["next"]):
+                while True:
+                    for lines in inspecting.unpack_page(page["page"]):
+                        stream.write(lines)
+                        count += lines.count(b"\n")
+                    if (position := page["next"]) >= end:
+                        break
+                    page = self._read(params, export_from=position, until=params["until"] or str(end))
+                    if page["next"] <= position:
+                        raise TaskFailure("the log became shorter during the export. Run the playbook again")
+                    meter.advance(page["next"] - position)
             if not count:
                 raise exporting.explain_empty(params["stream"])
             gate.move(Path(unfinished), Path(path))

@@ -45,15 +45,25 @@ options:
     type: list
     elements: raw
     default: []
+  located:
+    description: The results of O(locate) by host. The task is skipped on all but the host with the best log.
+    type: dict
+    default: {}
+    version_added: 2.4.0
+  leader:
+    description: The host of the leader, which is read only if no other host has an equally good log.
+    type: str
+    default: ""
+    version_added: 2.4.0
   locate:
     description: Only says which log the machine would read.
     type: bool
     default: false
   since:
-    description: A time with a zone, or a position. Only what was written from there on counts.
+    description: A time, a duration such as V(90m), or a position. Only what was written from there on counts.
     type: str
   until:
-    description: A time with a zone, or a position. Only what was written before counts.
+    description: Like O(since). Only what was written before counts.
     type: str
   stream:
     description: Only the events of this stream count, and its metadata.
@@ -61,7 +71,7 @@ options:
   show:
     description: What is printed, a little of everything or one part in full.
     type: str
-    choices: [all, deletions, sizes]
+    choices: [all, deletions, sizes, events]
     default: all
   export:
     description: A file on the controller that gets the events with their data, as JSON lines. It needs O(stream) or
@@ -99,6 +109,10 @@ rank:
   description: A list that sorts last for the machine with the newest log.
   returned: with O(locate), if the machine has a log
   type: list
+condition:
+  description: The readable C(end) of the log, its C(faults), the bytes that scavenges C(removed), and C(is_running).
+  returned: with O(locate), if the machine has a log
+  type: dict
 backups:
   description: The times at which the backups of the machine were begun.
   returned: with O(locate)
@@ -116,6 +130,10 @@ summary:
     size: {description: Their size., type: int}
     first: {description: "The C(position), C(time), C(stream), C(number) and C(type) of the first one.", type: dict}
     last: {description: The same of the last one., type: dict}
+    generated: {description: How many of the events were written by projections or the server., type: int}
+    first_of_clients: {description: The first of the other events., type: dict}
+    listed: {description: "With O(show=events), the first 1,000 events.", type: list}
+    warnings: {description: "What the summary leaves out, and what is wrong with the log.", type: list}
     stream_count: {description: The number of streams., type: int}
     is_stream_count_exact: {description: "False above 100,000 streams, where it is an estimate.", type: bool}
     streams:
@@ -131,6 +149,7 @@ summary:
     timeline: {description: The C(events) in each interval of C(seconds) from C(start) on., type: dict}
 """
 
+import os
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
@@ -151,11 +170,13 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "until": {"type": "str"},
     "stream": {"type": "str"},
     "show": {"type": "str", "choices": list(wording.PARTS), "default": wording.ALL},
+    "export": {"type": "str"},
     "export_from": {"type": "int"},
     # Read by the action plugin.
     "fetch": {"type": "str"},
     "rank": {"type": "list", "elements": "raw", "default": []},
-    "export": {"type": "str"},
+    "located": {"type": "dict", "default": {}},
+    "leader": {"type": "str", "default": ""},
     "report": {"type": "str"},
     "backup_times": {"type": "list", "elements": "str", "default": []},
 }
@@ -164,7 +185,8 @@ RULES: dict[str, t.Any] = {"mutually_exclusive": [("backup", "aside")]}
 
 def main() -> None:
     module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True, **RULES)
-    work = inspecting.locate if module.params["locate"] else inspecting.inspect
+    work = inspecting.survey if module.params["locate"] else inspecting.inspect
+    os.nice(10)  # the server comes first
     finish(module, lambda: work(module.params))
 
 

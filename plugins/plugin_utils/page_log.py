@@ -30,7 +30,7 @@ def render(cluster: str, place: str, summary: Summary, backup_times: t.Iterable[
         "ends": [("First", wording.format_event(first)), ("Last", wording.format_event(last))]
         if first and last
         else [],
-        "scavenged_until": summary["scavenged_until"],
+        "warnings": wording.format_warnings(summary),
         "drawing": lay_out(summary, backup_times) if summary["events"] else None,
         "deletions": [{**each, "stream": wording.format_name(each["stream"])} for each in summary["deletions"]],
         "deletion_count": summary["deletion_count"],
@@ -64,6 +64,7 @@ def lay_out(summary: Summary, backup_times: t.Iterable[str]) -> View:
     ]
     elections = [(each["time"], f"epoch {each['epoch']}") for each in summary["elections"]]
     size, unit = next((size, unit) for size, unit in _UNITS if seconds % size == 0)
+    shown = slice(5, 10) if length > 4 * 86400 * SECOND else slice(11, 19)  # the day, or the time of day
     interval = wording.format_count(seconds // size, unit)
     return {
         "bars": bars,
@@ -76,6 +77,7 @@ def lay_out(summary: Summary, backup_times: t.Iterable[str]) -> View:
             {"name": "backups", "tone": "good", "marks": place((time, "backup") for time in sorted(set(backup_times)))},
         ],
         "start": format_second(start),
+        "ticks": [format_second(start + length * part // 4)[shown] for part in range(5)],
         "end": format_second(start + length),
     }
 

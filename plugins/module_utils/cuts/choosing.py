@@ -59,6 +59,7 @@ def choose(surveys: t.Mapping[str, Survey], point: Point, *, named: str = "", un
         best, witnesses = _find_witnesses(offers if named else _drop_old_site(offers, point), histories, point)
     except _Missing as missing:
         unread = [f". Not read: {error}" for survey in surveys.values() for error in survey["unread"]]
+        unread += [f". Corruption in {fault}" for offer in offers for fault in offer["faults"]]
         only = f". Only backup {named} was looked at; without backup_name, all logs are" if named else ""
         problem = f"{missing}{''.join(unread[-1:])}"
         raise ServiceError(problem, hint=f"{REFUSED}{only}", codes=[NOT_IN_LOG], remedies=[_SPANS]) from None
@@ -170,7 +171,9 @@ def _list_witnesses_of_time(offers: list[Offer], histories: t.Collection[str], p
         is_same_history = is_same_database and offer["history"] == newest["history"] != ""
         forks = list_forks(offer["history"], histories)
         has_hole = any(offer["time_before"] < fork <= offer["election_after"] for fork in forks)
-        is_final = offer["kind"] == ASIDE and is_newest and is_past  # no more was written to it
+        # Nothing was written until the time: the log was set aside, or the database was idle until a later backup.
+        is_idle = (offer["kind"] == ASIDE and is_past) or offer["copied_at"] >= point.value
+        is_final = is_idle and is_newest and not offer["faults"]
         if (is_newest or is_same_history) and (offer["reaches"] or is_final) and not has_hole:
             witnesses.append(offer)
     if witnesses:
@@ -198,7 +201,10 @@ def _choose_whole(best: Offer, witnesses: t.Iterable[Offer], point: Point) -> Of
             remedies=[_SPANS],
         )
     exact = [offer for offer in whole if not offer["may_revive"]]
-    return max(exact or whole, key=lambda offer: (offer["base_end"], bool(offer["machine"]), offer["kind"] == BACKUP))
+    intact = [offer for offer in exact or whole if not offer["faults"]]
+    return max(
+        intact or exact or whole, key=lambda offer: (offer["base_end"], bool(offer["machine"]), offer["kind"] == BACKUP)
+    )
 
 
 def describe_source(offer: Offer) -> str:

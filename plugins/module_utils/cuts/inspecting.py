@@ -5,23 +5,28 @@
 from __future__ import annotations
 
 import base64
+import collections
+import itertools
 import typing as t
 import zlib
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import database
+from ansible_collections.eventstore.cluster.plugins.module_utils import database, meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import finding, listing, move_aside, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.lineage import find_promotion, read_beginning
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     ConfigError,
+    FormatError,
     Playbook,
     Remedy,
     ServiceError,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.log import exporting, summary, wording
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.log import exporting, selecting, summary, wording
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import open_chunk
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import Point, parse_point
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import open_log
-from ansible_collections.eventstore.cluster.plugins.module_utils.log.records import COMMITTED
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.records import COMMITTED, Record
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.last_data import read_mark
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable
 
@@ -29,13 +34,15 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
 
 Params = t.Mapping[str, t.Any]
-PAGE_BYTES = 2 * 1024 * 1024  # of an export; a module's result is held in memory several times
+LAG_BYTES = 64 * 1024 * 1024  # running nodes are looked at at different moments, so their logs differ by this much
+PAGE_BYTES = 8 * 1024 * 1024  # of an export, compressed; a module's result is held in memory several times
 
 
 def read_span(params: Params) -> tuple[Point | None, Point | None]:
     """Read ``since`` and ``until``."""
     since, until = (
-        None if params[name] is None else parse_point(params[name], where=name) for name in ("since", "until")
+        None if params[name] is None else parse_point(params[name], where=name, needs_zone=False)
+        for name in ("since", "until")
     )
     return since, until
 
@@ -57,6 +64,73 @@ def locate(params: Params) -> dict[str, t.Any]:
         marks = filter(None, map(read_mark, params["data"] or ()))
         located["rank"] = [read_beginning(find_promotion(mark.history for mark in marks)), *located["rank"]]
     return {"changed": False, "backups": [entry.time for entry in entries], **located}
+
+
+class Condition(t.TypedDict):
+    """The state of a log. ``end``: up to where it can be read. ``removed``: the bytes that scavenges have freed."""
+
+    end: int
+    faults: list[str]
+    removed: int
+    is_running: bool
+
+
+def survey(params: Params) -> dict[str, t.Any]:
+    """Return the result of ``locate`` with the condition of that log."""
+    located = locate(params)
+    if "directory" not in located:
+        return located
+    is_running = bool(procfs.find_writers(located["directory"], procfs.all_pids()))
+    found = Condition(end=0, faults=[], removed=0, is_running=is_running)
+    try:
+        log = open_log(Path(located["directory"]), for_inspection=True)
+        found["end"], found["faults"] = log.end if log.truncate is None else min(log.end, log.truncate), log.faults
+        found["removed"] = log.start
+        for chunk in log.chunks:
+            if chunk.is_scavenged:
+                with open_chunk(chunk, log.end) as reader:
+                    found["removed"] += chunk.end - chunk.start - reader.used
+    except (FormatError, OSError) as error:
+        found["faults"].append(str(error))
+    return {**located, "condition": found}
+
+
+def order_hosts(surveys: t.Mapping[str, Params], leader: str = "") -> list[str]:
+    """List the hosts that have the newest log, best first: intact, least scavenged, and not the leader."""
+    ranks = {host: found["rank"] for host, found in surveys.items() if "condition" in found}
+    states: dict[str, Condition] = {host: surveys[host]["condition"] for host in ranks}
+    readable = [host for host in ranks if states[host]["end"]] or list(ranks)
+    if not readable:
+        return []
+    newest = max(ranks[host] for host in readable)
+    # The rank of a node ends with the length of its log, and that of a backup with its name.
+    equal = [
+        host
+        for host in readable
+        if ranks[host] == newest or (isinstance(newest[-1], int) and ranks[host][:-1] == newest[:-1])
+    ]
+    longest = max(states[host]["end"] for host in equal)
+
+    def rate(host: str) -> tuple[int, bool, int, bool, int]:
+        state = states[host]
+        behind = max(0, longest - state["end"] - (LAG_BYTES if state["is_running"] else 0))
+        return behind, bool(state["faults"]), state["removed"], host == leader, -state["end"]
+
+    return sorted(reversed(equal), key=rate)
+
+
+def compare_hosts(surveys: t.Mapping[str, Params], host: str, end: int) -> list[str]:
+    """Say what other hosts have that the log of this one, which was read up to ``end``, may lack."""
+    lines, own = [], surveys[host]["condition"]
+    for other, found in surveys.items():
+        state = found.get("condition")
+        if other == host or not state:
+            continue
+        if state["faults"]:
+            lines.append(f"the log on {other} was not used: {state['faults'][-1]}")
+        elif state["removed"] < own["removed"] or own["end"] <= end < state["end"]:
+            lines.append(f"{other} may have events that {host} lacks. To read its log, add --limit {other}")
+    return lines
 
 
 def _list_directories(params: Params) -> list[str]:
@@ -83,33 +157,56 @@ def inspect(params: Params) -> dict[str, t.Any]:
             hint="Nothing was read",
             remedies=[Remedy("To list the backups", Playbook("backups"))],
         )
-    log = open_log(Path(directory))
-    start, end = summary.find_span(log, *read_span(params))
+    log = open_log(Path(directory), for_inspection=True)
+    return {"changed": False, "directory": directory, **log.read_intact(lambda: _read(log, params))}
+
+
+def _read(log: Log, params: Params) -> dict[str, t.Any]:
     stream = None if params["stream"] is None else params["stream"].encode()
-    if params["export_from"] is not None:
-        return {"changed": False, **_export(log, stream, max(start, params["export_from"]), end)}
-    rows = summary.ROWS if params["show"] == wording.SIZES else wording.BRIEF_ROWS
-    found = summary.summarize(log, start, end, rows=rows, stream=stream)
-    return {"changed": False, "directory": directory, "summary": found}
+    selection = selecting.select(log, *read_span(params), stream)
+    selection.start = max(selection.start, params["export_from"] or 0)
+    page = _Page(stream, selection.end)
+    with meter.step("reading the log", selection.end - selection.start, read_only=True):
+        events = selection.read()
+        if params["export_from"] is not None:
+            collections.deque(page.fill(events), maxlen=0)
+            return page.describe()
+        if params.get("export"):  # most exports fit into one page, so the log is read only once
+            events = itertools.chain(page.fill(events), events)
+        rows = summary.ROWS if params["show"] == wording.SIZES else wording.BRIEF_ROWS
+        listed = summary.LISTED if params["show"] == wording.EVENTS else 0
+        found = summary.summarize_selection(selection, events, rows=rows, listed=listed)
+    return {"summary": found, **(page.describe() if params.get("export") else {})}
 
 
-def _export(log: Log, stream: bytes | None, start: int, end: int) -> dict[str, t.Any]:
-    """Return a page of lines, packed so that no log of Ansible shows them, and the position of the next page."""
-    lines, following = bytearray(), end
-    for event in log.read_events(start, end):
-        if stream in (None, event.stream):
-            lines += f"{exporting.format_event(event, with_data=True)}\n".encode()
-            if (
-                len(lines) >= PAGE_BYTES and event.flags & COMMITTED
-            ):  # the events of a transaction lie before its commit
-                following = event.end
-                break
-    return {"page": base64.b64encode(zlib.compress(lines, 1)).decode(), "next": following}
+class _Page:
+    """A part of an export. It is compressed, which also keeps the events' data out of Ansible's logs."""
+
+    def __init__(self, stream: bytes | None, end: int) -> None:
+        self._stream, self._next = stream, end
+        self._packer, self._packed = zlib.compressobj(1), bytearray()
+
+    def fill(self, events: t.Iterator[Record]) -> t.Iterator[Record]:
+        """Add events and pass them on, until the page is full."""
+        for event in events:
+            yield event
+            if self._stream in (None, event.stream):
+                for piece in exporting.format_pieces(event, with_data=True):
+                    self._packed += self._packer.compress(piece.encode())
+                # The events of an explicit transaction lie before its commit, so no page can end at one.
+                if len(self._packed) >= PAGE_BYTES and event.flags & COMMITTED:
+                    self._next = event.end
+                    return
+
+    def describe(self) -> dict[str, t.Any]:
+        return {"page": base64.b64encode(self._packed + self._packer.flush()).decode(), "next": self._next}
 
 
-def unpack_page(page: str) -> bytes:
-    """Return the lines in a page of an export."""
-    return zlib.decompress(base64.b64decode(page))
+def unpack_page(page: str) -> t.Iterator[bytes]:
+    """Yield the lines in a page of an export, in blocks."""
+    packed, unpacker, step = base64.b64decode(page), zlib.decompressobj(), 16 * 1024
+    for start in range(0, len(packed), step):
+        yield unpacker.decompress(packed[start : start + step])
 
 
-__all__ = ["inspect", "locate", "read_span", "unpack_page"]
+__all__ = ["compare_hosts", "inspect", "locate", "order_hosts", "read_span", "survey", "unpack_page"]

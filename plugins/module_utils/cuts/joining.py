@@ -8,10 +8,10 @@ chunks, and its index knows no event that is cut off. Measured on 3.4.0 to 26.1.
 
 from __future__ import annotations
 
+import bisect
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import Chunk, read_ends
-from ansible_collections.eventstore.cluster.plugins.module_utils.log.records import SCAVENGE_POINTS
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
@@ -19,16 +19,25 @@ if t.TYPE_CHECKING:
 
 def is_beginning(base: Log, donor: Log) -> bool:
     """Tell whether the donor has gone on from the base's end, and no election or restore has removed its last bytes."""
-    if not base.epochs or base.start or base.end > donor.end or base.chunks[0].size != donor.chunks[0].size:
+    if (
+        base.faults
+        or not base.epochs
+        or base.start
+        or base.end > donor.end
+        or base.chunks[0].size != donor.chunks[0].size
+    ):
         return False
     return donor.find_epoch(base.end) == base.epochs[-1]
 
 
 def find_seam(base: Log | None, donor: Log) -> int:
     """Return the position up to which the files come from the base. There a file of the donor begins."""
-    starts = {chunk.start for chunk in donor.chunks}
-    complete = [chunk.end for chunk in base.chunks if not base.is_active(chunk)] if base else []
-    return max(starts.intersection(complete), default=0)
+    if base:
+        for chunk in reversed(base.chunks):
+            following = donor.find_chunk(chunk.end)
+            if following and following.start == chunk.end and not base.is_active(chunk):
+                return chunk.end
+    return 0
 
 
 def find_safe_start(donor: Log) -> int | None:
@@ -37,10 +46,11 @@ def find_safe_start(donor: Log) -> int | None:
     From 22.10 on, a scavenge decides by the log up to its scavenge point, which ends a chunk. Earlier servers decide by
     their index, and leave no such trace. A node that copies the log can have scavenged chunks, and not yet their point.
     """
+    if donor.lacks_chunks:  # which may have a later point
+        return None
     for chunk in reversed(donor.chunks):
-        last = donor.find_previous(chunk.end)
-        if last and last.position >= chunk.start and last.stream == SCAVENGE_POINTS:
-            return last.end
+        if point := donor.read_scavenge_point(chunk):
+            return point.end
         if chunk.is_scavenged:
             return None
     return 0
@@ -48,7 +58,8 @@ def find_safe_start(donor: Log) -> int | None:
 
 def find_first_scavenged(donor: Log, seam: int) -> int | None:
     """Return where the first scavenged chunk begins that would come from the donor."""
-    return next((chunk.start for chunk in donor.chunks if chunk.is_scavenged and chunk.start >= seam), None)
+    number = bisect.bisect_left(donor.scavenged, seam)
+    return donor.scavenged[number] if number < len(donor.scavenged) else None
 
 
 def is_whole(base: Log | None, donor: Log, cut: int) -> bool:
@@ -60,7 +71,7 @@ def is_whole(base: Log | None, donor: Log, cut: int) -> bool:
     if donor.start > seam:  # the rest is in an archive
         return False
     scavenged = find_first_scavenged(donor, seam)
-    if scavenged is None or cut <= scavenged or cut == donor.end:
+    if scavenged is None or cut <= scavenged or (cut == donor.end and not donor.lacks_chunks):
         return True
     safe, last = find_safe_start(donor), donor.find_chunk(cut)
     return safe is not None and safe <= cut and not (last and last.is_scavenged and last.start < cut)
@@ -93,7 +104,11 @@ def _can_replace(older: Chunk | None, chunk: Chunk) -> bool:
     """Tell whether a chunk of the base has no event that was erased from this chunk of the donor."""
     if older is None or (older.start, older.end) != (chunk.start, chunk.end):
         return False
-    return not chunk.is_rewritten or (older.path.name == chunk.path.name and read_ends(older) == read_ends(chunk))
+    return (
+        not chunk.is_rewritten
+        or older is chunk
+        or (older.path.name == chunk.path.name and read_ends(older) == read_ends(chunk))
+    )
 
 
 __all__ = [

@@ -4,17 +4,23 @@
 
 from __future__ import annotations
 
+import contextlib
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils import meter
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.sources import Source, share_cache
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.surveying import Kept
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, Playbook
 from ansible_collections.eventstore.cluster.plugins.module_utils.log import summary, wording
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import open_chunk
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
+from ansible_collections.eventstore.cluster.plugins.module_utils.space import format_byte_size
 
 if t.TYPE_CHECKING:
     from pathlib import Path
 
 LISTED_DELETIONS = 20
+PREVIEW_BYTES = 256 * 1024 * 1024  # a preview reads this much of what it drops or brings back
 
 
 class Loss(t.TypedDict):
@@ -31,51 +37,112 @@ class Loss(t.TypedDict):
 def find_shared_end(log: Log, kept: Kept) -> int | None:
     """Return up to where two logs have the same bytes: until the first leaves their last common epoch."""
     common = max((epoch.position for epoch in log.epochs if kept["epochs"].get(epoch.id) == epoch.position), default=-1)
+    if common < 0 and (log.start or kept.get("start")):
+        return None  # the first epochs are in an archive
     if common < 0:
         return None if log.epochs and log.epochs[0].id == kept["database"] else 0
     starts = [*(epoch.position for epoch in log.epochs), *kept["epochs"].values()]
     return min(log.end, kept["end"], *(start for start in starts if start > common))
 
 
-def measure(directory: Path, kept: Kept) -> Loss:
-    """Read what would be dropped of the log in a directory. A log that cannot be read keeps no one from restoring."""
+def measure(directory: Path, kept: Kept, *, most: int | None = None, fork: int | None = None) -> Loss:
+    """Read what would be dropped of the log in a directory. An unreadable log does not prevent a restore.
+
+    ``most``: how many bytes to read at most. ``fork``: where the logs diverge, for when their epochs do not tell.
+    """
     try:
-        log = Log(directory)
+        log = Log(directory, salvage=True)
         shared = find_shared_end(log, kept)
+        shared = fork if shared is None else shared
         if shared is None:
-            return Loss(shared=None, dropped=None, unknown="the two logs have parted too many elections ago")
-        return Loss(
-            shared=shared, dropped=summary.summarize(log, shared, log.end, rows=0) if shared else None, unknown=""
-        )
+            return Loss(
+                shared=None, dropped=None, unknown="the last election that both logs have is archived or too old"
+            )
+        if not shared:
+            return Loss(shared=0, dropped=None, unknown="")
+        if log.lacks_chunks:
+            return Loss(shared=None, dropped=None, unknown=log.faults[-1])
+        return Loss(shared=shared, dropped=_summarize(log, shared, log.end, most), unknown="")
     except (FormatError, OSError) as error:
         return Loss(shared=None, dropped=None, unknown=str(error))
 
 
+def _summarize(log: Log, start: int, end: int, most: int | None) -> summary.Summary:
+    # Positions jump at a scavenge point, so the limit counts the bytes that are there.
+    stop = end if most is None else _advance(log, start, end, most)
+    with meter.step("counting events", stop - start, read_only=True):
+        found = summary.summarize(log, start, stop, rows=0)
+    found["warnings"] += [f"corruption in {fault}" for fault in log.faults]
+    if stop < end:
+        found["warnings"].append(
+            f"another {format_byte_size(end - stop)} of the log are affected, whose events and deletions are not "
+            f"counted here. To see them, inspect {log.directory} with since={stop}"
+        )
+    return found
+
+
+def _advance(log: Log, start: int, end: int, most: int) -> int:
+    """Return the position of the first record that is ``most`` bytes of records after the start, or else the end."""
+    for chunk in log.chunks:
+        if start < chunk.end and chunk.start < end:
+            with open_chunk(chunk, log.end) as reader:
+                size = reader.used - reader.seek(start)
+            if size > most:
+                record = log.find_next(max(start, chunk.start) + most)
+                return min(end, record.position) if record else end
+            most -= size
+    return end
+
+
 def format_kept(kept: Kept) -> str:
     """Name the last event of the log after the restore."""
-    return f"Last event kept:     {wording.format_event(kept['last']) if kept['last'] else 'none'}"
+    return f"Last event kept:     {_format_end(kept['last'], kept['last_of_clients'], 'followed')}"
 
 
-def format_loss(loss: Loss, kept: Kept) -> list[str]:
-    """Return the lines that say what is dropped, which deletions are undone, and what comes back."""
+def _format_end(event: summary.EventFacts | None, of_clients: summary.EventFacts | None, verb: str) -> str:
+    """Name the event of a client if there is one: a link or a checkpoint means little to an operator."""
+    if of_clients and of_clients != event:
+        return f"{wording.format_event(of_clients)}, {verb} by events of projections or the server"
+    return wording.format_event(event) if event else "none"
+
+
+def format_loss(loss: Loss, kept: Kept, sources: t.Iterable[Source] = ()) -> list[str]:
+    """Return the lines that say what is dropped, and what comes back, as far as one of the ``sources`` has that."""
     shared, dropped = loss["shared"], loss["dropped"]
     if shared is None:
         return [f"What is dropped is not known: {loss['unknown']}"]
     if dropped is None:
         return ["Dropped: all events that the nodes have now, which are those of another database"]
     if dropped["first"] and dropped["last"]:
+        amount = f"{'at least ' if dropped['warnings'] else ''}{wording.format_amount(dropped)}"
         lines = [
-            f"First event dropped: {wording.format_event(dropped['first'])}",
-            f"Dropped: {wording.format_amount(dropped)} up to {dropped['last']['time']}, and all until the stop",
+            f"First event dropped: {_format_end(dropped['first'], dropped['first_of_clients'], 'preceded')}",
+            f"Dropped: {amount} up to {dropped['last']['time']}, and everything written after that",
         ]
     else:
         lines = ["Dropped: no event so far, but all that is written until the stop"]
+    lines += _format_deletions("Deletions undone", dropped)
     if shared < kept["end"]:
         lines.append(f"Comes back: the events from position {shared} to {kept['end']}, which the nodes do not have")
-    if not dropped["deletion_count"]:
-        return [*lines, "Deletions undone: none"]
-    table = wording.format_deletions(dropped, LISTED_DELETIONS)
-    return [*lines, f"Deletions undone: {dropped['deletion_count']:,}", *(f"  {line}" for line in table)]
+        lines += _format_applied(shared, kept, sources)
+    return lines
+
+
+def _format_applied(shared: int, kept: Kept, sources: t.Iterable[Source]) -> list[str]:
+    title = "Deletions applied again"
+    for source in reversed(share_cache(sources)):
+        with contextlib.suppress(FormatError, OSError):
+            if source.log.start <= shared and find_shared_end(source.log, kept) == kept["end"]:
+                return _format_deletions(title, _summarize(source.log, shared, kept["end"], PREVIEW_BYTES))
+    return [f"{title}: any among these events. To list them, inspect their source with since={shared}"]
+
+
+def _format_deletions(title: str, found: summary.Summary) -> list[str]:
+    warnings = [f"Warning: {warning}" for warning in found["warnings"]]
+    if not found["deletion_count"]:
+        return [f"{title}: none{' found' if warnings else ''}", *warnings]
+    table = wording.format_deletions(found, LISTED_DELETIONS)
+    return [f"{title}: {found['deletion_count']:,}", *(f"  {line}" for line in table), *warnings]
 
 
 def format_revival(base: str) -> str:
@@ -111,6 +178,7 @@ def advise_clients(shared: int | None) -> list[str]:
 
 
 __all__ = [
+    "PREVIEW_BYTES",
     "Loss",
     "advise_clients",
     "find_shared_end",

@@ -6,14 +6,14 @@ from __future__ import annotations
 
 import functools
 import typing as t
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import database, identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import store
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import read_time
-from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Cache, Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data
 
 BACKUP, NODE, ASIDE = "backup", "node", "aside"
@@ -21,16 +21,27 @@ BACKUP, NODE, ASIDE = "backup", "node", "aside"
 
 @dataclass(frozen=True)
 class Source:
-    """A log in ``directory``. ``name``: of the backup, or that directory. ``history``: empty if it is not known."""
+    """A log in ``directory``. ``name``: of the backup, or that directory. ``history``: empty if it is not known.
+
+    ``copied_at``: when a backup was begun, in ticks; else 0.
+    """
 
     kind: str
     name: str
     directory: Path
     history: str
+    copied_at: int = 0
+    cache: Cache | None = field(default=None, compare=False)
 
     @functools.cached_property
     def log(self) -> Log:
-        return Log(self.directory)
+        return Log(self.directory, salvage=True, cache=self.cache)
+
+
+def share_cache(sources: t.Iterable[Source]) -> list[Source]:
+    """Return the sources so that a file which several of them link to is read once."""
+    cache = Cache()
+    return [replace(source, cache=cache) for source in sources]
 
 
 def list_sources(backups: store.Store, data: t.Iterable[str], named: str = "") -> list[Source]:
@@ -39,7 +50,7 @@ def list_sources(backups: store.Store, data: t.Iterable[str], named: str = "") -
     A backup that has failed a check, or is itself a cut, counts only if it is ``named``.
     """
     sources = [
-        Source(BACKUP, entry.name, entry.path / DB, _keep_known(entry.history))
+        Source(BACKUP, entry.name, entry.path / DB, _keep_known(entry.history), read_time(entry.time) or 0)
         for entry in backups.all()
         if entry.name == named or not (entry.cut_of or backups.noted(entry.name, store.FAILED))
     ]
@@ -74,4 +85,4 @@ def list_forks(own: str, histories: t.Iterable[str]) -> list[int]:
     return sorted(time for time in times if own_time is None or time <= own_time)
 
 
-__all__ = ["ASIDE", "BACKUP", "NODE", "Source", "list_forks", "list_sources", "read_restore_time"]
+__all__ = ["ASIDE", "BACKUP", "NODE", "Source", "list_forks", "list_sources", "read_restore_time", "share_cache"]

@@ -8,7 +8,7 @@ import contextlib
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import joining
-from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.sources import Source, list_forks
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.sources import Source, list_forks, share_cache
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.surveying import list_bases
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import SECOND, format_second
@@ -25,6 +25,7 @@ class Span(t.TypedDict):
 def find_spans(sources: t.Sequence[Source]) -> list[Span]:
     """Return the spans of all logs that can be read."""
     spans: list[Span] = []
+    sources = share_cache(sources)
     for source in sources:
         with contextlib.suppress(FormatError):  # an encrypted log has none
             spans += _find_spans_of(source, sources) if source.log.epochs and not source.log.start else []
@@ -33,19 +34,23 @@ def find_spans(sources: t.Sequence[Source]) -> list[Span]:
 
 def _find_spans_of(source: Source, sources: t.Sequence[Source]) -> list[Span]:
     donor = source.log
-    # The time after which a span begins, and the position at which it ends.
-    ranges = [(donor.epochs[0].time, joining.find_first_scavenged(donor, 0))]
-    for base in list_bases(sources, donor):
-        last, seam = base.log.find_previous(base.log.end), joining.find_seam(base.log, donor)
-        if last:
-            ranges.append((last.time, joining.find_first_scavenged(donor, seam)))
-    safe = joining.find_safe_start(donor)
-    if safe and (point := donor.find_previous(safe)):
-        ranges.append((point.time, None))
+    # For each position at which a span ends, the earliest time after which it begins.
+    ranges = {joining.find_first_scavenged(donor, 0): donor.epochs[0].time}
+    if donor.scavenged:
+        starts = [
+            (base.log.last, joining.find_first_scavenged(donor, joining.find_seam(base.log, donor)))
+            for base in list_bases(sources, donor)
+        ]
+        safe = joining.find_safe_start(donor)
+        for last, end in (*starts, (donor.find_previous(safe) if safe else None, None)):
+            if last:
+                ranges[end] = min(last.time, ranges.get(end, last.time))
     holes, spans = _list_holes(source, sources), []
-    for start, end in ranges:
-        last = donor.find_previous(donor.end if end is None else end)
+    for end, start in ranges.items():
+        last = donor.last if end is None else donor.find_previous(end)
         after, until = start, last.time if last else start
+        if end is None and not donor.faults:
+            until = max(until, source.copied_at)
         for hole_start, hole_end in holes:
             spans.append(Span(database=donor.epochs[0].id, after=after, until=min(until, hole_start)))
             after = max(after, hole_end)
@@ -56,7 +61,7 @@ def _find_spans_of(source: Source, sources: t.Sequence[Source]) -> list[Span]:
 def _list_holes(source: Source, sources: t.Sequence[Source]) -> list[tuple[int, int]]:
     """List the times between the end of a restored backup and the first election after its restore."""
     holes = []
-    for fork in list_forks(source.history, [other.history for other in sources]):
+    for fork in list_forks(source.history, {other.history for other in sources}):
         epoch = next((epoch for epoch in source.log.epochs if epoch.time >= fork), None)
         before = source.log.find_previous(epoch.position) if epoch else None
         if epoch and before and before.time < fork:

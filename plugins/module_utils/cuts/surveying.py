@@ -5,29 +5,34 @@
 from __future__ import annotations
 
 import contextlib
+import functools
+import itertools
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import joining
-from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.sources import BACKUP, Source
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.sources import BACKUP, Source, share_cache
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import PROPOSAL
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, EventStoreError, FormatError
 from ansible_collections.eventstore.cluster.plugins.module_utils.log import finding
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import Point, format_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import read_checkpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.log.records import EPOCH, Record
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.records import EPOCH, Record, is_generated
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.summary import EventFacts, describe_event
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
 
 KEPT_EPOCHS = 200
+SEARCHED_RECORDS = 10_000  # for the last event of a client
 
 
 class Kept(t.TypedDict):
     """A log after a restore: its ``end``, its ``last`` event, and the IDs of its first and its newest epochs."""
 
+    start: int
     end: int
     last: EventFacts | None
+    last_of_clients: EventFacts | None
     database: str
     epochs: dict[str, int]
 
@@ -40,6 +45,7 @@ class Offer(t.TypedDict):
     ``epoch``: the ID of the one in force at the cut. ``base``: the backup that fits best, or empty.
     ``around``: names the records around a position at which none begins or ends; else empty.
     ``may_revive``: the chunks that it needs from the base can have events that were erased before the point.
+    ``copied_at``: when a backup was begun, else 0. ``faults``: the corruption that was found.
     """
 
     machine: str
@@ -57,6 +63,8 @@ class Offer(t.TypedDict):
     base_end: int
     is_whole: bool
     may_revive: bool
+    copied_at: int
+    faults: list[str]
     around: str
     kept: Kept
 
@@ -81,10 +89,12 @@ class Survey(t.TypedDict):
 def survey(sources: t.Sequence[Source], point: Point | None, named: str) -> Survey:
     """Survey all logs, or only the ``named`` backup. Without a point, a log is kept up to its end."""
     found = Survey(offers=[], unread=[], ambiguous=[], histories=sorted({source.history for source in sources}))
+    sources = share_cache(sources)
     for source in sources:
         if named in ("", source.name):
             try:
-                found["offers"] += [_make_offer(source, sources, point)] if source.log.epochs else []
+                make = functools.partial(_make_offer, source, sources, point)
+                found["offers"] += [source.log.read_intact(make)] if source.log.epochs else []
             except (FormatError, OSError) as error:
                 found["unread"].append(str(error))
             except ConfigError as error:
@@ -95,9 +105,15 @@ def survey(sources: t.Sequence[Source], point: Point | None, named: str) -> Surv
 def describe_kept(log: Log, end: int) -> Kept:
     """Describe a log as it is when it is cut at ``end``."""
     last, epochs = log.find_last_event(end), [epoch for epoch in log.epochs if epoch.position < end]
+    of_clients = None
+    with contextlib.suppress(FormatError):  # it is only shown
+        recent = log.select_events(itertools.islice(log.walk_back(end), SEARCHED_RECORDS))
+        of_clients = next(itertools.filterfalse(is_generated, recent), None) if last and is_generated(last) else last
     return Kept(
+        start=log.start,
         end=end,
         last=describe_event(last) if last else None,
+        last_of_clients=describe_event(of_clients) if of_clients else None,
         database=log.epochs[0].id,
         epochs={epoch.id: epoch.position for epoch in epochs[-KEPT_EPOCHS:]},
     )
@@ -107,7 +123,7 @@ def _make_offer(source: Source, sources: t.Sequence[Source], point: Point | None
     log = source.log
     position = finding.find_position(log, point) if point else log.end
     cut = finding.find_cut(log, Point(position, is_time=False)) if point else log.end
-    before, after, last = log.find_previous(position), log.find_next(position), log.find_previous(log.end)
+    before, after, last = log.find_previous(position), log.find_next(position), log.last
     base, epoch = _choose_base(sources, log, point, cut) if point else None, log.find_epoch(cut)
     proposal = read_checkpoint(source.directory, PROPOSAL)
     return Offer(
@@ -126,6 +142,8 @@ def _make_offer(source: Source, sources: t.Sequence[Source], point: Point | None
         base_end=base.log.end if base else 0,
         is_whole=joining.is_whole(base.log if base else None, log, cut),
         may_revive=joining.may_revive(base.log if base else None, log, cut),
+        copied_at=source.copied_at,
+        faults=log.faults,
         around="" if position == log.end else _name_neighbours(position, before, after),
         kept=describe_kept(log, cut),
     )
@@ -150,7 +168,7 @@ def list_bases(sources: t.Iterable[Source], donor: Log) -> list[Source]:
 def _choose_base(sources: t.Iterable[Source], donor: Log, point: Point, cut: int) -> Source | None:
     """Return the longest backup that ends before the point. Where the donor is scavenged, only the base tells that."""
     for base in sorted(list_bases(sources, donor), key=lambda source: source.log.end, reverse=True):
-        last = base.log.find_previous(base.log.end)
+        last = base.log.last
         if last and base.log.end <= cut and (last.time if point.is_time else last.position) < point.value:
             return base
     return None

@@ -190,10 +190,13 @@ class Reader:
         """Return the offset of the first record at or after a position; ``used`` if there is none."""
         if position <= self._chunk.start:
             return 0
+        if not self._chunk.is_scavenged and position >= self._chunk.start + self.used:
+            return self.used
         offset = self._look_up(position) if self._chunk.is_scavenged else self._search(position)
-        for record in self.walk(offset):
-            if record.position >= position:
-                break
+        # In a chunk that was not scavenged, the offset tells the position, so the wanted record need not be read.
+        wanted = self.used if self._chunk.is_scavenged else position - self._chunk.start
+        records = self.walk(offset, position)
+        while offset < wanted and (record := next(records, None)):
             offset += record.length
         return offset
 
@@ -231,13 +234,17 @@ class Reader:
 
     def _has_record(self, offset: int) -> bool:
         try:
+            length = read_length(self._read(offset, 4), 0)
+            if BLOCK_BYTES < length <= self.used - offset:  # too large to read just for this check
+                return read_length(self._read(offset + length - 4, 4), 0) == length
             return next(self.walk(offset), None) is not None
         except FormatError:  # these bytes are a part of an event
             return False
 
     def find_streams(self, text: bytes, offset: int, limit: int) -> t.Iterator[Record]:
         """Like ``walk``, but yield only records with ``text`` in their stream's name, and skip bytes that lack it."""
-        while (hit := self._find_bytes(text, offset)) is not None:
+        stop = self.seek(limit) if limit < self._chunk.end else self.used
+        while (hit := self._find_bytes(text, offset, stop)) is not None:
             position = self._chunk.start + hit
             offset = max(
                 offset, self._look_up(sys.maxsize, hit) if self._chunk.is_scavenged else self._search(position)
@@ -254,9 +261,9 @@ class Reader:
             else:
                 return
 
-    def _find_bytes(self, text: bytes, offset: int) -> int | None:
-        for start in range(offset, self.used, BLOCK_BYTES):
-            found = self._read(start, min(BLOCK_BYTES + len(text), self.used - start)).find(text)
+    def _find_bytes(self, text: bytes, offset: int, stop: int) -> int | None:
+        for start in range(offset, stop, BLOCK_BYTES):
+            found = self._read(start, min(BLOCK_BYTES + len(text), stop - start)).find(text)
             if found >= 0:
                 return start + found
         return None

@@ -5,41 +5,68 @@
 from __future__ import annotations
 
 import base64
-import json
+import functools
+import typing as t
+from json.encoder import encode_basestring_ascii as quote
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import format_time
-from ansible_collections.eventstore.cluster.plugins.module_utils.log.records import JSON, PROPERTIES, REDACTED, Record
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import SECOND, format_second
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.records import (
+    JSON,
+    PROPERTIES,
+    REDACTED,
+    Record,
+    is_generated,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable
+
+PIECE_LENGTH = 256 * 1024  # escaping can make a text six times as long
 
 
 def format_event(event: Record, *, with_data: bool = False) -> str:
-    """Format an event as one line. Data that are no UTF-8 text come in ``data_base64`` in place of ``data``."""
-    line: dict[str, object] = {
-        "position": event.position,
-        "time": format_time(event.time),
-        "stream": event.stream.decode("utf-8", "replace"),
-        "number": event.number,
-        "type": event.type.decode("utf-8", "replace"),
-        "id": event.id,
-        "size": 0 if event.flags & REDACTED else event.size,
-    }
+    """Format an event as one line, without the line break."""
+    return "".join(format_pieces(event, with_data=with_data))[:-1]
+
+
+def format_pieces(event: Record, *, with_data: bool) -> t.Iterator[str]:
+    """Yield the line of an event in pieces of bounded size. Data that are not UTF-8 come in ``data_base64``."""
+    flags, (second, fraction) = event.flags, divmod(event.time, SECOND)
+    line = (
+        f'{{"position": {event.position}, "time": "{_format_second(second)}.{fraction:07d}Z", '
+        f'"stream": {quote(event.stream.decode("utf-8", "replace"))}, "number": {event.number}, '
+        f'"type": {quote(event.type.decode("utf-8", "replace"))}, "id": "{event.id}", '
+        f'"size": {0 if flags & REDACTED else event.size}'
+    )
     if with_data:
-        line["json"] = bool(event.flags & JSON)
-        line.update([_encode("data", event.data)])
-        if event.flags & PROPERTIES:  # a Struct of protobuf, and not the client's bytes
-            line["properties_base64"] = base64.b64encode(event.metadata).decode()
+        line += ', "generated": true' if is_generated(event) else ""
+        line += ', "json": true' if flags & JSON else ', "json": false'
+        if flags & PROPERTIES:  # a protobuf Struct, not the client's bytes
+            metadata = "properties_base64", base64.b64encode(event.metadata).decode()
         else:
-            line.update([_encode("metadata", event.metadata)])
-    return json.dumps(line)
+            metadata = _encode("metadata", event.metadata)
+        for key, text in (_encode("data", event.data), metadata):
+            if len(text) <= PIECE_LENGTH:
+                line += f', "{key}": {quote(text)}'
+                continue
+            yield f'{line}, "{key}": "'
+            for start in range(0, len(text), PIECE_LENGTH):
+                yield quote(text[start : start + PIECE_LENGTH])[1:-1]
+            line = '"'
+    yield line + "}\n"
+
+
+@functools.lru_cache(maxsize=1)
+def _format_second(second: int) -> str:
+    return format_second(second * SECOND)[:-1]
 
 
 def explain_empty(stream: str | None) -> ServiceError:
     """Return the error for an export without events, which could be taken for the proof that a stream had none."""
-    where = "in the span" if stream is None else f"of the stream '{make_printable(stream)}'"
+    where = "in the span" if stream is None else f"of the stream {make_printable(repr(stream))}"
     return ServiceError(
         f"found no event {where}, so nothing was exported",
-        hint="Check the name and the span. In a shell, a name with $ needs single quotes",
+        hint="Check the name and the span. In a shell, a name with $ needs single quotes. With a space or a backslash, "
+        """use JSON: -e '{"stream": "NAME"}'""",
     )
 
 
@@ -50,4 +77,4 @@ def _encode(key: str, content: bytes) -> tuple[str, str]:
         return f"{key}_base64", base64.b64encode(content).decode()
 
 
-__all__ = ["explain_empty", "format_event"]
+__all__ = ["explain_empty", "format_event", "format_pieces"]

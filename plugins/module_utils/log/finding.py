@@ -50,13 +50,14 @@ def find_crossing(log: Log, time: int) -> Crossing:
         if record := log.find_previous(position):
             samples[record.position] = record.time
     # Each round has finer steps, between the samples of the round before.
-    step = log.end
-    while step > STEP_BYTES:
-        step = max(STEP_BYTES, step // SAMPLES)
+    step, largest = log.end, log.last.length if log.last else 0
+    while step > max(STEP_BYTES, 2 * largest):
+        # A sample costs as much as its record, so among large records a bisection is cheaper.
+        step = max(STEP_BYTES, step // (2 if largest > STEP_BYTES else SAMPLES))
         for low, high in _bracket(log, samples, time):
-            while record := next(log.walk(low, high), None):
+            while record := next(log.walk(low + max(step, largest), high), None):
                 samples[record.position] = record.time
-                low = max(record.end, record.position + step)
+                low, largest = record.position, max(largest, record.length)
     first, last_early = log.end, -1
     for low, high in _bracket(log, samples, time):
         for record in log.walk(low - MARGIN_BYTES, high + 1 + MARGIN_BYTES):
@@ -142,15 +143,37 @@ def _find_reopening_write(log: Log, metadata: Record) -> int:
     if write is None or not (write.kind == COMMIT or write.flags & COMMITTED):
         return metadata.position
     written = (record for record in log.walk(write.transaction, write.end) if record.transaction == write.transaction)
-    if not any(record.stream in streams for record in written):
+    first = next((record for record in written if record.stream in streams), None)
+    if first is None:
         return metadata.position
+    is_numbered = first.flags & COMMITTED and first.stream != metadata.stream and not log.scavenged
+    if is_numbered and deletions.read_limits(metadata)[deletions.TRUNCATE_BEFORE] != first.number:
+        return metadata.position  # the server reopens a stream at the first event of the write
     start = _find_start_of_batch(write)
-    former = log.find_last_of(metadata.stream, start)
-    is_scavenged = former is None and metadata.number > (write.stream == metadata.stream)  # so it cannot be known
-    was_deleted = is_scavenged or (former is not None and deletions.is_soft_delete(deletions.read_limits(former)))
-    if not was_deleted or (write.stream == metadata.stream and _find_start_of_write(log, write) < start):
+    key = log.find_epoch(start), metadata.position, tuple(log.scavenged)
+    if key not in log.cache.deleted:
+        log.cache.deleted[key] = _was_deleted(log, metadata, write)
+    if not log.cache.deleted[key] or (write.stream == metadata.stream and _find_start_of_write(log, write) < start):
         return metadata.position  # the stream was open, or that record has reopened it
     return start
+
+
+def _was_deleted(log: Log, metadata: Record, write: Record) -> bool:
+    """Tell whether the stream of these metadata may have been soft-deleted when the write came.
+
+    An event after its former metadata shows that it was not, unless a scavenge can have removed metadata since.
+    """
+    stream, start = metadata.stream[len(deletions.METADATA) :], _find_start_of_batch(write)
+    intact_from = max((chunk.end for chunk in log.chunks if chunk.is_scavenged and chunk.start < start), default=0)
+    for low, high in log.list_ranges_back(start):
+        former = None
+        for record in log.find_streams(stream, low, high):
+            is_proof = record.stream == stream and record.flags & COMMITTED and record.position >= intact_from
+            if is_proof or record.stream == metadata.stream:
+                former = record
+        if former:
+            return deletions.is_soft_delete(deletions.read_limits(former))
+    return metadata.number > (write.stream == metadata.stream)  # the former metadata were scavenged
 
 
 __all__ = ["AMBIGUOUS", "Crossing", "find_crossing", "find_cut", "find_position"]

@@ -6,14 +6,17 @@ from __future__ import annotations
 
 import bisect
 import collections
+import contextlib
 import functools
 import itertools
 import os
 import typing as t
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import database
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
+from ansible_collections.eventstore.cluster.plugins.module_utils.identity import HEADER_BYTES
 from ansible_collections.eventstore.cluster.plugins.module_utils.log import records
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import (
     ALIGNED_VERSION,
@@ -28,11 +31,15 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.log.records imp
     COMMITTED,
     DATA,
     DELETES,
+    ENDS,
     EPOCH,
     EPOCH_INFORMATION,
     Epoch,
     Record,
 )
+
+WINDOW_BYTES = 16 * 1024 * 1024  # a long read proceeds in steps of this size
+_T = t.TypeVar("_T")
 
 
 def read_checkpoint(directory: Path, name: str) -> int | None:
@@ -47,21 +54,111 @@ def read_checkpoint(directory: Path, name: str) -> int | None:
     return int.from_bytes(content, "little", signed=True)
 
 
-class Log:
-    """A log as it was when it was opened, from ``start`` to ``end``. With an archive, ``start`` can be above 0."""
+@dataclass
+class Cache:
+    """What the logs of one host have in common: backups share most of their chunks as hard links.
 
-    def __init__(self, directory: Path) -> None:
-        self.directory = directory
+    With a shared cache, the path of a chunk can be that of its link in another log. ``chunks``: by device, inode and
+    name. ``points``: the scavenge point that ends a chunk. ``deleted``: results of searches for a soft delete.
+    """
+
+    chunks: dict[tuple[int, int, str], Chunk] = field(default_factory=dict)
+    previous_epochs: dict[Epoch, Epoch] = field(default_factory=dict)
+    points: dict[Path, Record | None] = field(default_factory=dict)
+    deleted: dict[t.Hashable, bool] = field(default_factory=dict)
+
+
+class Log:
+    """A log as it was when it was opened, from ``start`` to ``end``. With an archive, ``start`` can be above 0.
+
+    With ``salvage``, a corrupt log ends before the corruption instead of being refused, and ``faults`` says what is
+    wrong. ``written`` is where it should end. ``truncate`` is where the node will cut it at its next start, if it will;
+    the log ends there unless ``past_truncation`` is set.
+    """
+
+    def __init__(
+        self, directory: Path, *, salvage: bool = False, past_truncation: bool = False, cache: Cache | None = None
+    ) -> None:
+        self.directory, self.cache, self._salvage = directory, cache or Cache(), salvage
+        self.faults: list[str] = []
         # In this order, each file is at least as new as the one before.
-        self._last_epoch = read_checkpoint(directory, database.EPOCH)
+        self._last_epoch = self._read_optional(database.EPOCH)
         writer = read_checkpoint(directory, database.WRITER)
         if writer is None:
             raise refuse(f"has no {database.WRITER}", directory, "Name the directory Db of a node, or a backup")
-        truncate = read_checkpoint(directory, database.TRUNCATE)
-        self.end = max(0, database.find_log_end(writer, -1 if truncate is None else truncate))
-        self.chunks = _list_chunks(directory, self.end)
+        kept = database.find_log_end(writer, self._read_optional(database.TRUNCATE))
+        self.truncate = kept if kept < writer else None
+        self.written = self.end = max(0, writer if past_truncation else kept)
+        self.chunks: list[Chunk] = []
+        try:
+            self.chunks.extend(_list_chunks(directory, self.end, self.cache))
+        except FormatError as error:
+            if not (salvage and self.chunks):
+                raise
+            self._end_at(self.chunks[-1].end, error)
         self.start = self.chunks[0].start if self.chunks else self.end
         self._ends = [chunk.end for chunk in self.chunks]
+        if salvage:
+            self.read_intact(lambda: (self.last, self.epochs))
+
+    def _read_optional(self, name: str) -> int:
+        try:
+            position = read_checkpoint(self.directory, name)
+        except FormatError as error:
+            if not self._salvage:
+                raise
+            self.faults.append(f"{error.where} {error.problem}")
+            return -1
+        return -1 if position is None else position
+
+    def read_intact(self, work: t.Callable[[], _T]) -> _T:
+        """Run ``work``. If it meets a corrupt record, end the log before that record and run it again."""
+        while True:
+            try:
+                return work()
+            except FormatError as error:
+                chunk = next((chunk for chunk in self.chunks if str(chunk.path) == error.where), None)
+                if chunk is None or chunk.is_encrypted or not chunk.path.exists():
+                    raise
+                end = self._find_intact_end(chunk)
+                if not self.start < end < self.end:
+                    raise
+                self._end_at(end, error)
+
+    def _find_intact_end(self, chunk: Chunk) -> int:
+        """Return the end of the last complete batch that can be reached from the start of a chunk."""
+        end = chunk.start
+        if not chunk.is_scavenged:
+            limit = min(self.end, chunk.end - 1, chunk.start + chunk.path.stat().st_size - HEADER_BYTES)
+            with contextlib.suppress(FormatError), open_chunk(chunk, limit) as reader:
+                for record in reader.walk(0):
+                    if record.flags & ENDS or not record.flags & COMMITTED:
+                        end = record.end
+        return end
+
+    def _end_at(self, end: int, error: FormatError) -> None:
+        self.end, self.chunks = end, [chunk for chunk in self.chunks if chunk.start < end]
+        self._ends = [chunk.end for chunk in self.chunks]
+        self.faults.append(
+            f"{error.where}: {error.problem}. The log is readable up to position {end} of {self.written}"
+        )
+        for name in ("last", "epochs", "scavenged"):
+            vars(self).pop(name, None)
+
+    @property
+    def lacks_chunks(self) -> bool:
+        """Whether corruption hides more than the tail of the last chunk."""
+        return self.end < self.written and self.end // self.chunks[0].size < (self.written - 1) // self.chunks[0].size
+
+    @functools.cached_property
+    def last(self) -> Record | None:
+        """The last record."""
+        return self.find_previous(self.end)
+
+    @functools.cached_property
+    def scavenged(self) -> list[int]:
+        """The start positions of the scavenged chunks."""
+        return [chunk.start for chunk in self.chunks if chunk.is_scavenged]
 
     def find_chunk(self, position: int) -> Chunk | None:
         """Return the file that holds a position; None if the log ends before that file would begin."""
@@ -108,27 +205,23 @@ class Log:
         """Yield the records between two positions with ``text`` in their stream's name, much faster than a walk."""
         return itertools.chain.from_iterable(self._walk_chunks(start, min(end, self.end), text))
 
-    def list_ranges_back(self, end: int) -> list[tuple[int, int]]:
-        """List the start and end position of each chunk before ``end``, newest first."""
-        return [(chunk.start, min(chunk.end, end)) for chunk in reversed(self.chunks) if chunk.start < end]
+    def list_ranges_back(self, end: int) -> t.Iterator[tuple[int, int]]:
+        """Divide the log before ``end`` into ranges of positions, newest first."""
+        return ((max(self.start, high - WINDOW_BYTES), high) for high in range(end, self.start, -WINDOW_BYTES))
 
-    def find_last_of(self, stream: bytes, end: int) -> Record | None:
-        """Return the last record of a stream that begins before ``end``."""
-        for low, high in self.list_ranges_back(end):
-            found = (record for record in self.find_streams(stream, low, high) if record.stream == stream)
-            if last := collections.deque(found, maxlen=1):
-                return last[0]
-        return None
+    def read_scavenge_point(self, chunk: Chunk) -> Record | None:
+        """Return the scavenge point that a chunk ends with, if any."""
+        if chunk.path not in self.cache.points:
+            last = self.find_previous(chunk.end)
+            is_point = last and last.position >= chunk.start and last.stream == records.SCAVENGE_POINTS
+            self.cache.points[chunk.path] = last if is_point else None
+        return self.cache.points[chunk.path]
 
     def find_scavenge_point(self, after: int = 0) -> Record | None:
-        """Return the last scavenge point, if it is after a position. It is the last record of its chunk."""
-        for _low, high in self.list_ranges_back(self.end):
-            last = self.find_previous(high)
-            if last is None or last.position < after:
-                break
-            if last.stream == records.SCAVENGE_POINTS:
-                return last
-        return None
+        """Return the last scavenge point, if it is after a position. It is always the last record of a file."""
+        later = itertools.takewhile(lambda chunk: chunk.end > after, reversed(self.chunks))
+        point = next(filter(None, map(self.read_scavenge_point, later)), None)
+        return point if point and point.position >= after else None
 
     def read_events(self, start: int = 0, end: int | None = None) -> t.Iterator[Record]:
         """Yield the events that are committed between two positions, as ``$all`` has them."""
@@ -172,14 +265,28 @@ class Log:
     @functools.cached_property
     def epochs(self) -> list[Epoch]:
         """All epochs, the oldest first. Each names the one before it, and no scavenge removes one."""
-        position = self._last_epoch
-        if position is None or not 0 <= position < self.end:  # as after a truncation
-            position = next((record.position for record in self.walk_back(self.end) if record.kind == EPOCH), -1)
-        found: list[Epoch] = []
-        while position >= self.start:
-            found.append(self._read_epoch(position))
-            position = found[-1].previous if found[-1].previous < position else -1
+        epoch, found, known = self._read_last_epoch(), [], self.cache.previous_epochs
+        while epoch:
+            found.append(epoch)
+            if not self.start <= epoch.previous < epoch.position:
+                break
+            if epoch not in known:
+                known[epoch] = self._read_epoch(epoch.previous)
+            epoch = known[epoch]
         return found[::-1]
+
+    def _read_last_epoch(self) -> Epoch | None:
+        position = self._last_epoch
+        if 0 <= position < self.end:  # else unset or stale, as after a truncation
+            try:
+                return self._read_epoch(position) if position >= self.start else None
+            except FormatError as error:
+                if not self._salvage or error.where != str(self.directory):
+                    raise
+                self.faults.append(f"{self.directory / database.EPOCH}: {error.problem}")
+                self._last_epoch = -1
+        last = next((record for record in self.walk_back(self.end) if record.kind == EPOCH), None)
+        return self._read_epoch(last.position) if last else None
 
     def _read_epoch(self, position: int) -> Epoch:
         record = self.find_next(position)
@@ -192,29 +299,33 @@ class Log:
 
     def find_epoch(self, end: int) -> Epoch | None:
         """Return the epoch that is in force where the log is cut at ``end``."""
-        return next((epoch for epoch in reversed(self.epochs) if epoch.position < end), None)
+        number = bisect.bisect_left(self.epochs, Epoch(end, -1, "", 0, 0))
+        return self.epochs[number - 1] if number else None
 
 
-def _list_chunks(directory: Path, end: int) -> list[Chunk]:
-    """List the files with the log up to ``end``: of each number the newest, and none that a merged one replaces."""
-    newest = {int(name[6:12]): name for name in sorted(filter(database.CHUNK.fullmatch, os.listdir(directory)))}
-    chunks: list[Chunk] = []
-    number, reached = min(newest, default=0), 0
+def _list_chunks(directory: Path, end: int, cache: Cache) -> t.Iterator[Chunk]:
+    """Yield the files with the log up to ``end``: of each number the newest, and none that a merged one replaces."""
+    with os.scandir(directory) as entries:
+        inodes = {entry.name: entry.inode() for entry in entries}
+    newest = {int(name[6:12]): name for name in sorted(filter(database.CHUNK.fullmatch, inodes))}
+    known = cache.chunks if len(set(inodes.values())) == len(inodes) else {}  # FUSE can give all files one number
+    device, number, reached = directory.stat().st_dev, min(newest, default=0), 0
     while reached < end:
         if number not in newest:
             raise refuse(f"chunk {number} is missing", directory)
-        chunk = read_chunk(directory / newest[number])
-        if chunk.start != number * chunk.size or (chunks and chunk.start != reached):
+        name = newest[number]
+        key = device, inodes[name], name
+        chunk = known.get(key) or known.setdefault(key, read_chunk(directory / name))
+        if chunk.start != number * chunk.size or (reached and chunk.start != reached):
             raise refuse(f"expected chunk {number}, but its header says that it begins at {chunk.start}", chunk.path)
-        chunks.append(chunk)
+        yield chunk
         number, reached = chunk.end // chunk.size, chunk.end
-    return chunks
 
 
-def open_log(directory: Path) -> Log:
-    """Open the log of a node's directory, or of a backup, which has it in ``db``."""
+def open_log(directory: Path, *, for_inspection: bool = False) -> Log:
+    """Open the log of a node, or of a backup, which has it in ``db``. ``for_inspection``: all that can be read."""
     is_backup = not (directory / database.WRITER).exists() and (directory / "db" / database.WRITER).exists()
-    return Log(directory / "db" if is_backup else directory)
+    return Log(directory / "db" if is_backup else directory, salvage=for_inspection, past_truncation=for_inspection)
 
 
-__all__ = ["Log", "open_log", "read_checkpoint"]
+__all__ = ["WINDOW_BYTES", "Cache", "Log", "open_log", "read_checkpoint"]

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import struct
 import typing as t
-import uuid
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import LAST_TICK
@@ -65,7 +64,8 @@ class Record(t.NamedTuple):
 
     @property
     def id(self) -> str:
-        return str(uuid.UUID(bytes_le=self.block[self.id_at : self.id_at + 16]))
+        raw = self.block[self.id_at : self.id_at + 16]  # uuid.UUID(bytes_le=...) would slow an export by a quarter
+        return f"{raw[3::-1].hex()}-{raw[5:3:-1].hex()}-{raw[7:5:-1].hex()}-{raw[8:10].hex()}-{raw[10:].hex()}"
 
     @property
     def data(self) -> bytes:
@@ -85,6 +85,14 @@ class Epoch(t.NamedTuple):
     id: str
     time: int
     previous: int
+
+
+def is_generated(event: Record) -> bool:
+    """Tell whether the server or a projection wrote an event. Projections put their version in the metadata."""
+    stream = event.stream
+    if stream[:1] == b"$" and (stream[1:2] != b"$" or stream[2:3] == b"$"):
+        return True
+    return event.block.startswith(b'{"$v":"', event.data_at + event.size + 4)
 
 
 def read_length(block: bytes, at: int) -> int:
@@ -177,4 +185,4 @@ def parse_epoch(record: Record) -> Epoch:
     return Epoch(record.position, number, content["epochId"], record.time, previous)
 
 
-__all__ = ["Epoch", "Record", "parse_epoch", "parse_record", "read_length"]
+__all__ = ["Epoch", "Record", "is_generated", "parse_epoch", "parse_record", "read_length"]

@@ -11,11 +11,11 @@ import collections
 import itertools
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.module_utils.log import deletions, finding
+from ansible_collections.eventstore.cluster.plugins.module_utils.log import deletions
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.counting import EVENT_BITS, Distinct, Tally
-from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import SECOND, Point, format_time
-from ansible_collections.eventstore.cluster.plugins.module_utils.log.records import DELETES, Record
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import SECOND, format_time
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.records import DELETES, Record, is_generated
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.selecting import Selection
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
@@ -25,6 +25,7 @@ NAME_BYTES = 1000
 BARS = 120  # at most
 _BAR_SECONDS = (1, 2, 5, 10, 30, 60, 120, 300, 600, 1800, 3600, 3 * 3600, 6 * 3600, 12 * 3600, 86400)
 _AFTER_METADATA = b"$%"  # the first name that sorts behind those of metadata; a comparison is the fastest test
+_DOLLAR = ord("$")
 _BATCH_BYTES = 4 * 1024 * 1024  # of the log are counted exactly; the names in them cannot take more
 
 
@@ -63,6 +64,10 @@ class Summary(t.TypedDict):
     size: int
     first: EventFacts | None
     last: EventFacts | None
+    generated: int
+    first_of_clients: EventFacts | None
+    listed: list[EventFacts]
+    warnings: list[str]
     stream_count: int
     is_stream_count_exact: bool
     streams: TableFacts
@@ -89,26 +94,26 @@ def describe_event(event: Record) -> EventFacts:
     )
 
 
-def find_span(log: Log, since: Point | None, until: Point | None) -> tuple[int, int]:
-    """Return the positions between which all lies that was written from ``since`` up to, and not at, ``until``."""
-    if since and until and since.is_time == until.is_time and since.value > until.value:
-        raise ConfigError(f"since is {since}, which is after until, {until}", hint="Exchange the two")
-    start, end = log.start, log.end
-    if since:
-        start = finding.find_crossing(log, since.value).first if since.is_time else since.value
-    if until:
-        end = finding.find_crossing(log, until.value).last if until.is_time else min(until.value, end)
-    return min(start, end), end
+def summarize(log: Log, start: int, end: int, *, rows: int = ROWS) -> Summary:
+    """Sum up the events that are committed between two positions."""
+    selection = Selection(log, start, end)
+    return summarize_selection(selection, selection.read(), rows=rows)
 
 
-def summarize(log: Log, start: int, end: int, *, rows: int = ROWS, stream: bytes | None = None) -> Summary:
-    """Sum up the events that are committed between two positions. ``stream``: only this one, with its metadata."""
-    counter = _Counter(*_read_times(log, start, end))
-    events = log.read_events(start, end)
-    if stream is not None:
-        events = (event for event in events if event.stream in (stream, deletions.METADATA + stream))
-    first = next(events, None)
-    last = counter.count(itertools.chain([first], events)) if first else None
+def summarize_selection(
+    selection: Selection, events: t.Iterator[Record], *, rows: int = ROWS, listed: int = 0
+) -> Summary:
+    """Sum up ``events``, which are those of the selection. ``listed``: how many of the first ones to describe."""
+    log, start, end, times = selection.log, selection.start, selection.end, selection.times
+    counter = _Counter(*(min(max(time, times.start), times.stop) for time in _read_times(log, start, end)))
+    firsts: list[EventFacts] = []
+
+    def describe_first() -> t.Iterator[Record]:
+        for event in itertools.islice(events, max(1, listed)):
+            firsts.append(describe_event(event))
+            yield event
+
+    last = counter.count(itertools.chain(describe_first(), events))
     elections = [epoch for epoch in log.epochs if start <= epoch.position < end][-LISTED:]
     scavenged = [
         min(chunk.end, end) for chunk in log.chunks if chunk.is_scavenged and start < chunk.end and chunk.start < end
@@ -120,13 +125,17 @@ def summarize(log: Log, start: int, end: int, *, rows: int = ROWS, stream: bytes
         end=end,
         events=sum(counter.bars),
         size=counter.size,
-        first=describe_event(first) if first else None,
+        first=firsts[0] if firsts else None,
         last=describe_event(last) if last else None,
+        generated=counter.generated,
+        first_of_clients=counter.first_of_clients,
+        listed=firsts[:listed],
+        warnings=selection.warnings,
         stream_count=counter.distinct.count,
         is_stream_count_exact=counter.distinct.is_exact,
         streams=_tabulate(counter.streams, rows),
         categories=_tabulate(counter.categories, rows),
-        types=_tabulate(counter.types, rows),
+        types=_tabulate(counter.types, rows, counter.first_times),
         deletion_count=counter.deletion_count,
         deletions=list(counter.deletions),
         elections=[
@@ -144,10 +153,11 @@ def _read_times(log: Log, start: int, end: int) -> tuple[int, int]:
     return (opening.time, closing.time) if opening and closing else (0, 0)
 
 
-def _tabulate(tally: Tally, count: int) -> TableFacts:
-    rows = [
-        {"name": decode_name(row.name), "events": row.events, "size": row.size} for row in tally.list_largest(count)
-    ]
+def _tabulate(tally: Tally, count: int, first_times: t.Mapping[bytes, int] | None = None) -> TableFacts:
+    rows = []
+    for row in tally.list_largest(count):
+        first = {"first": format_time(first_times[row.name])} if first_times and row.name in first_times else {}
+        rows.append({"name": decode_name(row.name), "events": row.events, "size": row.size, **first})
     return TableFacts(rows=rows, missed=tally.missed)
 
 
@@ -161,7 +171,9 @@ class _Counter:
         self.bars = [0] * (max(0, last_time - self.origin) // self.width + 1)
         self.streams, self.categories, self.types, self.distinct = Tally(), Tally(), Tally(), Distinct()
         self.deletions: collections.deque[DeletionFacts] = collections.deque(maxlen=LISTED)
-        self.size = self.deletion_count = 0
+        self.size = self.deletion_count = self.generated = 0
+        self.first_of_clients: EventFacts | None = None
+        self.first_times: dict[bytes, int] = {}  # by type
 
     def count(self, events: t.Iterable[Record]) -> Record | None:
         """Count the events, and return the last one."""
@@ -173,7 +185,17 @@ class _Counter:
             time, stream, kind = event.time, event.stream, event.type
             amount = event.length << EVENT_BITS | 1
             streams[stream] = streams.get(stream, 0) + amount
-            types[kind] = types.get(kind, 0) + amount
+            try:
+                types[kind] += amount
+            except KeyError:
+                types[kind] = amount
+                if len(self.first_times) < LISTED and len(kind) <= NAME_BYTES:
+                    self.first_times.setdefault(kind, time)
+            # Two quick tests spare most events the call.
+            if (stream < b"%" or event.block[event.data_at + event.size + 6] == _DOLLAR) and is_generated(event):
+                self.generated += 1
+            elif not self.first_of_clients:
+                self.first_of_clients = describe_event(event)
             if not bar_start <= time < bar_end:
                 bar_number = min(max(0, (time - self.origin) // self.width), len(bars) - 1)
                 bar_start = self.origin + bar_number * self.width
@@ -207,4 +229,13 @@ class _Counter:
             self.deletions.append(DeletionFacts(position=event.position, time=time, stream=stream, how=how))
 
 
-__all__ = ["ROWS", "EventFacts", "Summary", "decode_name", "describe_event", "find_span", "summarize"]
+__all__ = [
+    "LISTED",
+    "ROWS",
+    "EventFacts",
+    "Summary",
+    "decode_name",
+    "describe_event",
+    "summarize",
+    "summarize_selection",
+]

@@ -7,13 +7,14 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import format_byte_size
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.records import LARGEST_NUMBERS
 from ansible_collections.eventstore.cluster.plugins.module_utils.tables import align_columns
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.log.summary import EventFacts, Summary, TableFacts
 
-ALL, DELETIONS, SIZES = PARTS = "all", "deletions", "sizes"
-NAME_LENGTH = 80
+ALL, DELETIONS, SIZES, EVENTS = PARTS = "all", "deletions", "sizes", "events"
+NAME_LENGTH = 1000
 BRIEF_ROWS = 10
 
 
@@ -30,14 +31,34 @@ def format_count(number: int, noun: str) -> str:
 
 def format_event(event: EventFacts) -> str:
     """Name an event as clients do, with its time and its position."""
-    name = f"{event['number']}@{format_name(event['stream'])} ({format_name(event['type'])})"
+    is_tombstone = event["number"] in LARGEST_NUMBERS and event["type"] == "$streamDeleted"
+    number = "hard delete of " if is_tombstone else f"{event['number']}@"
+    name = f"{number}{format_name(event['stream'])} ({format_name(event['type'])})"
     return f"{name}, {event['time']}, position {event['position']}"
 
 
 def format_amount(summary: Summary) -> str:
     """Say how many events in how many streams a summary has."""
     about = "" if summary["is_stream_count_exact"] else "about "
-    return f"{format_count(summary['events'], 'event')} in {about}{format_count(summary['stream_count'], 'stream')}"
+    amount = f"{format_count(summary['events'], 'event')} in {about}{format_count(summary['stream_count'], 'stream')}"
+    if generated := summary.get("generated"):
+        return (
+            f"{amount} ({summary['events'] - generated:,} from clients, {generated:,} from projections or the server)"
+        )
+    return amount
+
+
+def format_warnings(summary: Summary) -> list[str]:
+    """Return the lines that say what a summary may lack, and what puts its events at risk."""
+    lines = [f"Warning: {warning}" for warning in summary["warnings"]]
+    if summary["scavenged_until"]:
+        lines.append(f"A scavenge may have removed events before position {summary['scavenged_until']}")
+    if point := summary["scavenge_point"]:
+        lines.append(
+            f"Warning: a scavenge began at {point['time']}, position {point['position']}. Undoing an earlier deletion "
+            "with metadata will not last: export the events, or use restore_until"
+        )
+    return lines
 
 
 def format_deletions(summary: Summary, most: int) -> list[str]:
@@ -59,15 +80,13 @@ def format_summary(summary: Summary, part: str = ALL) -> list[str]:
             f"First: {format_event(summary['first'])}",
             f"Last:  {format_event(summary['last'])}",
         ]
-    if summary["scavenged_until"]:
-        lines.append(f"A scavenge may have removed events before position {summary['scavenged_until']}")
-    if point := summary["scavenge_point"]:
-        lines.append(
-            f"Warning: a scavenge began at {point['time']}, position {point['position']}. Undoing an earlier deletion "
-            "with metadata will not last: export the events, or use restore_until"
-        )
+    lines += format_warnings(summary)
     if not summary["events"]:
         return lines
+    if part == EVENTS:
+        more = summary["events"] - len(summary["listed"])
+        rest = [f"and {more:,} more. To see them, set since to the last position"] if more else []
+        return [*lines, "", *map(format_event, summary["listed"]), *rest]
     if part != DELETIONS:
         most = BRIEF_ROWS if part == ALL else None
         for title, table in list_tables(summary).items():
@@ -90,10 +109,11 @@ def list_tables(summary: Summary) -> dict[str, TableFacts]:
 
 
 def _format_table(title: str, table: TableFacts, total: int, most: int | None) -> list[str]:
-    lines = [f"{'events':>13} {'size':>10} {'share':>5}  {title}"]
+    width = 30 if any("first" in row for row in table["rows"]) else 0
+    lines = [f"{'events':>13} {'size':>10} {'share':>5}  {'first written'.ljust(width)[:width]}{title}"]
     for row in table["rows"][:most]:
-        size, share = format_byte_size(row["size"]), row["size"] / total
-        lines.append(f"{row['events']:>13,} {size:>10} {share:>5.0%}  {format_name(row['name'])}")
+        size, share, first = format_byte_size(row["size"]), row["size"] / total, row.get("first", "").ljust(width)
+        lines.append(f"{row['events']:>13,} {size:>10} {share:>5.0%}  {first}{format_name(row['name'])}")
     if table["missed"]:
         lines.append(f"Among so many names, each can have up to {format_byte_size(table['missed'])} more than is shown")
     return lines
@@ -102,6 +122,7 @@ def _format_table(title: str, table: TableFacts, total: int, most: int | None) -
 __all__ = [
     "ALL",
     "BRIEF_ROWS",
+    "EVENTS",
     "PARTS",
     "SIZES",
     "format_amount",
@@ -110,5 +131,6 @@ __all__ = [
     "format_event",
     "format_name",
     "format_summary",
+    "format_warnings",
     "list_tables",
 ]

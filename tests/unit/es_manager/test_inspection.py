@@ -45,7 +45,7 @@ def test_the_summary_names_the_deletions(capsys: Captured) -> None:
 
 @pytest.mark.parametrize(
     ("arguments", "code", "said"),
-    [(["--until", "2026-12-26T16:18"], 2, "--until: expected a time with a zone"), ([], 1, "has no writer.chk")],
+    [(["--until", "16:18"], 2, "--until: expected a time"), ([], 1, "has no writer.chk")],
 )
 def test_an_error_is_one_line(arguments: list[str], code: int, said: str, capsys: Captured) -> None:
     assert main(["inspect", str(logs.FIXTURES), *arguments]) == code

@@ -4,15 +4,23 @@
 from __future__ import annotations
 
 import argparse
+import functools
 import io
 import os
 import sys
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils import meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import joining
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.log import exporting, finding, summary, wording
+from ansible_collections.eventstore.cluster.plugins.module_utils.log import (
+    exporting,
+    finding,
+    selecting,
+    summary,
+    wording,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import parse_point
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import open_log
 
@@ -23,11 +31,13 @@ def main(arguments: t.Sequence[str]) -> int:
     if isinstance(sys.stdout, io.TextIOWrapper):
         sys.stdout.reconfigure(errors="backslashreplace")  # for names in a locale without them
     try:
-        for line in _inspect(given):
-            print(line)
+        with meter.report_to(_warn):
+            _inspect(given)
         sys.stdout.flush()
     except BrokenPipeError:  # the reader, such as head, has all that it wants
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
+    except KeyboardInterrupt:
+        return 130
     except EventStoreError as error:
         print(f"es-manager: {error}", file=sys.stderr)
         return 2 if isinstance(error, ConfigError) else 1
@@ -41,7 +51,7 @@ def _parse(arguments: t.Sequence[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(
         prog="es-manager inspect",
         description="Shows what a log holds. Changes nothing, and needs no server.",
-        epilog="A POINT is a time with a zone, as 2026-12-18T14:05:00Z, or a position in the log.",
+        epilog="A POINT is a time such as 2026-12-18T14:05Z (UTC by default), a duration such as 90m, or a position.",
     )
     parser.add_argument("directory", type=Path, metavar="DIRECTORY", help="the Db of a node, or a backup")
     parser.add_argument("--since", metavar="POINT", help="only what was written from here on")
@@ -57,23 +67,40 @@ def _parse(arguments: t.Sequence[str]) -> argparse.Namespace:
     return given
 
 
-def _inspect(given: argparse.Namespace) -> t.Iterator[str]:
-    since = None if given.since is None else parse_point(given.since, where="--since")
-    until = None if given.until is None else parse_point(given.until, where="--until")
+def _warn(text: str) -> None:
+    print(f"es-manager: {text}", file=sys.stderr)
+
+
+def _inspect(given: argparse.Namespace) -> None:
+    since = None if given.since is None else parse_point(given.since, where="--since", needs_zone=False)
+    until = None if given.until is None else parse_point(given.until, where="--until", needs_zone=False)
     stream = None if given.stream is None else os.fsencode(given.stream)
-    log = open_log(given.directory)
-    start, end = summary.find_span(log, since, until)
+    log = open_log(given.directory, for_inspection=True)
+    select = functools.partial(selecting.select, log, since, until, stream)
     if not (given.events or given.export):
-        yield from wording.format_summary(summary.summarize(log, start, end, stream=stream), given.show)
+        print(*wording.format_summary(log.read_intact(lambda: _summarize(select())), given.show), sep="\n")
         return
+    selection = log.read_intact(select)
     if given.events and until:
-        end = finding.find_cut(log, until)
-        if not joining.is_whole(None, log, end):
-            print(f"es-manager: a later scavenge may have removed events from before {until}", file=sys.stderr)
+        selection.end = finding.find_cut(log, until)
+        if not joining.is_whole(None, log, selection.end):
+            _warn(f"a later scavenge may have removed events from before {until}")
+    with meter.step("reading the log", selection.end - selection.start):
+        _print_events(selection, given)
+
+
+def _summarize(selection: selecting.Selection) -> summary.Summary:
+    with meter.step("reading the log", selection.end - selection.start):
+        return summary.summarize_selection(selection, selection.read(), listed=summary.LISTED)
+
+
+def _print_events(selection: selecting.Selection, given: argparse.Namespace) -> None:
     is_empty = True
-    for event in log.read_events(start, end):
-        if stream in (None, event.stream):
+    for event in selection.read():
+        if selection.stream in (None, event.stream):
             is_empty = False
-            yield exporting.format_event(event, with_data=given.export)
+            sys.stdout.writelines(exporting.format_pieces(event, with_data=given.export))
+    for warning in selection.warnings:
+        _warn(warning)
     if is_empty and given.export:
         raise exporting.explain_empty(given.stream)

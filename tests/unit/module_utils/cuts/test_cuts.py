@@ -172,7 +172,7 @@ def test_the_preview_names_what_is_kept_dropped_and_undone(machine: Machine) -> 
     assert "schema registry" in lines.pop(3)
     assert lines[1] == f"It comes from {machine.db} on es1, and backup {base.name}"
     assert lines[2].startswith("Last event kept:     12@orders-2 ")
-    assert lines[3].startswith("First event dropped: 9223372036854775807@hard ($streamDeleted)")
+    assert lines[3].startswith("First event dropped: hard delete of hard ($streamDeleted)")
     dropped = logs.read_lines(logs.unpack("26.1.0") / "after/all.jsonl")
     assert lines[4].startswith(f"Dropped: 8 events in {len({event['stream'] for event in dropped[-8:]})} streams")
     assert [line.split()[-1] for line in lines[5:]] == ["5", "stream", "hard", "soft", "capped", "trimmed", "bulk"]

@@ -25,7 +25,7 @@ def test_the_pages_of_an_export_have_the_events_of_the_newest_log(monkeypatch: p
     position, end, lines = 0, ask()["summary"]["end"], b""
     while position < end:
         page = ask(stream=stream, export_from=position)
-        position, lines = page["next"], lines + inspecting.unpack_page(page["page"])
+        position, lines = page["next"], lines + b"".join(inspecting.unpack_page(page["page"]))
     given = [event for event in logs.read_lines(logs.unpack("3.4.0") / "after/all.jsonl") if event["stream"] == stream]
     assert [json.loads(line)["id"] for line in lines.splitlines()] == [event["id"] for event in given]
 

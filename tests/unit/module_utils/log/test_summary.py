@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.module_utils.log import counting, summary, wording
+from ansible_collections.eventstore.cluster.plugins.module_utils.log import counting, selecting, summary, wording
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import Point, parse_point
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log, open_log
 from tests.doubles import logs
@@ -36,7 +36,7 @@ def test_the_counts_are_those_of_the_servers_events(server: str) -> None:
 )
 def test_the_deletions_of_a_span_are_listed(server: str, since: str, count: int, last: str) -> None:
     log = open_log(logs.unpack(server) / "after")
-    found = summary.summarize(log, *summary.find_span(log, parse_point(since, where="x"), None))
+    found = summary.summarize(log, selecting.select(log, parse_point(since, where="x"), None).start, log.end)
     assert [(deletion["stream"], deletion["how"]) for deletion in found["deletions"]] == [
         ("hard", "hard delete"),
         ("soft", "soft delete"),
@@ -49,7 +49,7 @@ def test_the_deletions_of_a_span_are_listed(server: str, since: str, count: int,
 
 def test_a_span_that_ends_before_it_begins_is_refused() -> None:
     with pytest.raises(ConfigError, match="after until"):
-        summary.find_span(open_log(logs.unpack("3.4.0") / "after"), Point(9, is_time=False), Point(8, is_time=False))
+        selecting.select(open_log(logs.unpack("3.4.0") / "after"), Point(9, is_time=False), Point(8, is_time=False))
 
 
 def test_the_timeline_has_each_event_in_its_bar(tmp_path: Path) -> None:
