@@ -16,8 +16,10 @@
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   strategy: ansible.builtin.linear
   gather_facts: false
+  vars:
+    inspect_results: "{{ ansible_play_hosts | map('extract', hostvars, 'inspect_found') }}"
   tasks:
-    - name: Look for the log on each machine
+    - name: Look for the log on each host
       eventstore.cluster.es_inspect:
         <<: &asked
           cluster: "{{ preflight_plan.cluster_name }}"
@@ -31,8 +33,15 @@
           show: "{{ show | default(omit) }}"
           export: "{{ export | default(omit) }}"
         locate: true
-      ignore_unreachable: true # any other machine has the same log
+      ignore_unreachable: true # another host can be read instead
       register: inspect_found
+
+    - name: Find the leader, to spare it a long read
+      eventstore.cluster.es_gossip_facts:
+        cluster: "{{ preflight_plan.cluster }}"
+      when: inspect_results | map(attribute='condition.end', default=0) | select('gt', 2 ** 30) | length > 1
+      failed_when: false # the log can be read without a running cluster
+      run_once: true
 
     - name: Read the log
       eventstore.cluster.es_inspect:
@@ -41,7 +50,5 @@
         rank: "{{ inspect_found.rank | default([]) }}"
         report: "{{ eventstore_report | default(omit, true) }}"
         backup_times: "{{ inspect_results | map(attribute='backups', default=[]) | flatten }}"
-      vars:
-        inspect_results: "{{ ansible_play_hosts | map('extract', hostvars, 'inspect_found') }}"
-        inspect_having: "{{ ansible_play_hosts | zip(inspect_results) | selectattr('1.rank', 'defined') | sort(attribute='1.rank') | map('first') }}"
-      when: inventory_hostname == (ansible_play_hosts[:1] + inspect_having) | last
+        located: "{{ dict(ansible_play_hosts | zip(inspect_results)) }}"
+        leader: "{{ ansible_facts.es_gossip.master.host | default('', true) }}"

@@ -42,9 +42,10 @@ class ActionModule(HostAction):
         for name, point in zip(("since", "until"), inspecting.read_span(params)):
             if point and point.is_time:  # a duration must mean the same time in each part of an export
                 params[name] = self._task.args[name] = str(point)
-        hosts = inspecting.order_hosts(params["located"], params["leader"]) or list(params["located"])
+        reachable = [host for host, found in params["located"].items() if "backups" in found]
+        hosts = inspecting.order_hosts(params["located"], params["leader"]) or reachable or list(params["located"])
         if hosts and hosts[0] != self.host:
-            return {"changed": False, "skipped": True}
+            return {"changed": False}
         if params["export"] and params["stream"] is None and params["since"] is None:
             raise TaskFailure(
                 "export needs stream or since. Nothing was read. For all events of the log, set since to 0"
@@ -79,8 +80,8 @@ class ActionModule(HostAction):
         for line in (f"{params['cluster']}: {place}", *wording.format_summary(found, params["show"])):
             show(line)
         if params["report"]:
-            page = page_log.render(params["cluster"], place, found, params["backup_times"])
-            atomic.write(_expand(params["report"]), page.encode(), mode=0o644, durable=False)
+            html = page_log.render(params["cluster"], place, found, params["backup_times"])
+            atomic.write(_expand(params["report"]), html.encode(), mode=0o644, durable=False)
             show(f"HTML report written to {_expand(params['report'])}")
         if params["export"] and not self._task.check_mode:
             count = self._export(params, page, found["end"])

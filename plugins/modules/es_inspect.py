@@ -46,7 +46,7 @@ options:
     elements: raw
     default: []
   located:
-    description: The results of O(locate) by host. The task is skipped on all but the host with the best log.
+    description: The results of O(locate) by host. Only the host with the best log reads it.
     type: dict
     default: {}
     version_added: 2.4.0

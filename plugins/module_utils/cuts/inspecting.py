@@ -116,7 +116,7 @@ def order_hosts(surveys: t.Mapping[str, Params], leader: str = "") -> list[str]:
         behind = max(0, longest - state["end"] - (LAG_BYTES if state["is_running"] else 0))
         return behind, bool(state["faults"]), state["removed"], host == leader, -state["end"]
 
-    return sorted(reversed(equal), key=rate)
+    return sorted(equal, key=rate)
 
 
 def compare_hosts(surveys: t.Mapping[str, Params], host: str, end: int) -> list[str]:

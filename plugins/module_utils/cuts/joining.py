@@ -16,6 +16,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks impo
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
 
+REPORT_BYTES = 16 * 1024 * 1024  # how far after a scavenge point its first report is searched for
+
 
 def is_beginning(base: Log, donor: Log) -> bool:
     """Tell whether the donor has gone on from the base's end, and no election or restore has removed its last bytes."""
@@ -77,6 +79,18 @@ def is_whole(base: Log | None, donor: Log, cut: int) -> bool:
     return safe is not None and safe <= cut and not (last and last.is_scavenged and last.start < cut)
 
 
+def needs_base(donor: Log, cut: int) -> bool:
+    """Tell whether the donor's chunks may have been scavenged after the cut, so that those of a base are closer."""
+    if not is_whole(None, donor, cut):
+        return True
+    safe = find_safe_start(donor) if donor.scavenged else None
+    if not safe or cut < safe:
+        return False
+    # Just after its point, a scavenge has removed nothing yet. It reports each chunk that it completes.
+    reports = donor.find_streams(b"$scavenges", safe, safe + REPORT_BYTES)
+    return next((record.position >= cut for record in reports if record.type.endswith(b"Completed")), False)
+
+
 def list_chunks(base: Log | None, donor: Log, cut: int) -> list[Chunk]:
     """List the files that make up the log before the cut. The path of each tells which of the two logs has it.
 
@@ -86,14 +100,14 @@ def list_chunks(base: Log | None, donor: Log, cut: int) -> list[Chunk]:
     donated = [chunk for chunk in donor.chunks if chunk.start < cut]
     seam = find_seam(base, donor)
     older = {chunk.start: chunk for chunk in base.chunks if chunk.end <= seam} if base else {}
-    if not is_whole(None, donor, cut):
+    if base and needs_base(donor, cut):
         return [*older.values(), *(chunk for chunk in donated if chunk.start >= seam)]
     return [older[chunk.start] if _can_replace(older.get(chunk.start), chunk) else chunk for chunk in donated]
 
 
 def may_revive(base: Log | None, donor: Log, cut: int) -> bool:
     """Tell whether the cut needs chunks of the base from which the donor has since erased events."""
-    if base is None or is_whole(None, donor, cut):
+    if base is None or not needs_base(donor, cut):
         return False
     seam = find_seam(base, donor)
     rewritten = (chunk for chunk in donor.chunks if chunk.end <= seam and chunk.is_rewritten)
@@ -119,4 +133,5 @@ __all__ = [
     "is_whole",
     "list_chunks",
     "may_revive",
+    "needs_base",
 ]

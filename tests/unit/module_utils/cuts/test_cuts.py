@@ -7,11 +7,13 @@ import os
 import shutil
 import typing as t
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import inspecting, spans, task
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.sources import Source
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import format_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import open_log
@@ -391,3 +393,52 @@ def test_a_discarded_log_whose_clock_was_ahead_is_not_chosen(
     if steps_back:
         with pytest.raises(ConfigError, match="more than once"):
             machine.choose(at(30))
+
+
+def overwrite(path: Path, position: int, content: bytes) -> None:
+    with open(path, "r+b") as stream:
+        stream.seek(position)
+        stream.write(content)
+
+
+@pytest.mark.parametrize("fault", ["torn", "short", "hole", "epoch.chk", "truncate.chk"])
+def test_a_corrupt_log_is_cut_if_no_intact_one_has_the_point(
+    tmp_path: Path, forked: tuple[Path, Path, Path], fault: str
+) -> None:
+    corrupt, intact = Machine(tmp_path / "es1"), Machine(tmp_path / "es2")
+    corrupt.back_up(forked[0])  # so that it would be preferred
+    corrupt.give(forked[1])
+    intact.give(forked[1])
+    chunk, records = corrupt.db / "chunk-000000.000000", list(open_log(forked[1]).walk())
+    if fault == "short":
+        os.truncate(chunk, 128 + records[-1].end - 20)
+    elif fault.endswith(".chk"):
+        (corrupt.db / fault).write_bytes((7).to_bytes(8, "little") if fault == "epoch.chk" else b"")
+    else:
+        overwrite(chunk, 128 + records[-1 if fault == "torn" else -2].end - 20, bytes(20))
+    assert corrupt.choose(at(7), intact)["offer"]["machine"] == "es2"
+    assert list_streams(corrupt.derive(at(7))) == ["common"] * 4 + ["first"] * 2
+    with pytest.raises(ServiceError, match="Corruption in"):
+        corrupt.choose(at(9.5))
+
+
+def test_a_later_backup_proves_that_the_database_was_idle(machine: Machine, tmp_path: Path) -> None:
+    writer = logs.Writer(tmp_path / "node")
+    writer.time -= 9 * 86400 * SECOND
+    writer.elect()
+    writer.write(b"a")
+    machine.back_up(writer.close())
+    assert list_streams(machine.derive("2026-12-09T23:00Z")) == ["a"]
+    assert machine.list_spans() == ["2026-12-09T12:00:01Z to 2026-12-10T00:00:00Z"]
+    with pytest.raises(ServiceError, match="no log has a record"):
+        machine.choose("2026-12-10T00:00:01Z")
+
+
+def test_a_chunk_that_backups_share_is_opened_once(machine: Machine, monkeypatch: pytest.MonkeyPatch) -> None:
+    first = machine.back_up(real("26.1.0", "later"))
+    for number in range(5):
+        shutil.copytree(first.path, f"{first.path}{number}", copy_function=os.link)
+    sources = [Source("backup", path.name, path / "db", "") for path in machine.backups.path.glob("2*")]
+    monkeypatch.setattr(os, "open", opened := mock.Mock(wraps=os.open))
+    assert spans.find_spans(sources)
+    assert str(opened.call_args_list).count("chunk-000001.") == 1

@@ -33,3 +33,21 @@ def test_the_pages_of_an_export_have_the_events_of_the_newest_log(monkeypatch: p
 def test_a_backup_that_is_missing_is_named() -> None:
     with pytest.raises(ServiceError, match="found no backup yesterday"):
         ask(backup="yesterday")
+
+
+@pytest.mark.parametrize(
+    ("second", "leader", "chosen"),
+    [
+        ({}, "es2", "es1"),
+        ({}, "es1", "es2"),
+        ({"removed": 5, "end": 1100}, "es1", "es1"),
+        ({"faults": ["torn"]}, "es1", "es1"),
+        ({"faults": ["torn"], "end": 10**9}, "", "es2"),
+        ({"is_running": False, "end": 900}, "es1", "es1"),
+    ],
+)
+def test_the_log_with_the_most_events_is_read(second: dict[str, t.Any], leader: str, chosen: str) -> None:
+    first = {"end": 1000, "faults": [], "removed": 0, "is_running": True}
+    states = {"es1": first, "es2": first | second}
+    surveys = {host: {"rank": [0, 0, state["end"]], "condition": state} for host, state in states.items()}
+    assert inspecting.order_hosts({**surveys, "es3": {"unreachable": True}}, leader)[0] == chosen

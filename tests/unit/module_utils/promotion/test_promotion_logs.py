@@ -80,7 +80,7 @@ def test_the_advised_export_has_exactly_the_events_that_were_counted(node: t.Any
     unset = dict.fromkeys(("backup", "until", "stream"))
     asked = {"cluster": "orders", "path": node["data"], "data": [node["data"]], "export_from": 0, **unset, **given}
     page = inspecting.unpack_page(inspecting.inspect(asked)["page"])
-    assert [json.loads(line)["id"] for line in page.splitlines()] == only_old
+    assert [json.loads(line)["id"] for line in b"".join(page).splitlines()] == only_old
     with pytest.raises(ConfigError, match="expected a name such as"):
         inspecting.inspect({**asked, "aside": "../db"})
     with pytest.raises(ServiceError, match=f"This machine has {own['aside']}"):
