@@ -1,0 +1,41 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""The server's own checksums: a complete chunk and an index table end with their MD5, and the map begins with it."""
+
+from __future__ import annotations
+
+import hashlib
+
+MD5_BYTES = 16
+
+
+class Md5Check:
+    """Verifies a complete chunk or an index table of ``size`` bytes, as its blocks pass."""
+
+    def __init__(self, size: int) -> None:
+        self._md5 = hashlib.md5(usedforsecurity=False)
+        self._left = max(0, size - MD5_BYTES)
+        self.stored = b""
+
+    def add(self, block: bytes | memoryview) -> None:
+        view = memoryview(block)
+        self._md5.update(view[: self._left])
+        self.stored += view[self._left :]
+        self._left = max(0, self._left - len(view))
+
+    @property
+    def computed(self) -> bytes:
+        return self._md5.digest()
+
+    @property
+    def is_valid(self) -> bool:
+        """Whether the whole file has passed, and matches its checksum."""
+        return self.stored == self.computed
+
+
+def is_valid_map(content: bytes) -> bool:
+    """Tell whether an index map matches the checksum in its first line."""
+    return content[:32].lower() == hashlib.md5(content[32:], usedforsecurity=False).hexdigest().encode()
+
+
+__all__ = ["MD5_BYTES", "Md5Check", "is_valid_map"]

@@ -1,0 +1,123 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Lists the chunk files of a log from their headers and footers, without trusting any single one of them."""
+
+from __future__ import annotations
+
+import bisect
+import collections
+import errno
+import os
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import CHUNK
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
+from ansible_collections.eventstore.cluster.plugins.module_utils.identity import HEADER_BYTES
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.checksums import MD5_BYTES
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import Reader, open_file, read_chunk
+
+MISSING, UNREADABLE = "is missing", "cannot be read: input/output error"
+NO_FOOTER = "is truncated or has an invalid footer"
+GUID = slice(18, 34)  # in the header
+UNKNOWN = -1
+
+
+class ChunkFile(t.NamedTuple):
+    """The file for the chunks ``first`` to ``last``. ``fault``: what is wrong with it, if anything.
+
+    ``used``: the bytes of its records according to its footer. ``md5``: the checksum that the footer states.
+    ``digest``: the CRC-32 of its records, once they were read. Unlike the MD5, it is the same on all nodes.
+    """
+
+    name: str
+    first: int
+    last: int
+    fault: str = ""
+    chunk_size: int = 0
+    size: int = 0
+    used: int = UNKNOWN
+    is_scavenged: bool = False
+    is_encrypted: bool = False
+    guid: str = ""
+    md5: str = ""
+    digest: int = UNKNOWN
+
+    @property
+    def is_complete(self) -> bool:
+        return self.used != UNKNOWN
+
+    @property
+    def is_rewritten(self) -> bool:
+        """Whether a scavenge or a redaction may have erased events from it."""
+        return not self.name.endswith(".000000")
+
+    @property
+    def start(self) -> int:
+        return self.first * self.chunk_size
+
+    @property
+    def end(self) -> int:
+        return (self.last + 1) * self.chunk_size
+
+
+def list_newest(db: Path) -> dict[int, str]:
+    """Map each chunk number to its file. The server uses the highest version."""
+    return {int(name[6:12]): name for name in sorted(filter(CHUNK.fullmatch, os.listdir(db)))}
+
+
+def describe(path: Path) -> ChunkFile:
+    """Read the header and the footer of a file."""
+    number = int(path.name[6:12])
+    file = ChunkFile(path.name, number, number)
+    try:
+        with open_file(path) as descriptor:
+            size = os.fstat(descriptor).st_size
+            guid = os.pread(descriptor, HEADER_BYTES, 0)[GUID]
+            md5 = os.pread(descriptor, MD5_BYTES, max(0, size - MD5_BYTES))
+            file = file._replace(size=size, guid=guid.hex(), md5=md5.hex())
+            chunk = read_chunk(path)
+            last = chunk.end // chunk.size - 1
+            if chunk.start != number * chunk.size or (last != number and not chunk.is_scavenged):
+                return file._replace(fault="has the header of another chunk")
+            file = file._replace(
+                last=last, chunk_size=chunk.size, is_scavenged=chunk.is_scavenged, is_encrypted=chunk.is_encrypted
+            )
+            return file if chunk.is_encrypted else file._replace(used=Reader(chunk, descriptor, chunk.end + 1).used)
+    except FormatError:  # the active chunk has no footer
+        return file if file.chunk_size else file._replace(fault="has an invalid header")
+    except OSError as error:
+        return file._replace(fault=blame(error))
+
+
+def blame(error: OSError) -> str:
+    """Say what an error means for a file; raise it if it says nothing about the file, as a missing permission."""
+    if error.errno not in (errno.ENOENT, errno.EIO):
+        raise error
+    return MISSING if error.errno == errno.ENOENT else UNREADABLE
+
+
+def list_files(db: Path, *, has_archive: bool = False) -> list[ChunkFile]:
+    """List the files of a log without gaps. A missing or unreadable one stands for all chunks up to the next file.
+
+    ``has_archive``: the oldest chunks may be in an archive only.
+    """
+    found = {number: describe(db / name) for number, name in list_newest(db).items()}
+    numbers = list(found)
+    # On a tie the newest wins: a wrong size in an older file fails its checksum anyway.
+    sizes = collections.Counter(file.chunk_size for file in reversed(found.values()) if file.chunk_size)
+    chunk_size = max(sizes, key=sizes.__getitem__, default=0)
+    files, number = [], min(numbers, default=0) if has_archive else 0
+    while numbers and number <= numbers[-1]:
+        file = found.get(number) or ChunkFile(f"chunk-{number:06}.000000", number, number, MISSING)
+        is_last = number == numbers[-1]
+        if not file.fault and (file.chunk_size != chunk_size or (not is_last and file.last > numbers[-1])):
+            file = file._replace(fault="has an invalid header")
+        if file.fault:
+            file = file._replace(last=number if is_last else numbers[bisect.bisect_right(numbers, number)] - 1)
+        files.append(file._replace(chunk_size=chunk_size))
+        number = file.last + 1
+    return files
+
+
+__all__ = ["GUID", "MISSING", "NO_FOOTER", "UNKNOWN", "ChunkFile", "blame", "describe", "list_files", "list_newest"]

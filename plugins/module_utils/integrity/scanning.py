@@ -1,0 +1,121 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Reads the files of a survey, verifies their checksums, and computes the digests by which nodes are compared."""
+
+from __future__ import annotations
+
+import os
+import typing as t
+import zlib
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import meter
+from ansible_collections.eventstore.cluster.plugins.module_utils.identity import HEADER_BYTES
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.checksums import Md5Check
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.chunk_files import (
+    MISSING,
+    UNKNOWN,
+    ChunkFile,
+    blame,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.survey import BLOOM, IndexFile, Survey
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import open_file
+
+WRONG_CHECKSUM = "does not match its checksum"
+BLOCK_BYTES = 256 * 1024
+_FILTER_HEADER_BYTES = 64
+
+
+def read_blocks(path: Path, start: int, end: int) -> t.Iterator[bytes]:
+    """Yield what a file has of a range of bytes."""
+    with open_file(path) as descriptor:
+        while start < end and (block := os.pread(descriptor, min(BLOCK_BYTES, end - start), start)):
+            meter.advance(len(block))
+            start += len(block)
+            yield block
+
+
+def digest_records(path: Path, length: int) -> int:
+    """Compute the digest of the first bytes of a chunk's records."""
+    digest = 0
+    for block in read_blocks(path, HEADER_BYTES, HEADER_BYTES + length):
+        digest = zlib.crc32(block, digest)
+    return digest
+
+
+def verify_chunk(db: Path, file: ChunkFile) -> ChunkFile:
+    """Return the chunk with its digest, and with a fault if it has one. An encrypted one cannot be verified."""
+    if file.fault or not file.is_complete:
+        return file
+    fault, digest = _verify(db / file.name, file.size, HEADER_BYTES, HEADER_BYTES + file.used)
+    return file._replace(fault=fault, digest=digest)
+
+
+def verify_index_file(index: Path, file: IndexFile) -> IndexFile:
+    """Return the table or filter with its digest, and with a fault if it has one."""
+    if file.fault:
+        return file
+    path = index / file.name
+    fault, digest = _verify_filter(path, file.size) if file.is_filter else _verify(path, file.size, 0, file.size)
+    return file._replace(fault=fault, digest=digest)
+
+
+def _verify(path: Path, size: int, start: int, end: int) -> tuple[str, int]:
+    check, digest, at = Md5Check(size), 0, 0
+    try:
+        for block in read_blocks(path, 0, size):
+            check.add(block)
+            digest = zlib.crc32(memoryview(block)[max(0, start - at) : max(0, end - at)], digest)
+            at += len(block)
+    except OSError as error:
+        return _explain(error)
+    return "" if check.is_valid else WRONG_CHECKSUM, digest
+
+
+def _verify_filter(path: Path, size: int) -> tuple[str, int]:
+    """Detect a filter of zeros: the server accepts it, and then does not find the streams (measured)."""
+    digest, is_blank = 0, True
+    try:
+        # Read first: the filter of all streams is blank until its first flush.
+        has_streams = path.suffix == BLOOM or _is_flushed(path.with_suffix(".chk"))
+        for block in read_blocks(path, _FILTER_HEADER_BYTES, size):
+            digest = zlib.crc32(block, digest)
+            is_blank = is_blank and block.count(0) == len(block)
+    except OSError as error:
+        return _explain(error)
+    return "contains only zeros" if is_blank and has_streams else "", digest
+
+
+def _is_flushed(checkpoint: Path) -> bool:
+    return int.from_bytes(b"".join(read_blocks(checkpoint, 0, 8)), "little", signed=True) > 0
+
+
+def _explain(error: OSError) -> tuple[str, int]:
+    """A file that has vanished since the survey was replaced by a scavenge or a merge."""
+    return "" if blame(error) == MISSING else blame(error), UNKNOWN
+
+
+def scan(
+    found: Survey, suspects: t.Container[str] = (), is_enough: t.Callable[[bool], bool] = lambda _bad: False
+) -> bool:
+    """Verify the files of a survey in place: the suspects, then the chunks from the newest on, then the index.
+
+    After the suspects, it stops once ``is_enough``, which is told whether there is a fault. Return whether it read all.
+    """
+    files: list[tuple[int, ChunkFile | IndexFile]] = [*enumerate(found.chunks)][::-1]
+    files += enumerate(found.index_files)
+    has_fault = bool(found.faults)
+    with meter.step("verifying checksums", sum(file.size for _number, file in files), read_only=True):
+        for number, file in sorted(files, key=lambda item: item[1].name not in suspects):
+            if file.name not in suspects and is_enough(has_fault):
+                return False
+            if isinstance(file, ChunkFile):
+                found.chunks[number] = verify_chunk(found.db, file)
+                has_fault |= bool(found.chunks[number].fault)
+            else:
+                found.index_files[number] = verify_index_file(found.index, file)
+                has_fault |= bool(found.index_files[number].fault)
+    return True
+
+
+__all__ = ["WRONG_CHECKSUM", "digest_records", "read_blocks", "scan", "verify_chunk", "verify_index_file"]

@@ -1,0 +1,144 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Finds what is wrong with the files of a node without reading all of them. The node may run.
+
+``scanning.py`` adds the checksums.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import time
+import typing as t
+from dataclasses import dataclass
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.contents import find_table_names
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import INDEX_MAP
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import chunk_files, tail
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.checksums import MD5_BYTES, is_valid_map
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.chunk_files import (
+    MISSING,
+    NO_FOOTER,
+    UNKNOWN,
+    ChunkFile,
+    blame,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import open_file
+
+BLOOM = ".bloomfilter"
+STREAM_FILTER = "stream-existence/streamExistenceFilter.dat"
+_LONGEST_MAP_BYTES = 1024 * 1024
+_LOOKS, _PAUSE_S = 5, 0.1
+
+
+class IndexFile(t.NamedTuple):
+    """The map, a table or a filter. ``md5``: the checksum that a table states; a table's filter has its table's.
+
+    ``digest``: the CRC-32 of the file, once it was read.
+    """
+
+    name: str
+    fault: str = ""
+    size: int = 0
+    md5: str = ""
+    digest: int = UNKNOWN
+
+    @property
+    def is_filter(self) -> bool:
+        return self.name.endswith(BLOOM) or self.name == STREAM_FILTER
+
+
+@dataclass
+class Survey:
+    """The files of a database. ``chunks``: those that must be complete. ``active``: the one that is being written."""
+
+    db: Path
+    index: Path
+    chunks: list[ChunkFile]
+    active: ChunkFile | None
+    tail: tail.Tail
+    index_files: list[IndexFile]
+
+    @property
+    def log_faults(self) -> dict[str, str]:
+        """What is wrong with the chunks and checkpoints, by file name."""
+        return {**{file.name: file.fault for file in self.chunks if file.fault}, **self.tail.faults}
+
+    @property
+    def faults(self) -> dict[str, str]:
+        """What is wrong with the log and the index, by file name."""
+        return {**self.log_faults, **{f"index/{file.name}": file.fault for file in self.index_files if file.fault}}
+
+    def encode(self) -> str:
+        """Return one string, as Ansible is slow with thousands of nested values."""
+        return json.dumps([str(self.db), str(self.index), self.chunks, self.active, self.tail, self.index_files])
+
+    @classmethod
+    def decode(cls, text: str) -> Survey:
+        db, index, chunks, active, end, index_files = json.loads(text)
+        return cls(
+            Path(db),
+            Path(index),
+            [ChunkFile(*file) for file in chunks],
+            active and ChunkFile(*active),
+            tail.Tail(*end),
+            [IndexFile(*file) for file in index_files],
+        )
+
+
+def survey(db: Path, index: Path, *, has_archive: bool = False) -> Survey:
+    """Look at a database. A running node replaces files meanwhile, so two looks in a row must show the same faults."""
+    found = _look(db, index, has_archive)
+    for _look_number in range(_LOOKS):
+        before = found.faults
+        if not before:
+            break
+        time.sleep(_PAUSE_S)
+        found = _look(db, index, has_archive)
+        if found.faults.keys() == before.keys():
+            break
+    return found
+
+
+def _look(db: Path, index: Path, has_archive: bool) -> Survey:
+    checkpoints = tail.read_checkpoints(db)
+    files = chunk_files.list_files(db, has_archive=has_archive)
+    last = tail.find_active(files, checkpoints) if files else None
+    chunks = [_require_footer(file) for file in files if last and file.first < last.first]
+    end = tail.check(db, [*chunks, *files[len(chunks) :]], checkpoints)
+    if last and last.is_complete and last.end <= end.end:  # as after a full disk, there is no active chunk
+        chunks, last = [*chunks, last], None
+    return Survey(db, index, chunks, last, end, _list_index(index))
+
+
+def _require_footer(file: ChunkFile) -> ChunkFile:
+    return file if file.fault or file.is_complete or file.is_encrypted else file._replace(fault=NO_FOOTER)
+
+
+def _list_index(index: Path) -> list[IndexFile]:
+    """List the files that the map names, and the filters, which are optional."""
+    filters = [_describe(index, STREAM_FILTER)._replace(md5="")]
+    try:
+        with open_file(index / INDEX_MAP) as descriptor:
+            content = os.read(descriptor, _LONGEST_MAP_BYTES)
+    except OSError as error:  # a small index is in memory only
+        return [] if blame(error) == MISSING else [IndexFile(INDEX_MAP, blame(error))]
+    if not is_valid_map(content):
+        return [IndexFile(INDEX_MAP, "does not match its checksum")]
+    tables = [_describe(index, name) for name in find_table_names(content.decode(errors="replace"))]
+    filters += [_describe(index, f"{table.name}{BLOOM}")._replace(md5=table.md5) for table in tables]
+    return [*tables, *(file for file in filters if file.fault != MISSING)]
+
+
+def _describe(index: Path, name: str) -> IndexFile:
+    try:
+        with open_file(index / name) as descriptor:
+            size = os.fstat(descriptor).st_size
+            return IndexFile(name, "", size, os.pread(descriptor, MD5_BYTES, max(0, size - MD5_BYTES)).hex())
+    except OSError as error:
+        return IndexFile(name, blame(error))
+
+
+__all__ = ["BLOOM", "STREAM_FILTER", "IndexFile", "Survey", "survey"]

@@ -1,0 +1,166 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Checks the checkpoints of a log against the records of its active chunk, which has no checksum."""
+
+from __future__ import annotations
+
+import contextlib
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import CHASER, EPOCH, TRUNCATE, WRITER
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
+from ansible_collections.eventstore.cluster.plugins.module_utils.identity import HEADER_BYTES
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.chunk_files import MISSING, ChunkFile, blame
+from ansible_collections.eventstore.cluster.plugins.module_utils.log import records
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import open_chunk, read_chunk
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import read_checkpoint
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.truncation import INCOMPLETE
+
+# None stands for a file without a valid position.
+Checkpoints = t.Mapping[str, t.Optional[int]]
+_NO_POSITION = "is missing or empty"
+
+
+class Tail(t.NamedTuple):
+    """The end of a log. ``end``: the right value of writer.chk. ``written``: how far the log has once gone.
+
+    So if ``end`` is lower, a repair drops records. ``faults``: by file name. ``epoch_id``: of the newest epoch.
+    """
+
+    end: int
+    written: int
+    faults: dict[str, str]
+    epoch: int = -1
+    epoch_id: str = ""
+
+
+class _Walk(t.NamedTuple):
+    """``reached``: behind the last readable record. ``whole``: behind the last complete batch."""
+
+    reached: int
+    whole: int
+    passed: set[int]
+
+
+def read_checkpoints(db: Path) -> Checkpoints:
+    """Read the checkpoints, writer.chk last, so that on a running node it is at least as new as the others."""
+    defaults = {TRUNCATE: -1, EPOCH: -1, CHASER: 0, WRITER: None}
+    return {name: _read_position(db, name, default) for name, default in defaults.items()}
+
+
+def _read_position(db: Path, name: str, default: int | None) -> int | None:
+    try:
+        value = read_checkpoint(db, name)
+    except FormatError:
+        return None
+    return default if value is None else value
+
+
+def check(db: Path, files: t.Sequence[ChunkFile], checkpoints: Checkpoints) -> Tail:
+    """Check the end of a log. Read the checkpoints before the files are listed."""
+    faults = {name: _NO_POSITION for name, value in checkpoints.items() if value is None}
+    writer, chaser, truncate = checkpoints[WRITER], checkpoints[CHASER], checkpoints[TRUNCATE]
+    if truncate is None:
+        faults[TRUNCATE] = INCOMPLETE
+    if not files:
+        return Tail(0, writer or 0, {"chunk-000000.000000": MISSING} if writer else {})
+    if files[-1].is_encrypted or (writer is not None and truncate is not None and 0 <= truncate < writer):
+        return Tail(writer or 0, writer or 0, faults)  # unreadable without the key, or about to be truncated
+    end, written = _find_end(db, files, -1 if writer is None else writer, chaser or 0, faults)
+    if truncate is not None and not -1 <= truncate <= written:
+        faults[TRUNCATE] = f"points to position {truncate}, outside the log"
+    return _check_epoch(db, files, checkpoints[EPOCH] or 0, Tail(end, written, faults))
+
+
+def find_active(files: t.Sequence[ChunkFile], checkpoints: Checkpoints) -> ChunkFile:
+    """Return the file in which the log ends. The server creates the next chunk before writer.chk reaches it."""
+    return _find_active(files, checkpoints[WRITER] or 0, checkpoints[CHASER] or 0)
+
+
+def _find_active(files: t.Sequence[ChunkFile], writer: int, chaser: int) -> ChunkFile:
+    is_behind = len(files) > 1 and chaser <= writer and files[-2].start < writer < files[-2].end
+    return files[-2] if is_behind else files[-1]
+
+
+def _find_end(
+    db: Path, files: t.Sequence[ChunkFile], writer: int, chaser: int, faults: dict[str, str]
+) -> tuple[int, int]:
+    """Return ``end`` and ``written`` of the tail, and add to ``faults``."""
+    active = _find_active(files, writer, chaser)
+    walk = _walk(db, files, active, {writer, chaser})
+    is_chaser_valid = chaser in walk.passed or 0 <= chaser < active.start
+    if writer in walk.passed and (chaser <= writer or not is_chaser_valid) and not active.fault:
+        if not is_chaser_valid:
+            faults[CHASER] = f"points to position {chaser}, where no record ends"
+        return writer, writer
+    if active.fault:
+        faults[active.name] = active.fault
+    elif writer <= walk.reached:
+        faults.setdefault(WRITER, f"points to position {writer}, but the log ends at {walk.reached}")
+    elif active.is_complete:
+        faults[f"chunk-{active.last + 1:06}.000000"] = f"{MISSING}, as {WRITER} points to position {writer}"
+    else:
+        faults[active.name] = f"has a torn or corrupt record at position {walk.reached}; {WRITER} points to {writer}"
+    return walk.whole, max(writer, chaser, walk.whole)
+
+
+def _walk(db: Path, files: t.Sequence[ChunkFile], active: ChunkFile, wanted: set[int]) -> _Walk:
+    """Read as far as there are records, and note which of the wanted positions lie between two of them."""
+    if active.is_complete and (active.is_scavenged or min(wanted) >= active.end):  # its checksum covers it
+        return _Walk(
+            active.end, active.end, {position for position in wanted if active.start <= position <= active.end}
+        )
+    last, passed = None, {active.start}
+    for last in read_records(db, active):
+        if last.end in wanted:
+            passed.add(last.end)
+    if last is None:
+        return _Walk(active.start, find_cut_before(db, files, active), passed)
+    if active.is_complete and last.end == active.start + active.used:
+        whole = _find_whole_end(last)
+        return _Walk(active.end, active.end if whole == last.end else whole, {*passed, active.end})
+    return _Walk(last.end, _find_whole_end(last), passed)
+
+
+def find_cut_before(db: Path, files: t.Sequence[ChunkFile], active: ChunkFile) -> int:
+    """Return where the last complete batch before a chunk ends. Up to 23.6, a batch can span chunks."""
+    for file in files:
+        if file.end == active.start and not file.fault and not file.is_scavenged:
+            with contextlib.suppress(FormatError), open_chunk(read_chunk(db / file.name), file.end) as reader:
+                last = next(reader.walk_back(reader.used), None)
+                if last and _find_whole_end(last) < last.end:
+                    return _find_whole_end(last)
+    return active.start
+
+
+def _find_whole_end(last: records.Record) -> int:
+    is_inside_batch = last.flags & records.COMMITTED and not last.flags & records.ENDS
+    return last.transaction if is_inside_batch else last.end
+
+
+def read_records(db: Path, file: ChunkFile, position: int = 0) -> t.Iterator[records.Record]:
+    """Yield the records of a file from a position on, up to the first one that cannot be read."""
+    end = file.end if file.is_complete else min(file.end, file.start + file.size - HEADER_BYTES)
+    try:
+        with contextlib.suppress(FormatError), open_chunk(read_chunk(db / file.name), end) as reader:
+            yield from reader.walk(reader.seek(position))
+    except OSError as error:
+        blame(error)
+
+
+def _check_epoch(db: Path, files: t.Sequence[ChunkFile], position: int, tail: Tail) -> Tail:
+    file = next((file for file in files if file.start <= position < file.end), None)
+    is_unreadable = 0 <= position < files[0].start or (file and (file.fault or file.is_encrypted))
+    if position == -1 or EPOCH in tail.faults or tail.end <= position < tail.written or not tail.written:
+        return tail
+    if is_unreadable:
+        return tail._replace(epoch=position)
+    record = next(read_records(db, file, position), None) if file and position <= tail.end else None
+    with contextlib.suppress(FormatError):
+        if record and record.position == position:
+            return tail._replace(epoch=position, epoch_id=records.parse_epoch(record).id)
+    return tail._replace(faults={**tail.faults, EPOCH: f"points to position {position}, where no epoch begins"})
+
+
+__all__ = ["Tail", "check", "find_active", "find_cut_before", "read_checkpoints", "read_records"]
