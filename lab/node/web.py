@@ -79,6 +79,8 @@ class Web:
             return UNAUTHORIZED  # on every path, also where none are needed
         if self._hides_streams and request.path.startswith("/streams/") and not self._asking(request):
             return UNAUTHORIZED
+        if request.path == "/projections/any" and VERSION == "3.4.0":  # later versions answer 404
+            return await asyncio.sleep(10, Response(408))
         methods = self._routes.get(request.path)
         if methods is None and request.path.startswith("/streams/"):
             methods = {"GET": self._appends.read, "POST": self._appends.write}

@@ -3,12 +3,14 @@
 
 from __future__ import annotations
 
+import contextlib
 import typing as t
 from datetime import datetime, timezone
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin
-from ansible_collections.eventstore.cluster.plugins.module_utils.admin.health import check_health
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.health import Watch, check_health
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.projections import SHORTEST_WATCH_S, WATCH_S
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query, rules_quorum
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import requested_version
@@ -19,6 +21,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service import 
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import unfinished
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import support
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import USER, ControllerAction, Result
+
+LONGEST_WATCH_S = 3600
 
 
 class ActionModule(ControllerAction):
@@ -42,7 +46,10 @@ class ActionModule(ControllerAction):
         context = self.load_trust(plan["tls"])
         # The password is sent over TLS only. Later nodes without TLS have no users, and earlier ones no known faults.
         admin = Admin(context, params["user"], (params["password"] or "") if context else "")
-        health = check_health(nodes, leader, admin, plan, [] if self._task.check_mode else params["enable"], versions)
+        enable = [] if self._task.check_mode else params["enable"]
+        earlier = self.variables.get("quorum_health") or {}
+        watch = Watch(self._read_watch_time(), params["support"], earlier.get("consuming") or ())
+        health = check_health(nodes, leader, admin, plan, enable, versions, watch=watch)
         health.needs_user &= context is not None
         health.problems += _find_machine_problems(
             self.variables, plan, {node.name for node in nodes}, _list_in_sync(gossip)
@@ -60,10 +67,18 @@ class ActionModule(ControllerAction):
         return {
             "changed": bool(health.enabled),
             "running": health.running,
+            "consuming": health.consuming,
             "enabled": health.enabled,
             "problems": [problem.facts() for problem in health.problems if problem.facts() in gossip["problems"]],
             "ansible_facts": {"es_gossip": gossip},
         }
+
+    def _read_watch_time(self) -> float:
+        given = self.resolve(self.variables.get("status_watch", WATCH_S))
+        with contextlib.suppress(TypeError, ValueError):
+            if SHORTEST_WATCH_S <= float(given) <= LONGEST_WATCH_S:
+                return float(given)
+        raise GossipError(f"status_watch is {given}, expected {SHORTEST_WATCH_S:g} to {LONGEST_WATCH_S} seconds")
 
 
 def _collect_looks(task_vars: t.Mapping[str, t.Any], plan: Plan) -> dict[str, Result]:

@@ -10,6 +10,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import S
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election, query
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import handover
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import USER, ControllerAction, Result
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.switchover import WAIT_S, Operator
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
 
 if t.TYPE_CHECKING:
@@ -24,6 +25,7 @@ class ActionModule(ControllerAction):
         | USER
         | {
             "machine": {"type": "str"},
+            "wait": {"type": "float", "default": WAIT_S},
         }
     )
     rules = query.RULES
@@ -43,9 +45,12 @@ class ActionModule(ControllerAction):
         if not cluster.is_modern:
             return self._plan_restart(cluster, wanted)
         post = nodes.make_command_sender(cluster, trust, params["user"], params["password"] or "")
+        operator = Operator(self.variables, self._templar)
+        operator.user, operator.password = params["user"], params["password"] or ""
+        warnings = operator.protect_subscriptions(cluster, trust, params["wait"])
         show(f"{before} {'would resign' if self._task.check_mode else 'resigns'}: {nodes.RESIGN_COST}")
         if self._task.check_mode:
-            return {"changed": True, "before": before, "after": "", "restart": ""}
+            return {"changed": True, "before": before, "after": "", "restart": "", "warnings": warnings}
         to = [node.key for node in wanted] if params["machine"] else []
         result = handover.hand_over(look, post, to)
         return {
@@ -53,7 +58,7 @@ class ActionModule(ControllerAction):
             "before": before,
             "after": result.after,
             "restart": "",
-            "warnings": result.warnings,
+            "warnings": [*warnings, *result.warnings],
         }
 
     def _plan_restart(self, cluster: ClusterView, wanted: list[ServerView]) -> Result:

@@ -18,6 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import H
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.restart_progress import show_progress
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.stop_lock import lock_stops
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.switchover import (
+    HandedOver,
     Operator,
     hand_over,
     make_pulse,
@@ -86,7 +87,7 @@ class ActionModule(HostAction):
         if not stops or not isinstance(given, dict):
             return run()
         if self._task.check_mode:
-            return self._add_check_warnings(run(), given)
+            return self._add_check_warnings(run(), given, restarts)
         if self._task.async_val:
             raise TaskFailure(
                 "es_service was not started: with async, the next host could stop its node at the same time. Run the "
@@ -96,9 +97,7 @@ class ActionModule(HostAction):
         with lock_stops(given, owner, shared=bool(given.get("override"))), contextlib.ExitStack() as during:
             operator = Operator(self.variables, self._templar)
             canary = during.enter_context(make_pulse(given, operator)) if restarts and operator.has_canary else None
-            handed = hand_over(
-                given, self.host, operator, self._list_leaving(restarts) if given.get("override") else ()
-            )
+            handed = self._hand_over(given, operator, restarts)
             if restarts:  # a node that is stopped for good makes no progress
                 during.enter_context(show_progress(given, self.host))
             self._task.args["cluster"] = {"owner": owner, **given}
@@ -111,10 +110,17 @@ class ActionModule(HostAction):
             self._report(result)
             return result
 
-    def _add_check_warnings(self, result: Result, cluster: t.Mapping[str, t.Any]) -> Result:
+    def _hand_over(self, cluster: t.Mapping[str, t.Any], operator: Operator, restarts: bool) -> HandedOver:
+        leaving = self._list_leaving(restarts) if cluster.get("override") else ()
+        removes = self._task.args.get("state") == "absent"
+        return hand_over(cluster, self.host, operator, leaving, check=bool(self._task.check_mode), removes=removes)
+
+    def _add_check_warnings(self, result: Result, cluster: t.Mapping[str, t.Any], restarts: bool) -> Result:
         """Add to a result in check mode what the real run would warn of too late."""
         if result.get("changed") and not result.get("failed"):
-            for warning in warn_of_missing_password(cluster, Operator(self.variables, self._templar)):
+            operator = Operator(self.variables, self._templar)
+            handed = self._hand_over(cluster, operator, restarts)
+            for warning in (*warn_of_missing_password(cluster, operator), *handed.warnings):
                 result.setdefault("warnings", []).append(warning)
         return result
 

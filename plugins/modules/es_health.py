@@ -7,13 +7,15 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: es_health
-short_description: Internal - Find full disks and faulted projections
+short_description: Internal - Find full disks and stalled consumers
 version_added: 2.1.0
 description:
   - Asks the nodes for what gossip does not show, such as free disk space and faulted projections. Adds it to the fact
     C(es_gossip) from M(eventstore.cluster.es_gossip_facts).
   - Reads the plan from the variable C(preflight_plan).
-  - A projection counts as faulted after 10 seconds under the same leader.
+  - A projection counts as faulted after 10 seconds under the same leader, and as stalled if it has work and makes no
+    progress for that time. The variable C(status_watch) changes the time for stalls.
+  - Checks that the subscription groups in C(quorum_health.consuming) still have a consumer.
 options:
   user:
     description: Any user of the database. To enable projections, a user of the group C($admins) or C($ops).
@@ -24,13 +26,13 @@ options:
       unless they run with C(Insecure), and earlier ones report only the free space.
     type: str
   enable:
-    description: Projections to enable again if they are faulted. V(*) stands for all of them.
+    description: Projections to enable again if they are faulted or stalled. V(*) stands for all of them.
     type: list
     elements: str
     default: []
   support:
     description: Whether to report versions whose support by the vendor has ended or ends within 90 days, and known
-      defects of the running versions.
+      defects of the running versions. Also checks every persistent subscription.
     type: bool
     default: false
 extends_documentation_fragment:
@@ -59,6 +61,12 @@ running:
   returned: success
   type: list
   elements: str
+consuming:
+  description: The persistent subscriptions that have a consumer, as C(STREAM::GROUP).
+  returned: success
+  type: list
+  elements: str
+  version_added: 2.4.0
 enabled:
   description: The projections that were enabled again, and run.
   returned: success

@@ -11,17 +11,23 @@ import typing as t
 
 from ansible.module_utils.parsing.convert_bool import boolean
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.admin import nodes
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin import backlogs, nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.canary import Pulse
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.groups import Groups
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ServerView
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ClusterView, ServerView
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import handover
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.vaulted import decrypt
 
+if t.TYPE_CHECKING:
+    import ssl
+
+# These operations replace the data or follow a disaster, so a backlog must not delay their full stop.
+_RECOVERIES = ("restore", "clone", "promote")
 WAIT_S = 15.0  # the default of the option wait in cluster
 _COST = "{} is the leader and is stopped without a switchover, so clients may be unable to write for up to 10 s: {}"
 
@@ -36,6 +42,16 @@ class Operator:
         self.user = str(value("eventstore_admin_user") or "admin")
         self.password = str(value("eventstore_admin_password") or "")
         self.has_canary = bool((value("eventstore_turn") or {}).get("canary"))
+        allowed = value(backlogs.OVERRIDE) or []
+        names = allowed if isinstance(allowed, list) else str(allowed).split(",")
+        self.may_skip = [str(name).strip() for name in names]
+
+    def protect_subscriptions(self, cluster: ClusterView, trust: ssl.SSLContext | None, wait_s: float) -> list[str]:
+        """Wait for backlogs before an election and return warnings. Raise ServiceError if a group would skip events."""
+        if not (cluster.is_modern and cluster.master and cluster.master.target):
+            return []
+        admin = Admin(trust, self.user, self.password if trust else "")
+        return backlogs.await_backlogs(Groups(cluster.master.target, admin), self.may_skip, wait_s)
 
 
 class HandedOver(t.NamedTuple):
@@ -51,22 +67,44 @@ class HandedOver(t.NamedTuple):
         return [*self.warnings, *([self.cost] if was_stopped else [])]
 
 
-def hand_over(cluster: t.Mapping[str, t.Any], host: str, operator: Operator, leaving: t.Collection[str]) -> HandedOver:
+def _ends_leadership(cluster: ClusterView, hosts: t.Container[str], *, is_forced: bool) -> bool:
+    """Tell whether stopping these machines stops the leader or, in a forced stop, takes its quorum away."""
+    staying = [node for node in cluster.in_sync if not (node.target and node.target.host in hosts)]
+    return cluster.master not in staying or (is_forced and len(staying) < cluster.quorum_size)
+
+
+def hand_over(
+    cluster: t.Mapping[str, t.Any],
+    host: str,
+    operator: Operator,
+    leaving: t.Collection[str],
+    *,
+    check: bool = False,
+    removes: bool = False,
+) -> HandedOver:
     """Do a switchover if a node of ``host`` is the leader, as soon as the stop would be permitted.
 
     ``cluster``: the option of es_service. ``leaving``: the machines that the play stops with this one, if it may lose
-    the quorum. Nothing happens where no cluster is left to lead, or nodes cannot resign.
+    the quorum. There is no switchover if no cluster is left to lead, or nodes cannot resign.
+
+    Raise ServiceError if the stop would make a subscription skip events. With ``check``, only that is checked.
+    ``removes``: the service is removed.
     """
     try:
         trust = query.build_sweeper(cluster.get("tls")).tls
         look = nodes.Look(cluster["endpoints"], int(cluster.get("cluster_size") or 0) or None, trust)
-        wait_s = 0.0 if cluster.get("override") else float(cluster.get("wait", WAIT_S))
+        wait_s = float(cluster.get("wait", WAIT_S))
     except (EventStoreError, ValueError, TypeError, KeyError):
         return HandedOver()  # the module says what is wrong
     whole = boolean(cluster.get("whole") or False, strict=False)
-    turn = handover.await_switchover(look, host, leaving, wait_s=wait_s, whole=whole)
-    if not turn.successors and not turn.refusal:
-        return HandedOver()
+    is_forced = bool(cluster.get("override"))
+    turn = handover.await_switchover(look, host, leaving, wait_s=0.0 if is_forced or check else wait_s, whole=whole)
+    is_exempt = is_forced and (removes or cluster.get("hold") in _RECOVERIES)
+    warnings = []
+    if not is_exempt and _ends_leadership(turn.cluster, {host, *leaving}, is_forced=is_forced):
+        warnings = operator.protect_subscriptions(turn.cluster, trust, wait_s)
+    if check or not (turn.successors or turn.refusal):
+        return HandedOver(warnings)
     leader = t.cast(ServerView, turn.cluster.master)
 
     def has_ended() -> bool:
@@ -74,14 +112,14 @@ def hand_over(cluster: t.Mapping[str, t.Any], host: str, operator: Operator, lea
         return not (leader.own and leader.own.instance_id in running)
 
     if turn.refusal:
-        return HandedOver((), _COST.format(leader.name, turn.refusal), has_ended)
+        return HandedOver(warnings, _COST.format(leader.name, turn.refusal), has_ended)
     try:
         post = nodes.make_command_sender(turn.cluster, trust, operator.user, operator.password)
         done = handover.hand_over(look, post, turn.successors)
     except EventStoreError as error:
-        return HandedOver((), _COST.format(leader.name, error), has_ended)
+        return HandedOver(warnings, _COST.format(leader.name, error), has_ended)
     show(f"{host}: {done.after} is the leader in place of {done.before}, which can be stopped now")
-    return HandedOver(done.warnings)
+    return HandedOver([*warnings, *done.warnings])
 
 
 def warn_of_missing_password(cluster: t.Mapping[str, t.Any], operator: Operator) -> list[str]:

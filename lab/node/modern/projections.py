@@ -3,6 +3,7 @@
 
 They process nothing. A file ``lab-projections`` in Db tells what breaks when this node begins to lead: the name of a
 projection is one that was too slow, ``*`` is the fault in which all stand still. Both last until someone acts.
+``stall:NAME`` is one that stays Running and never finishes its checkpoint, until it is aborted.
 
 Also as measured: faults by a query or a threshold, the late end of a removal, and what a reset does to the metadata of
 the streams that a query names in ``emit`` or ``linkTo``.
@@ -57,6 +58,7 @@ class Projections:
     def __init__(self, node: ModernNode) -> None:
         self._node = node
         self._term = -1
+        self._stalled: set[str] = set()
         self._asked_first = 0.0
         self._found: dict[str, tuple[str, str]] = {}  # name -> status and reason
         self._going: dict[str, int] = {}  # name -> how many requests still find it
@@ -102,6 +104,7 @@ class Projections:
         names = [*NAMES, *(name for name in stored if name not in NAMES and self._data(name))]
         self._found, self._going = {name: self._status(name) for name in names}, {}
         self._found.update((name, (LOADED, "")) for name in names if _cannot_start(self._data(name)))
+        self._stalled = {name for name in names if f"stall:{name}" in broken}
         if "*" in broken:
             self._found = dict.fromkeys(names, (FAULTED, ALL_STOPPED))
         self._found.update((name, (FAULTED, TOO_SLOW)) for name in broken if name in names)
@@ -135,6 +138,7 @@ class Projections:
         if "json" not in request.headers.get("content-type", ""):
             return Response(415)
         self._found = {name: self._status(name) for name in self._found}
+        self._stalled.clear()
         return Response.of_json("Restarting")
 
     async def _create(self, request: Request) -> Response:
@@ -174,6 +178,7 @@ class Projections:
         is_on = not self._found[name][0].startswith((STOPPED, "Faulted"))
         if part.startswith("command/"):
             command = part.partition("/")[2]
+            self._stalled -= {name} if command == "abort" else set()
             change = {"from": "", "is_reset": True} if command == "reset" else {"enabled": command == "enable"}
             return await self._change(name, change)
         if request.method == "GET":
@@ -203,7 +208,15 @@ class Projections:
     def _shown(self, name: str) -> dict[str, t.Any]:
         status, reason = self._found[name]
         progress = -1.0 if reason == ALL_STOPPED else 100.0
-        return {"name": name, "status": status, "stateReason": reason, "progress": progress, "mode": "Continuous"}
+        work = {"checkpointStatus": "Writing (1)", "bufferedEvents": 399} if name in self._stalled else {}
+        return {
+            **work,
+            "name": name,
+            "status": status,
+            "stateReason": reason,
+            "progress": progress,
+            "mode": "Continuous",
+        }
 
 
 def _cannot_start(data: dict[str, t.Any]) -> bool:

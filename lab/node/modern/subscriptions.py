@@ -1,17 +1,20 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Persistent subscriptions: they are created, changed and removed, and deliver nothing.
+"""Persistent subscriptions: they are created, changed and removed. ``delivery.py`` imitates their consumers.
 
 Defaults, the twice decoded path and how a time of 0 is shown were measured on 24.10.14 and 26.1.0.
 """
 
 from __future__ import annotations
 
+import asyncio
+import collections
 import json
 import typing as t
 from urllib.parse import unquote
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.server import Request, Response
+from lab.node.modern.delivery import STORED, Delivery, view_parked
 from lab.node.modern.leader import ask_leader, keep
 from lab.node.version import VERSION
 
@@ -19,6 +22,7 @@ if t.TYPE_CHECKING:
     from lab.node.modern.node import ModernNode
 
 STREAM = "$persistentSubscriptionConfig"
+CONSUMERS = "$lab-consumers"
 NO_TIME = 2**31 - 1 if server_traits.has(VERSION, "26.0.0") else -(2**31)
 DEFAULTS: dict[str, t.Any] = {
     "resolveLinktos": False,
@@ -42,6 +46,8 @@ class Subscriptions:
 
     def __init__(self, node: ModernNode) -> None:
         self._node = node
+        self._deliveries: dict[tuple[int, str], Delivery] = collections.defaultdict(Delivery)  # by term and group
+        self._lock = asyncio.Lock()
 
     async def answer(self, request: Request) -> Response:
         """Every request about subscriptions; a follower sends it on."""
@@ -49,14 +55,20 @@ class Subscriptions:
             return await ask_leader(self._node, request)
         found: dict[str, dict[str, t.Any]] = self._node.streams.last(STREAM) or {}
         if request.path == "/subscriptions":
-            return Response.of_json([_shown(key) for key in found])
-        stream, group, *_info = request.path[len("/subscriptions/") :].split("/")
+            return Response.of_json(
+                [{**_shown(key), "connectionCount": int(self._read(key)["connected"])} for key in found]
+            )
+        stream, group, *rest = (
+            request.path.partition("/subscriptions/")[2].removeprefix("viewparkedmessages/").split("/")
+        )
         key = unquote(f"{stream}::{group}")
         if request.method != "PUT" and key not in found:
             return Response(404)
-        if request.method == "GET":
-            after = found[key]["checkPointAfterMilliseconds"] or NO_TIME
-            return Response.of_json({"config": {**found[key], "checkPointAfterMilliseconds": after}, **_shown(key)})
+        if rest or request.path.startswith("/lab/"):
+            if key not in found:
+                await keep(self._node, STREAM, "$PersistentConfig", {**found, key: DEFAULTS})
+            async with self._lock:
+                return await self._deliver(request, key, found.get(key, DEFAULTS), rest)
         if request.method == "DELETE":
             del found[key]
         else:
@@ -71,10 +83,31 @@ class Subscriptions:
         await keep(self._node, STREAM, "$PersistentConfig", found)
         return Response(201 if request.method == "PUT" else 200)
 
+    def _read(self, key: str) -> dict[str, t.Any]:
+        return dict(self._node.streams.last(f"{CONSUMERS}-{key}") or STORED)
+
+    async def _deliver(self, request: Request, key: str, config: dict[str, t.Any], rest: list[str]) -> Response:
+        stored, term, stream = self._read(key), self._node.raft.term, key.partition("::")[0]
+        delivery = self._deliveries[term, key]
+        delivery.advance(stored, term)
+        if not rest:
+            stored.update(json.loads(request.body), term=term)
+            response = Response.of_json(stored)
+        elif rest == ["info"]:
+            config = {**config, "checkPointAfterMilliseconds": config["checkPointAfterMilliseconds"] or NO_TIME}
+            response = Response.of_json({"config": config, **_shown(key), **delivery.describe(stored, stream)})
+        elif rest == ["replayParked"]:
+            response = delivery.replay(stored, request.query.get("stopAt", str(2**63)))
+        else:
+            response = view_parked(stored, stream, rest[0], request.headers.get("accept", ""))
+        if stored != self._read(key):
+            await keep(self._node, f"{CONSUMERS}-{key}", "state", stored)
+        return response
+
 
 def _shown(key: str) -> dict[str, t.Any]:
     stream, _colons, group = key.partition("::")
-    return {"eventStreamId": stream, "groupName": group, "status": "Live", "connectionCount": 0}
+    return {"eventStreamId": stream, "groupName": group, "status": "Live"}
 
 
 __all__ = ["DEFAULTS", "Subscriptions"]

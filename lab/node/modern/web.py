@@ -71,6 +71,10 @@ class ModernWeb:
         yield Route("GET", "/info/options", OPERATOR, self._options)
         subscriptions = Subscriptions(self._node).answer
         yield Route("GET", "/subscriptions(/[^/]+/[^/]+/info)?", USER, subscriptions)
+        parked = "/subscriptions/viewparkedmessages/[^/]+/[^/]+/(head/backward|[0-9]+/forward)/1"
+        yield Route("GET", parked, USER, subscriptions)
+        yield Route("POST", "/subscriptions/[^/]+/[^/]+/replayParked", OPERATOR, subscriptions)
+        yield Route("PUT", "/lab/subscriptions/[^/]+/[^/]+", OPERATOR, subscriptions)
         for method in ("PUT", "POST", "DELETE"):
             yield Route(method, "/subscriptions/[^/]+/[^/]+", OPERATOR, subscriptions)
         yield Route("GET", "/sys/subsystems", OPERATOR, self._empty_list)

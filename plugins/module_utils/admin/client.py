@@ -84,6 +84,12 @@ class Admin:
         with Sweeper(self._access) as sweeper:
             return sweeper.sweep(requests, timeout_s=timeout_s)
 
+    def get_paths(self, target: Target, paths: t.Sequence[str], *, timeout_s: float = TIMEOUT_S) -> list[Result]:
+        """GET all ``paths`` from one node, and return a result for each, in order."""
+        requests = [Request(target.address, path, target.server_name, as_user=True) for path in paths]
+        with Sweeper(self._access) as sweeper:
+            return sweeper.sweep(requests, timeout_s=timeout_s)
+
     def ask(self, target: Target, path: str, *, patience_s: float = 0.0) -> t.Any:
         """Return a node's parsed answer to GET ``path``, None for 404. Raise GossipError for any other failure.
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Finds the problems that gossip does not show: full disks, stalled projections, scavenges that never start."""
+"""Finds the problems that gossip does not show: full disks, stalled consumers, scavenges that never start."""
 
 from __future__ import annotations
 
@@ -8,8 +8,11 @@ import typing as t
 from dataclasses import dataclass, field
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits, space
-from ansible_collections.eventstore.cluster.plugins.module_utils.admin import projections
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin import group_health, projections
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Unauthorized
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.groups import Groups
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    EventStoreError,
     FormatError,
     GossipError,
     Playbook,
@@ -33,11 +36,20 @@ Versions = t.Mapping[str, str]  # the address of a node -> the version that it r
 EVERY = "*"
 
 
+class Watch(t.NamedTuple):
+    """How consumers are checked."""
+
+    seconds: float = projections.WATCH_S  # for which a consumer must make no progress to count as stalled
+    all_groups: bool = False
+    consuming: t.Sequence[str] = ()  # the groups that had a consumer earlier in the run
+
+
 @dataclass
 class Health:
     """The findings beyond gossip.
 
     ``free``: node -> free bytes on the disk of its data. ``running``, ``enabled``: names of projections.
+    ``consuming``: the subscription groups that have a consumer.
     ``needs_user``: something could not be checked, because no user was given.
     """
 
@@ -46,6 +58,18 @@ class Health:
     enabled: list[str] = field(default_factory=list)
     problems: list[Problem] = field(default_factory=list)
     needs_user: bool = False
+    consuming: list[str] = field(default_factory=list)
+
+    def add_projections(
+        self, found: projections.Found, stalled: projections.Found, enabled: t.Sequence[str], watch_s: float
+    ) -> None:
+        """Record the projections that make progress, and the problems of the others. None means unknown."""
+        self.running = [each.name for each in found or () if each.is_running and each.name not in _list_names(stalled)]
+        self.enabled = [name for name in enabled if name in self.running]
+        self.problems += projections.find_projection_problems(found, self.enabled)
+        if stalled is None:
+            self.problems += projections.find_projection_problems(None)
+        self.problems += [projections.report_stall(projection, watch_s) for projection in stalled or ()]
 
     def add_disks(self, nodes: t.Sequence[Target], answers: t.Sequence[Result], versions: Versions) -> None:
         """Record the free space of each node from its answer to ``GET /stats``, and a problem if it is low."""
@@ -80,8 +104,10 @@ def check_health(
     plan: Plan,
     enable: t.Sequence[str],
     versions: Versions,
+    *,
+    watch: Watch | None = None,
 ) -> Health:
-    """Query the nodes that answer. ``enable``: projections to enable again if they are faulted; ``*`` is all."""
+    """Query the nodes that answer. ``enable``: projections to enable if faulted or stalled; ``*`` is all."""
     health = Health()
     answers = admin.get(nodes, "/stats", as_user=False)
     refused = next((node for node, answer in zip(nodes, answers) if answer.status == 401), None)
@@ -93,7 +119,11 @@ def check_health(
     health.problems += _check_auto_scavenge(nodes, admin, plan)
     if leader:
         asked = projections.Projections(leader, admin, only_system=_plans_only_system_projections(plan))
-        _check_projections(health, asked, enable)
+        watch = watch or Watch()
+        _check_projections(health, asked, enable, watch.seconds)
+        version = versions.get(str(leader.address), "")
+        if server_traits.is_supported(version) and not server_traits.traits(version).managers:
+            _check_subscriptions(health, Groups(leader, admin), watch)
     return health
 
 
@@ -105,22 +135,39 @@ def _plans_only_system_projections(plan: Plan) -> bool:
     return False
 
 
-def _check_projections(health: Health, asked: projections.Projections, enable: t.Sequence[str]) -> None:
+def _check_projections(health: Health, asked: projections.Projections, enable: t.Sequence[str], watch_s: float) -> None:
+    if asked.are_off():
+        return
     found = asked.settled()
     health.needs_user |= asked.needs_user
-    names = [
-        projection.name
-        for projection in found or ()
-        if projection.is_faulted and (EVERY in enable or projection.name in enable)
-    ]
+    stalled = asked.find_stalled(found, watch_s)
+    faulted = [projection for projection in found or () if projection.is_faulted]
+    names = [name for name in (*_list_names(faulted), *_list_names(stalled)) if EVERY in enable or name in enable]
     if names:
         try:
-            found = asked.enable(names)
+            found = asked.enable(names, _list_names(stalled))
+            stalled = asked.find_stalled(found, watch_s)
         except GossipError as error:
             health.problems.append(error.as_problem("projections-faulted"))
-    running = [projection.name for projection in found or () if projection.status.startswith("Running")]
-    health.running, health.enabled = running, [name for name in names if name in running]
-    health.problems += projections.find_projection_problems(found, health.enabled)
+    health.add_projections(found, stalled, names, watch_s)
+
+
+def _list_names(found: projections.Found) -> list[str]:
+    return [projection.name for projection in found or ()]
+
+
+def _check_subscriptions(health: Health, groups: Groups, watch: Watch) -> None:
+    try:
+        if watch.consuming and not watch.all_groups:
+            health.problems += group_health.check_resumed(groups, set(watch.consuming), watch.seconds)
+        connections = groups.count_connections()
+        health.consuming = [str(name) for name, count in connections.items() if count]
+        if watch.all_groups:
+            health.problems += group_health.check_groups(groups, connections, watch.seconds)
+    except Unauthorized:
+        health.needs_user = True
+    except EventStoreError as error:
+        health.problems.append(error.as_problem("subscriptions-unknown"))
 
 
 def _check_auto_scavenge(nodes: t.Sequence[Target], admin: Admin, plan: Plan) -> t.Iterator[Problem]:
@@ -155,4 +202,4 @@ def _parse_answer(answer: Result) -> t.Any:
         return None
 
 
-__all__ = ["Health", "check_health"]
+__all__ = ["Health", "Watch", "check_health"]

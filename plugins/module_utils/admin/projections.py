@@ -13,8 +13,14 @@ import re
 import typing as t
 from urllib.parse import quote
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin, Change
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, Playbook, Problem, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import AGAIN, Admin, Change
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    FormatError,
+    GossipError,
+    Playbook,
+    Problem,
+    Remedy,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import MASTERS
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable, parse_json
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
@@ -27,6 +33,8 @@ ANSWER_S = 3.0
 # Faulted for so long under one leader is no state of its first seconds; after a command they run within 5 s.
 CONFIRM_S = 10.0
 LONGEST_PAUSE_S = 1.0
+# A healthy projection that retried a checkpoint looked stalled for up to 2.6 s.
+WATCH_S, SHORTEST_WATCH_S = 10.0, 5.0
 ALL_STOPPED = "EventReaderCoreService is stopped"
 LOADED, ENABLED = "Loaded", "(Enabled)"
 CORRECT_QUERY = "Correct its query, or set state: absent"
@@ -37,12 +45,59 @@ _IF_IT_PERSISTS = Remedy("If it persists", Playbook("move_leader"))
 ENABLE = Remedy("To enable the projections again", Playbook("status", {"enable_projections": "true"}))
 
 
+class Progress(t.NamedTuple):
+    """The fields of a projection that show whether it has work and advances. Zero and null are empty strings."""
+
+    checkpoint_status: str = ""
+    checkpoint: str = ""
+    position: str = ""
+    processed: str = ""
+    buffered: str = ""
+    writing: str = ""
+    pending_before: str = ""
+    pending_after: str = ""
+
+
+_PROGRESS_KEYS = Progress(
+    "checkpointStatus",
+    "lastCheckpoint",
+    "position",
+    "eventsProcessedAfterRestart",
+    "bufferedEvents",
+    "writesInProgress",
+    "writePendingEventsBeforeCheckpoint",
+    "writePendingEventsAfterCheckpoint",
+)
+
+
 class Projection(t.NamedTuple):
     """A projection as the leader lists it. ``reason``: why it is faulted."""
 
     name: str
     status: str
     reason: str = ""
+    progress: Progress = Progress()
+
+    @property
+    def is_running(self) -> bool:
+        return self.status.startswith("Running")
+
+    @property
+    def has_work(self) -> bool:
+        now = self.progress
+        work = (now.checkpoint_status, now.buffered, now.writing, now.pending_before, now.pending_after)
+        return self.is_running and any(work)
+
+    def is_stalled_since(self, earlier: Projection) -> bool:
+        """Tell whether the projection had work in both samples and did none. An idle one also keeps its position."""
+        then, now = earlier.progress, self.progress
+        if not (earlier.has_work and self.has_work):
+            return False
+        if (then.checkpoint, then.pending_before) != (now.checkpoint, now.pending_before):
+            return False
+        if then.checkpoint_status and now.checkpoint_status:
+            return True
+        return (then.position, then.processed, then.pending_after) == (now.position, now.processed, now.pending_after)
 
     @property
     def is_faulted(self) -> bool:
@@ -78,6 +133,9 @@ class Projections:
         self._leader, self._admin, self._only_system = leader, admin, only_system
         self.needs_user = False
 
+    def are_off(self) -> bool:
+        return are_off(self._get("/info").body)
+
     def read(self) -> Found:
         result = self._get(PATH)
         self.needs_user = result.status == 401
@@ -95,11 +153,41 @@ class Projections:
         found = wait_until(self.read, _are_all_settled, timeout_s=CONFIRM_S, longest_pause_s=LONGEST_PAUSE_S).last
         return found if _are_all_settled(found) or self._is_still_leader() else None
 
-    def enable(self, names: t.Sequence[str]) -> Found:
+    def find_stalled(self, found: Found, watch_s: float) -> Found:
+        """Return the stalled projections; None if the leader stopped answering or changed."""
+        stalled = watch_for_stalls(found or [], self.read, watch_s)
+        return stalled if not stalled or self._is_still_leader() else None
+
+    def enable(self, names: t.Sequence[str], stalled: t.Container[str] = ()) -> Found:
         """Enable these projections again, and return the state of all afterwards."""
         for name in names:
-            self._admin.change(self._leader, Change("POST", f"/projection/{quote(name)}/command/enable", {}, "enabled"))
+            if name in stalled:
+                self._restart(name)
+            else:
+                self._command(name, "enable")
         return self.settled()
+
+    def _restart(self, name: str) -> None:
+        """Restart a projection from its last checkpoint. ``disable`` would wait for the stalled write forever."""
+
+        def reaches(*states: str) -> bool:
+            def has_state(found: Found) -> bool:
+                return any(each.name == name and each.status.startswith(states) for each in found or ())
+
+            return wait_until(self.read, has_state, timeout_s=CONFIRM_S, longest_pause_s=LONGEST_PAUSE_S).ok
+
+        hint = f"{name} may be left aborted: enable it in the web UI"
+        try:
+            self._command(name, "abort", hint)
+            reaches("Aborted", "Stopped", "Faulted")
+        finally:  # an abort without a response may still have taken effect
+            self._command(name, "enable", hint)
+        if not reaches("Running", "Faulted"):
+            raise GossipError(f"{name} is not running {CONFIRM_S:g} s after it was restarted", hint=hint)
+
+    def _command(self, name: str, command: str, hint: str = AGAIN) -> None:
+        change = Change("POST", f"/projection/{quote(name)}/command/{command}", {}, command)
+        self._admin.change(self._leader, change, hint)
 
     def _get(self, path: str) -> t.Any:
         return self._admin.get([self._leader], path, as_user=False, timeout_s=ANSWER_S)[0]
@@ -108,6 +196,42 @@ class Projections:
         result = self._get("/info")
         state = "" if result.error else str(_get_field(parse_json(result.body), "state"))
         return state.lower() in {name.lower() for name in MASTERS}
+
+
+def are_off(info: bytes) -> bool:
+    """Tell from ``GET /info`` that a node runs no projections. 3.4.0 then never answers requests about them."""
+    try:
+        return _get_field(parse_json(info), "projectionsMode") == "None"
+    except FormatError:
+        return False
+
+
+def watch_for_stalls(first: t.Sequence[Projection], sample: t.Callable[[], Found], watch_s: float) -> Found:
+    """Return the projections that have work and do none for ``watch_s``; None if the last sample failed."""
+    suspects = {each.name: each for each in first if each.has_work}
+
+    def observe() -> Found:
+        nonlocal suspects
+        found = sample() if suspects else []
+        if found is None:
+            return None
+        stalled = [each for each in found if each.name in suspects and each.is_stalled_since(suspects[each.name])]
+        suspects = {each.name: suspects[each.name] for each in stalled}
+        return stalled
+
+    return wait_until(observe, lambda stalled: stalled == [], timeout_s=watch_s, longest_pause_s=0.5).last
+
+
+def report_stall(projection: Projection, watch_s: float) -> Problem:
+    """Describe a projection that ``watch_for_stalls`` has returned."""
+    now = projection.progress
+    text = f"{projection.name} is {projection.status}, but made no progress in {watch_s:.0f} s"
+    text += f" (buffered events {now.buffered or 0}, checkpoint {now.checkpoint_status or 'idle'})"
+    hint = ""
+    if re.match(r"Writing \((?![01]\))", now.checkpoint_status):
+        hint = "It is retrying a checkpoint write, with pauses of up to 256 s. Check whether the cluster accepts writes"
+    remedy = Remedy("To restart it from its last checkpoint", *ENABLE.commands)
+    return Problem("projections-stalled", make_printable(text, 600), hint, remedies=[remedy])
 
 
 def parse(body: bytes) -> Found:
@@ -123,7 +247,14 @@ def read(answer: object) -> Found:
     listed = _get_field(answer, "projections")
     if not isinstance(listed, list):
         return None
-    return [Projection(*(_read_text(entry, key) for key in ("name", "status", "stateReason"))) for entry in listed]
+    return [_read_projection(entry) for entry in listed]
+
+
+def _read_projection(entry: object) -> Projection:
+    name, status, reason = (_read_text(entry, key) for key in ("name", "status", "stateReason"))
+    # Positions are compared whole: that of a projection over many streams is long.
+    progress = Progress(*(str(_get_field(entry, key) or "") for key in _PROGRESS_KEYS))
+    return Projection(name, status, reason, progress)
 
 
 def _read_text(entry: object, key: str) -> str:
@@ -173,8 +304,8 @@ def find_projection_problems(found: Found, enabled: t.Collection[str] = ()) -> t
     if again:
         yield Problem(
             "projections-enabled",
-            f"enabled again: {', '.join(again)}, which had stalled after an election",
-            "If this comes back, set a larger ProjectionExecutionTimeout",
+            f"enabled again: {', '.join(again)}, which had faulted or stalled",
+            "If it happens again, look for the cause in the leader's log",
         )
 
 
@@ -208,8 +339,10 @@ def advise_on_thresholds(name: str) -> str:
 
 
 def _advise_on_fault(projection: Projection) -> str:
+    if "took too long to compile" in projection.reason:
+        return "If it happens again, increase ProjectionCompilationTimeout"
     if "took too long" in projection.reason:
-        return "If it comes back, set a larger ProjectionExecutionTimeout"
+        return "If it happens again, increase ProjectionExecutionTimeout"
     return "Correct its script or the events that it fails at"
 
 
@@ -222,7 +355,10 @@ __all__ = [
     "Projections",
     "advise_on_loaded",
     "advise_on_thresholds",
+    "are_off",
     "find_projection_problems",
     "parse",
     "read",
+    "report_stall",
+    "watch_for_stalls",
 ]

@@ -35,6 +35,8 @@ IS_TLS = "is_tls"  # it was asked over plain HTTP
 
 # Two requests to each node of the largest clusters, and less than macOS lets a process open.
 MAX_THREADS = 128
+# Many requests to one server share a few connections, and so a few TLS handshakes.
+THREADS_PER_SERVER = 8
 
 
 class Request(t.NamedTuple):
@@ -106,14 +108,15 @@ class Sweeper:
         self.user = access.headers if access else {}
         self._needs_user: set[Request] = set()
         self._addresses: dict[str, str | names.Unresolved] = {}
-        self._open: dict[Request, Connection] = {}
+        self._open: dict[tuple[Endpoint, str], list[Connection]] = {}
 
     def __enter__(self) -> Sweeper:
         return self
 
     def __exit__(self, *_exc: object) -> None:
         while self._open:
-            self._open.popitem()[1].close()
+            for connection in self._open.popitem()[1]:
+                connection.close()
 
     def sweep(self, requests: t.Sequence[Request], *, timeout_s: float) -> list[Result]:
         """Send all requests at once; a result for each, in their order, within ``timeout_s`` altogether."""
@@ -127,7 +130,8 @@ class Sweeper:
         hosts = {request.endpoint.host for request in requests}
         missing = [host for host in hosts if not isinstance(self._addresses.get(host), str)]
         self._addresses.update(names.resolve_hosts(missing, timeout_s))
-        with ThreadPoolExecutor(MAX_THREADS) as pool:
+        servers = len({request.endpoint for request in requests})
+        with ThreadPoolExecutor(THREADS_PER_SERVER if servers == 1 else MAX_THREADS) as pool:
             return list(pool.map(self._fetch, requests, deadlines))
 
     def _fetch(self, request: Request, deadline: Deadline) -> Result:
@@ -149,7 +153,9 @@ class Sweeper:
         end = "keep-alive" if self.tls else "close"
         headers = {"Host": str(server), "Accept": "application/json", "Connection": end}
         is_user = request.as_user or request in self._needs_user
-        kept = self._open.pop(request, None)
+        idle, kept = self._open.setdefault((request.endpoint, request.name), []), None
+        with contextlib.suppress(IndexError):
+            kept = idle.pop()
         connection = kept or Connection(server, deadline, tls=self.tls, server_name=request.name)
         deadline.certificate = connection.certificate
         try:
@@ -160,7 +166,7 @@ class Sweeper:
                 raise
             return self._ask(request, server, deadline)  # the server had closed it in the meantime
         if answer.stays_open and self.tls:
-            self._open[request] = connection
+            idle.append(connection)
         else:
             connection.close()
         if answer.status == 401 and self.user and not is_user:

@@ -58,7 +58,9 @@ def soon(monkeypatch: pytest.MonkeyPatch) -> None:
 def look(nodes: ModernNodes, password: str = ADMIN[1], *enable: str, **options: object) -> health.Health:
     node = Target(Endpoint(IP, 2113), "n1/database")
     admin = Admin(nodes.tls, ADMIN[0], password)
-    return health.check_health([node], node, admin, planned(**options), enable, {f"{IP}:2113": "26.1.0"})
+    return health.check_health(
+        [node], node, admin, planned(**options), enable, {f"{IP}:2113": "26.1.0"}, watch=health.Watch(0.5)
+    )
 
 
 def codes(found: health.Health) -> list[str]:
@@ -82,6 +84,16 @@ def test_a_projection_that_was_too_slow_once_is_named_and_enabled_again(start: t
     found = look(nodes, ADMIN[1], *NAMES)
     assert (codes(found), found.enabled) == (["projections-enabled"], ["$streams"])
     assert set(statuses(nodes).values()) == {"Running"}
+
+
+def test_a_stalled_projection_is_reported_and_restarted(start: t.Callable[..., ModernNodes]) -> None:
+    nodes = start(**{FAULTS: "stall:$streams"})
+    found = look(nodes)
+    assert (codes(found), statuses(nodes)["$streams"]) == (["projections-stalled"], "Running")
+    assert "$streams" not in found.running
+    found = look(nodes, ADMIN[1], "*")
+    assert (codes(found), found.enabled) == (["projections-enabled"], ["$streams"])
+    assert codes(look(nodes)) == []
 
 
 def test_the_fault_of_all_is_one_problem_and_all_are_enabled(start: t.Callable[..., ModernNodes]) -> None:

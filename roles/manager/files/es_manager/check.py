@@ -130,7 +130,7 @@ def beyond_gossip(cluster: view.ClusterView, asked: contacts.Contacts, timeout_s
     nodes = [node.target for node in cluster.asked if node.target and node.answers]
     master = cluster.master and cluster.master.answers and cluster.master.target
     requests = [sweep.Request(node.address, "/stats", node.server_name) for node in nodes]
-    requests += [sweep.Request(master.address, projections.PATH, master.server_name)] if master else []
+    requests += [sweep.Request(master.address, "/info", master.server_name)] if master else []
     with asked.sweeper() as sweeper:
         answers = sweeper.sweep(requests, timeout_s=timeout_s) if requests else []
     health = Health()
@@ -141,9 +141,24 @@ def beyond_gossip(cluster: view.ClusterView, asked: contacts.Contacts, timeout_s
             with contextlib.suppress(OSError):  # it is mounted later, or belongs to others
                 tight = space.check_free_space(shutil.disk_usage(path).free, str(path))
                 health.problems += [tight] if tight else []
-    found = projections.parse(answers[-1].body) if master and not answers[-1].error else None
-    health.problems += projections.find_projection_problems(found) if found else []
+    if master and not answers[-1].error and not projections.are_off(answers[-1].body):
+        with asked.sweeper() as sweeper:
+            _check_projections(health, sweeper, master, timeout_s)
     return health
+
+
+def _check_projections(health: Health, sweeper: sweep.Sweeper, leader: view.Target, timeout_s: float) -> None:
+    """Find faulted projections, and stalled ones if enough of the check's time is left to be sure."""
+    request = sweep.Request(leader.address, projections.PATH, leader.server_name)
+
+    def sample() -> projections.Found:
+        return projections.parse(sweeper.sweep([request], timeout_s=timeout_s)[0].body)
+
+    found = sample() or []
+    left_s = signal.getitimer(signal.ITIMER_REAL)[0]
+    watch_s = min(projections.WATCH_S, left_s - timeout_s - 0.5)  # the last sample may time out
+    stalled = projections.watch_for_stalls(found, sample, watch_s) if watch_s >= projections.SHORTEST_WATCH_S else []
+    health.add_projections(found, stalled, (), watch_s)
 
 
 def judge(gossip: ClusterFacts, unreachable: int = CRITICAL) -> tuple[int, str]:

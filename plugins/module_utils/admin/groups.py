@@ -1,0 +1,136 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Reads the state of persistent subscription groups from the leader.
+
+Measured on 24.10.14 and 26.1.0: only a group's ``info`` shows its buffers, and ``liveBufferCount`` is not a backlog.
+"""
+
+from __future__ import annotations
+
+import re
+import typing as t
+from urllib.parse import quote
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, GossipError
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable, parse_json
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin
+    from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import Target
+
+ALL = "$all"
+READ_S = 10.0
+POLL_S = 0.5
+_POSITION = re.compile(r"C:(\d{1,19})/P:(\d{1,19})|(\d{1,19})")
+
+
+class Name(t.NamedTuple):
+    """The stream and the name of a group."""
+
+    stream: str
+    group: str
+
+    @property
+    def path(self) -> str:
+        return "/".join(quote(part, safe="$", errors="replace") for part in self)
+
+    def __str__(self) -> str:
+        return make_printable(f"{self.stream}::{self.group}", 300)
+
+
+class Group(t.NamedTuple):
+    """One sample of a group. A position is an event number, a commit and a prepare position, or empty if unknown."""
+
+    name: Name
+    status: str
+    connections: int
+    buffered: int  # read from the log, and never delivered
+    retrying: int  # waiting to be delivered again
+    outstanding: int  # delivered, and not acknowledged
+    delivered: int  # since the last election, including retries
+    parked: int
+    checkpoint: tuple[int, ...]
+    last_known: tuple[int, ...]
+    min_checkpoint_count: int
+    acknowledge_s: float  # by then an acknowledgement shows in the checkpoint, or the message is sent again
+
+    @property
+    def waiting(self) -> int:
+        return self.buffered + self.retrying
+
+    @property
+    def is_live(self) -> bool:
+        return self.status == "Live"
+
+    @property
+    def is_replaying(self) -> bool:
+        return "ReplayingParkedMessages" in self.status
+
+    @property
+    def counts(self) -> str:
+        backlog = f"at least {self.waiting}" if "Behind" in self.status else self.waiting
+        return f"backlog {backlog}, in flight {self.outstanding}, connections {self.connections}, parked {self.parked}"
+
+
+def parse_group(body: bytes) -> Group | None:
+    """Return the group in a response to ``info``, or None if the response is something else."""
+    try:
+        info = parse_json(body)
+    except FormatError:
+        return None
+    if not isinstance(info, dict) or not isinstance(info.get("readBufferCount"), int):
+        return None
+    config, connections = info.get("config"), info.get("connections")
+    delay_ms = _read_count(config, "messageTimeoutMilliseconds") + _read_count(config, "checkPointAfterMilliseconds")
+    return Group(
+        name=_read_name(info),
+        status=str(info.get("status")),
+        connections=len(connections) if isinstance(connections, list) else 0,
+        buffered=_read_count(info, "readBufferCount"),
+        retrying=_read_count(info, "retryBufferCount"),
+        outstanding=_read_count(info, "outstandingMessagesCount"),
+        delivered=_read_count(info, "totalItemsProcessed"),
+        parked=_read_count(info, "parkedMessageCount"),
+        checkpoint=_read_position(info.get("lastCheckpointedEventPosition")),
+        last_known=_read_position(info.get("lastKnownEventPosition")),
+        min_checkpoint_count=_read_count(config, "minCheckPointCount"),
+        acknowledge_s=delay_ms / 1000 + 3,
+    )
+
+
+def _read_name(entry: t.Mapping[str, object]) -> Name:
+    return Name(str(entry.get("eventStreamId")), str(entry.get("groupName")))
+
+
+def _read_count(entry: object, key: str) -> int:
+    value = entry.get(key) if isinstance(entry, dict) else None
+    return value if isinstance(value, int) and 0 < value < 2**63 else 0
+
+
+def _read_position(value: object) -> tuple[int, ...]:
+    match = _POSITION.fullmatch(str(value))
+    return tuple(int(part) for part in match.groups() if part) if match else ()
+
+
+class Groups:
+    """The groups of one cluster."""
+
+    def __init__(self, leader: Target, admin: Admin) -> None:
+        self._leader, self._admin = leader, admin
+
+    def count_connections(self) -> dict[Name, int]:
+        """Map every group to its number of consumers. Raise EventStoreError if the leader does not list them."""
+        listed = self._admin.ask(self._leader, "/subscriptions", patience_s=READ_S) or []
+        if not isinstance(listed, list) or not all(isinstance(entry, dict) for entry in listed):
+            raise GossipError("GET /subscriptions did not return a list of groups", where=self._leader.label)
+        return {_read_name(entry): _read_count(entry, "connectionCount") for entry in listed}
+
+    def sample(self, names: t.Collection[Name]) -> dict[Name, Group]:
+        """Return the current state of these groups, leaving out any that cannot be read."""
+        paths = [f"/subscriptions/{name.path}/info" for name in names]
+        answers = self._admin.get_paths(self._leader, paths, timeout_s=READ_S) if paths else []
+        found = (parse_group(answer.body) for answer in answers)
+        return {name: group for name, group in zip(names, found) if group and group.name == name}
+
+
+__all__ = ["ALL", "POLL_S", "Group", "Groups", "Name", "parse_group"]

@@ -1,0 +1,226 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Replays the parked messages of one group in batches, and parks a batch again if it may have been lost.
+
+Measured on 24.10.14 and 26.1.0: ``replayParked?stopAt=N`` always answers 200. It moves the messages below event number
+N of the parked stream into the leader's memory, where an election loses them, and makes the stream begin at N. A lower
+N therefore parks messages again. N = 0 blocks all later replays, so message 0 cannot be parked again.
+"""
+
+from __future__ import annotations
+
+import re
+import time
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin, Unauthorized
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.group_health import CLEAR_REPLAY
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.groups import POLL_S, Group, Groups, Name
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    Again,
+    EventStoreError,
+    GossipError,
+    Problem,
+    Remedy,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable, parse_json
+from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ClusterView, Target
+
+BATCH = 50
+PATIENCE_S = 30.0  # without progress, in addition to the group's message timeout
+LONGEST_TIMEOUT_S = 600.0  # a group can have no message timeout at all
+ELECTION_S = 90.0
+_FEED = {"Accept": "application/vnd.eventstore.competingatom+json"}
+
+
+class Replay:
+    """The replay of one group. ``look`` returns the current view of the cluster; ``show`` prints progress."""
+
+    def __init__(
+        self, look: t.Callable[[], ClusterView], admin: Admin, name: Name, show: t.Callable[[str], None]
+    ) -> None:
+        self._look, self._admin, self._name, self._show = look, admin, name, show
+        self._leader, self._epoch = self._find_leader()
+        self.warnings: set[str] = set()
+
+    def run(self, *, limit: int | None = None, start: int | None = None, check: bool = False) -> tuple[range, int]:
+        """Return the event numbers that were replayed, and how many messages were left because of ``limit``.
+
+        ``start``: an earlier event number, from which messages that were already replayed are parked again first.
+        """
+        self._require_group()
+        parked = self._find_parked()
+        if start is not None and start > parked.start:
+            text = f"cannot start at number {start}: only messages below {parked.start} were replayed before"
+            raise self._refuse(text, "Leave out the start to replay from the first parked message")
+        wanted = range(parked.start if start is None else start, parked.stop)
+        chosen = wanted[:limit]
+        if chosen:
+            self._require_consumer()
+        if chosen and not check:
+            if chosen.start < parked.start and not self._park_again(chosen.start):
+                raise self._refuse(f"number {start} could not be parked again", "A scavenge may have removed it")
+            first = chosen.start
+            while first < chosen.stop:
+                stop = min(first + BATCH, chosen.stop) if first else 1  # message 0 goes alone
+                self._replay(range(first, stop), done=first - chosen.start)
+                first = stop
+        return chosen, len(wanted) - len(chosen)
+
+    def _refuse(self, text: str, hint: str) -> GossipError:
+        return GossipError.of(Problem("replay-refused", text, hint, str(self._name)))
+
+    def _require_group(self) -> None:
+        names = Groups(self._leader, self._admin).count_connections()
+        if self._name not in names:
+            nearest = sorted(names, key=lambda name: (set(name).isdisjoint(self._name), name))[:10]
+            hint = f"Existing groups include {', '.join(map(str, nearest))}" if names else "The cluster has no groups"
+            raise self._refuse("there is no such group", hint)
+
+    def _require_consumer(self) -> Group:
+        group = self._sample()
+        if group.is_replaying:
+            raise self._refuse("another replay is running", f"Wait for it. If it does not end: {CLEAR_REPLAY}")
+        if not group.connections:
+            text = "no consumer is connected, and an election would lose replayed messages while they wait"
+            raise self._refuse(text, "Start the consumer first")
+        return group
+
+    def _find_leader(self) -> tuple[Target, object]:
+        """Return the leader, and a value that changes with every election."""
+        leader = self._look().master
+        if not (leader and leader.target and leader.own):
+            raise GossipError("the cluster has no leader")
+        return leader.target, (leader.own.instance_id, leader.own.epoch_number)
+
+    def _sample(self) -> Group:
+        group = Groups(self._leader, self._admin).sample([self._name]).get(self._name)
+        if self._find_leader()[1] != self._epoch:
+            raise GossipError("there was an election")
+        if group is None:
+            raise GossipError("the leader did not report the state of the group")
+        return group
+
+    def _read_feed(self, page: str) -> dict[str, t.Any]:
+        """Return a page of the parked stream. Without ``embed`` it contains no event data."""
+        path = f"/subscriptions/viewparkedmessages/{self._name.path}/{page}/1"
+        answer = self._admin.send("GET", self._leader, path, headers=_FEED)
+        if answer.status == 404:
+            return {}
+        feed = parse_json(answer.body) if answer.status == 200 else None
+        if not isinstance(feed, dict):
+            raise GossipError(f"GET {path}: expected a feed, got HTTP status {answer.status}", where=self._leader.label)
+        return feed
+
+    def _find_source(self, number: int) -> str:
+        """Return NUMBER@STREAM of the event that is parked under this number, or "" if none is."""
+        entries = self._read_feed(f"{number}/forward").get("entries")
+        return make_printable(str(entries[0].get("title") or "unknown"), 300) if entries else ""
+
+    def _find_parked(self) -> range:
+        """Find the event numbers of the parked messages by bisection: the group's count can be 0 after an election."""
+        head = self._read_feed("head/backward")
+        last = re.match(r"(\d{1,18});", str(head.get("eTag")))
+        if not last and head.get("entries"):
+            raise self._refuse("the leader did not report the number of the last parked message", "")
+        end = int(last[1]) + 1 if last else 0
+        low, high = 0, end
+        while low < high:
+            middle = (low + high) // 2
+            low, high = (low, middle) if self._find_source(middle) else (middle + 1, high)
+        return range(low, end)
+
+    def _send(self, stop_at: int) -> None:
+        path = f"/subscriptions/{self._name.path}/replayParked?stopAt={stop_at}"
+        answer = self._admin.send("POST", self._leader, path)
+        if answer.status != 200:
+            raise GossipError(f"POST {path}: HTTP status {answer.status}", where=self._leader.label)
+
+    def _replay(self, batch: range, done: int) -> None:
+        stopped = f"the replay stopped after {done} messages"
+        try:
+            before, source = self._require_consumer(), self._find_source(batch.start)
+        except EventStoreError as error:
+            raise self._interrupt(f"{stopped}: {error.problem}", "The others are still parked") from None
+        if not source:  # a stopAt below that of the other replay would park its messages again
+            raise self._interrupt(f"{stopped}: someone else has replayed number {batch.start}", "")
+        self._show(f"{self._name}: replaying numbers {batch.start} to {batch[-1]}, beginning with event {source}")
+        try:
+            self._send(batch.stop)
+            self._await_batch(batch, before)
+        except EventStoreError as error:
+            is_parked = self._park_again(batch.start)
+            if is_parked and isinstance(error, Unauthorized):
+                raise
+            text, numbers = f"{stopped}: {error.problem}", f"Numbers {batch.start} to {batch[-1]}"
+            if is_parked:
+                hint = f"{numbers} are parked again, so none is lost, but the consumer may get them twice"
+                raise self._interrupt(text, hint) from None
+            if batch.start == 0:
+                hint = f"The server cannot park number 0 again. Check that the application processed event {source}"
+                raise self._interrupt(text, hint) from None
+            hint = (
+                f"{numbers} may not have been processed, and could not be parked again. Do not scavenge until they are"
+            )
+            raise self._interrupt(text, hint, replay_from=str(batch.start)) from None
+
+    def _interrupt(self, text: str, hint: str, **variables: str) -> GossipError:
+        remedies = [Remedy("To continue", Again(variables))]
+        return GossipError.of(Problem("replay-interrupted", text, hint, str(self._name), remedies))
+
+    def _await_batch(self, batch: range, before: Group) -> None:
+        """Wait until the batch has left the parked stream and is acknowledged. Raise GossipError if it is not."""
+        if not wait_until(lambda: not self._find_source(batch[-1]), bool, timeout_s=PATIENCE_S).ok:
+            raise GossipError("the server accepted the request, but replayed nothing")
+        timeout_s = min(before.acknowledge_s, LONGEST_TIMEOUT_S)
+        last, progressed = before, time.monotonic()
+        fewest: tuple[float, float] = (float("inf"), 0)
+
+        def is_done() -> bool:
+            nonlocal last, fewest, progressed
+            now = self._sample()
+            if now.delivered < last.delivered or not now.connections:
+                raise GossipError("the consumer was disconnected")
+            last = now
+            if (now.retrying, now.outstanding) < fewest:
+                fewest, progressed = (now.retrying, now.outstanding), time.monotonic()
+            quiet_s = time.monotonic() - progressed
+            if not (now.is_replaying or now.retrying):
+                if not now.outstanding:
+                    return True
+                if quiet_s > timeout_s and now.checkpoint != before.checkpoint and now.last_known != before.last_known:
+                    self.warnings.add(
+                        f"{self._name} always had messages in flight. The replayed messages were delivered, but their "
+                        "acknowledgements could not be told from those of new events"
+                    )
+                    return True
+            if quiet_s > timeout_s + PATIENCE_S:
+                raise GossipError(f"the consumer did not acknowledge the batch within {quiet_s:.0f} s")
+            return False
+
+        wait_until(is_done, bool, timeout_s=float("inf"))
+
+    def _park_again(self, first: int) -> bool:
+        """Make the parked stream begin at ``first`` again, on whichever node leads. Return whether it does."""
+
+        def attempt() -> bool | None:
+            try:
+                self._leader, self._epoch = self._find_leader()
+                if self._sample().is_replaying:  # it is about to truncate the stream
+                    return None
+                is_parked = bool(self._find_source(first))
+                if is_parked or first == 0:
+                    return is_parked
+                self._send(first)
+                return wait_until(lambda: self._find_source(first), bool, timeout_s=5.0).ok or None
+            except EventStoreError:  # the election is not over
+                return None
+
+        waited = wait_until(attempt, lambda found: found is not None, timeout_s=ELECTION_S, longest_pause_s=POLL_S)
+        return bool(waited.last)
+
+
+__all__ = ["Replay"]

@@ -1,0 +1,116 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Switchovers and replays on three stand-in nodes, which lose messages in an election as real servers do."""
+
+from __future__ import annotations
+
+import json
+import typing as t
+from concurrent.futures import ThreadPoolExecutor
+from types import SimpleNamespace
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.groups import Name
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.nodes import Look
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.replay import Replay
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
+from ansible_collections.eventstore.cluster.plugins.plugin_utils import switchover
+from tests.integration.lab.modern_nodes import ADMIN, ModernNodes, build, until
+
+IPS = [f"127.0.161.{number}" for number in (1, 2, 3)]
+ENDPOINTS = [{"name": f"n{ip[-1]}/db", "host": f"n{ip[-1]}", "kind": "database", "address": f"{ip}:2113"} for ip in IPS]
+
+
+@pytest.fixture(scope="module")
+def nodes(tmp_path_factory: pytest.TempPathFactory) -> t.Iterator[ModernNodes]:
+    made = ModernNodes(build("26.1.0", tmp_path_factory.mktemp("program")), tmp_path_factory.mktemp("nodes"), IPS)
+    made.secure()
+    try:
+        made.start()
+        made.wait_healthy()
+        until("users exist", lambda: made.ask(made.leader(), "/users/$current", user=ADMIN).status == 200)
+        yield made
+    finally:
+        made.close()
+
+
+def group(nodes: ModernNodes, path: str, **state: object) -> t.Any:
+    """Change the state of a group, and return all of it."""
+    sent = {"user": ADMIN, "body": json.dumps(state).encode(), "headers": {"Content-Type": "application/json"}}
+    return nodes.ask(nodes.leader(), f"/lab/subscriptions/{path}", "PUT", **sent).json()
+
+
+def prepare_stop(nodes: ModernNodes, number: int, cluster: t.Any = (), **variables: str) -> str:
+    """Do what es_service does before it stops this node, and return the warnings."""
+    operator = switchover.Operator({"eventstore_admin_password": ADMIN[1], **variables}, SimpleNamespace(template=str))
+    trust = {"ca": str(nodes.directory / "1/certs/ca")}
+    given = {"endpoints": ENDPOINTS, "cluster_size": 3, "tls": trust, "wait": 2, **dict(cluster)}
+    leaving = ["n1", "n2", "n3"] if "override" in given else []
+    return " ".join(switchover.hand_over(given, f"n{number}", operator, leaving).warnings)
+
+
+def replay(nodes: ModernNodes, name: str, **how: t.Any) -> tuple[range, int]:
+    return Replay(Look(ENDPOINTS, 3, nodes.tls), Admin(nodes.tls, *ADMIN), Name("orders", name), print).run(**how)
+
+
+def test_the_leader_stays_while_a_group_would_skip_events(nodes: ModernNodes) -> None:
+    leader, follower = nodes.leader(), nodes.others()[0]
+    group(nodes, "$all/billing", filtered=True, waiting=50)
+    with pytest.raises(EventStoreError, match="allow_skipped_events=billing"):
+        prepare_stop(nodes, leader)
+    with pytest.raises(EventStoreError, match="subscription-would-skip"):
+        prepare_stop(nodes, follower, {"override": "cluster1", "wait": 0})
+    assert prepare_stop(nodes, follower) == ""
+    assert prepare_stop(nodes, leader, {"override": "cluster1", "hold": "restore"}) == ""
+    assert "were not checked" in prepare_stop(nodes, leader, eventstore_admin_password="")
+    assert (nodes.leader(), group(nodes, "$all/billing")["waiting"]) == (leader, 50)
+
+    group(nodes, "$all/billing", connected=True)
+    assert prepare_stop(nodes, leader, {"wait": 30}) == ""
+    assert nodes.leader() != leader
+    assert group(nodes, "$all/billing", connected=False, waiting=50)["skipped"] == 0
+
+    assert "will skip events" in prepare_stop(nodes, nodes.leader(), allow_skipped_events="other, billing")
+    assert group(nodes, "$all/billing")["skipped"] == 50
+
+
+def test_each_parked_message_is_replayed_once(nodes: ModernNodes) -> None:
+    group(nodes, "orders/once", end_parked=80)
+    with pytest.raises(EventStoreError, match="no consumer is connected"):
+        replay(nodes, "once")
+    with pytest.raises(EventStoreError, match=r"no such group.*orders::once"):
+        replay(nodes, "onec")
+    group(nodes, "orders/once", connected=True)
+    assert replay(nodes, "once", check=True) == (range(80), 0)
+    assert replay(nodes, "once", limit=10) == (range(10), 70)
+    assert replay(nodes, "once", limit=5) == (range(10, 15), 65)
+    with pytest.raises(EventStoreError, match="cannot start at number 16"):
+        replay(nodes, "once", start=16)
+    assert replay(nodes, "once") == (range(15, 80), 0)
+    assert replay(nodes, "once") == (range(0), 0)
+    assert group(nodes, "orders/once")["processed"] == list(range(80))
+    assert replay(nodes, "once", start=78) == (range(78, 80), 0)
+    assert group(nodes, "orders/once")["processed"][80:] == [78, 79]
+
+
+def test_a_replay_that_is_stuck_is_refused(nodes: ModernNodes) -> None:
+    group(nodes, "orders/stuck", end_parked=3, connected=True)
+    nodes.ask(nodes.leader(), "/subscriptions/orders/stuck/replayParked?stopAt=0", "POST", user=ADMIN)
+    with pytest.raises(EventStoreError, match="another replay is running"):
+        replay(nodes, "stuck")
+
+
+@pytest.mark.parametrize(("first", "said"), [(1, "1 to 50 are parked again"), (0, "processed event 0@orders")])
+def test_a_replay_survives_an_election(nodes: ModernNodes, first: int, said: str) -> None:
+    name = f"from{first}"
+    group(nodes, f"orders/{name}", first_parked=first, end_parked=60, connected=True, acknowledges=False)
+    with ThreadPoolExecutor() as pool:
+        running = pool.submit(replay, nodes, name)
+        until("a batch is in memory only", lambda: group(nodes, f"orders/{name}")["first_parked"] > first)
+        prepare_stop(nodes, nodes.leader(), {"wait": 30})
+        with pytest.raises(EventStoreError, match=said):
+            running.result()
+    group(nodes, f"orders/{name}", acknowledges=True)
+    replay(nodes, name)
+    assert group(nodes, f"orders/{name}")["processed"] == list(range(1, 60))
