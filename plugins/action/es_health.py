@@ -47,8 +47,7 @@ class ActionModule(ControllerAction):
         # The password is sent over TLS only. Later nodes without TLS have no users, and earlier ones no known faults.
         admin = Admin(context, params["user"], (params["password"] or "") if context else "")
         enable = [] if self._task.check_mode else params["enable"]
-        earlier = self.variables.get("quorum_health") or {}
-        watch = Watch(self._read_watch_time(), params["support"], earlier.get("consuming") or ())
+        watch = Watch(self._read_watch_time(), params["support"], self._list_earlier_consumers())
         health = check_health(nodes, leader, admin, plan, enable, versions, watch=watch)
         health.needs_user &= context is not None
         health.problems += _find_machine_problems(
@@ -72,6 +71,9 @@ class ActionModule(ControllerAction):
             "problems": [problem.facts() for problem in health.problems if problem.facts() in gossip["problems"]],
             "ansible_facts": {"es_gossip": gossip},
         }
+
+    def _list_earlier_consumers(self) -> list[str]:
+        return list((self.variables.get("quorum_health") or {}).get("consuming") or ())
 
     def _read_watch_time(self) -> float:
         given = self.resolve(self.variables.get("status_watch", WATCH_S))

@@ -173,14 +173,17 @@ class Projections:
         if data.get("is_reset") or not data.get("has_run"):
             await keep(self._node, PREFIX + name, "$ProjectionUpdated", {**data, "has_run": True, "is_reset": False})
 
+    async def _obey(self, name: str, command: str) -> Response:
+        if command == "abort":
+            self._stalled.discard(name)
+        change = {"from": "", "is_reset": True} if command == "reset" else {"enabled": command == "enable"}
+        return await self._change(name, change)
+
     async def _about(self, name: str, part: str, request: Request) -> Response:
         data = self._data(name) or {"query": "", "config": {}}  # while it is being removed
         is_on = not self._found[name][0].startswith((STOPPED, "Faulted"))
         if part.startswith("command/"):
-            command = part.partition("/")[2]
-            self._stalled -= {name} if command == "abort" else set()
-            change = {"from": "", "is_reset": True} if command == "reset" else {"enabled": command == "enable"}
-            return await self._change(name, change)
+            return await self._obey(name, part.partition("/")[2])
         if request.method == "GET":
             if part == "query":
                 shown = {"name": name, "query": data["query"], "emitEnabled": data["config"].get("emitEnabled")}

@@ -98,7 +98,7 @@ class ModernWeb:
             yield Route("GET", "/projection/[^/]+(/statistics|/query)?", USER, answer)
             yield Route("GET", "/projection/[^/]+/config", OPERATOR, answer)
             yield Route("POST", "/projections/(restart|continuous)", OPERATOR, answer)
-            yield Route("POST", "/projection/[^/]+/command/(enable|disable|reset)", OPERATOR, answer)
+            yield Route("POST", "/projection/[^/]+/command/(enable|disable|reset|abort)", OPERATOR, answer)
             yield Route("PUT", "/projection/[^/]+/(query|config)", OPERATOR, answer)
             yield Route("DELETE", "/projection/[^/]+", OPERATOR, answer)
         if not self._is_insecure:

@@ -1,0 +1,25 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# Replays the parked messages of one persistent subscription, in batches. With --check it only counts them.
+#   -e replay_stream=<stream>   the stream of the subscription
+#   -e replay_group=<group>     the name of the group
+#   -e replay_limit=<number>    replays only this many, oldest first
+#   -e replay_from=<number>     replays again from this number, which an interrupted run has printed
+- name: Check the plan
+  ansible.builtin.import_playbook: check_group.yml
+
+- name: Replay parked messages
+  hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
+  strategy: ansible.builtin.linear
+  gather_facts: false
+  tasks:
+    - name: Replay the messages and wait for their acknowledgements
+      eventstore.cluster.es_replay:
+        cluster: "{{ preflight_plan.cluster }}"
+        user: "{{ eventstore_admin_user | default(omit) }}"
+        password: "{{ eventstore_admin_password | default(omit) }}"
+        stream: "{{ replay_stream | default('') }}"
+        group: "{{ replay_group | default('') }}"
+        limit: "{{ replay_limit | default(omit) }}"
+        start: "{{ replay_from | default(omit) }}"
+      run_once: true

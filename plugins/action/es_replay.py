@@ -1,0 +1,57 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The whole of es_replay, on the controller."""
+
+from __future__ import annotations
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin import nodes
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.groups import Name
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.names import quote_name
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.replay import Replay
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import USER, ControllerAction, Result, Spec
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
+
+ARGUMENTS: Spec = {
+    "stream": {"type": "str", "required": True},
+    "group": {"type": "str", "required": True},
+    "limit": {"type": "int"},
+    "start": {"type": "int"},
+}
+
+
+class ActionModule(ControllerAction):
+    """Replays the parked messages of one persistent subscription."""
+
+    spec = query.PARTS | USER | ARGUMENTS
+    rules = query.RULES
+
+    def work(self, params: Result) -> Result:
+        _check_arguments(params)
+        trust = self.load_trust(params["tls"])
+        living = nodes.find_living_nodes(params["endpoints"], trust)
+        admin = Admin.of(living, trust, params["user"], params["password"] or "")
+        if server_traits.traits(admin.version).managers:
+            raise ConfigError(f"version {admin.version} cannot replay in batches", hint="Use the web UI")
+        name, check = Name(params["stream"], params["group"]), bool(self._task.check_mode)
+        replay = Replay(nodes.Look(params["endpoints"], params["cluster_size"], trust), admin, name, show)
+        numbers, left = replay.run(limit=params["limit"], start=params["start"], check=check)
+        if numbers:
+            verb = "would replay" if check else "replayed"
+            show(f"{name}: {verb} {len(numbers)} of {len(numbers) + left} parked messages, from number {numbers.start}")
+        else:
+            show(f"{name} has no parked messages")
+        return {"changed": bool(numbers), "replayed": len(numbers), "warnings": sorted(replay.warnings)}
+
+
+def _check_arguments(params: Result) -> None:
+    if not (params["stream"] and params["group"]):
+        hint = "Set replay_stream and replay_group. Put a name that contains $ in single quotes"
+        raise ConfigError("expected the names of a stream and a group", hint=hint)
+    for option in ("stream", "group"):
+        quote_name(params[option], option)
+    for option in ("limit", "start"):
+        if params[option] is not None and params[option] < 1:
+            raise ConfigError(f"expected 1 or more, got {params[option]}", where=option)
