@@ -1625,7 +1625,7 @@ codes:
   projections-enabled:
     severity: [warning]
     meaning: >-
-      Projections were faulted, and this run has enabled them again, as `enable_projections` asked.
+      Projections were faulted or stalled, and this run has enabled them again, as `enable_projections` asked.
     remedy: >-
       Nothing needs to be done now. If they are faulted again after elections, set a larger
       `ProjectionExecutionTimeout`.
@@ -1638,6 +1638,14 @@ codes:
     remedy: >-
       If the message shows an error of the script, correct it first. Run playbook `status` with `-e
       enable_projections=true`. If timeouts recur, set a larger `ProjectionExecutionTimeout`.
+
+  projections-stalled:
+    severity: [unhealthy]
+    meaning: >-
+      A projection is `Running` and has work, but made no progress while it was watched. On 26.1.0 one timed-out
+      checkpoint write causes this.
+    remedy: >-
+      Run playbook `status` with `-e enable_projections=true`, which restarts it from its last checkpoint.
 
   projections-stuck:
     severity: [unhealthy]
@@ -1744,6 +1752,22 @@ codes:
       errors.
     remedy: >-
       Look for errors with `dmesg`. Repair the disk, and mount it read-write again.
+
+  replay-interrupted:
+    severity: [refusal]
+    meaning: >-
+      A replay of parked messages stopped early, for example at an election. The message says what happened to the
+      current batch.
+    remedy: >-
+      Check the consumer, and run the command in the message.
+
+  replay-refused:
+    severity: [refusal]
+    meaning: >-
+      Nothing was replayed: the group does not exist, has no consumer or is already replaying, or `replay_from` is out
+      of range.
+    remedy: >-
+      Correct the options, start the consumer, or wait for the other replay.
 
   replica-lagging:
     severity: [warning, refusal]
@@ -1912,6 +1936,57 @@ codes:
     remedy: >-
       Switch on all machines, and start the nodes that have data with playbook `recover`. Then run the playbook again
       without `--limit`. Use `-e new_cluster=<cluster name>` only to give up all data that are not there now.
+
+  subscription-no-consumer:
+    severity: [warning]
+    meaning: >-
+      A persistent subscription has waiting events and no consumer, or its consumer did not reconnect after a restart.
+    remedy: >-
+      Start the consumer, or delete the group if it is not used.
+
+  subscription-not-acknowledged:
+    severity: [warning]
+    meaning: >-
+      A consumer receives messages, but acknowledged none within the message timeout.
+    remedy: >-
+      Check the log of the consumer, and restart it.
+
+  subscription-not-delivering:
+    severity: [warning]
+    meaning: >-
+      A persistent subscription has waiting events and an idle consumer, but the server delivers nothing.
+    remedy: >-
+      Reconnect the consumer. If that does not help, run playbook `move_leader`.
+
+  subscription-parked:
+    severity: [warning]
+    meaning: >-
+      A persistent subscription has parked messages, which its consumer rejected or never acknowledged.
+    remedy: >-
+      Fix the consumer, then run playbook `replay_parked`.
+
+  subscription-replay-stuck:
+    severity: [warning]
+    meaning: >-
+      A group stays in the status `ReplayingParkedMessages` and ignores further replays. A request with `stopAt=0`
+      causes this.
+    remedy: >-
+      Update the group with a client or in the web UI.
+
+  subscription-would-skip:
+    severity: [refusal]
+    meaning: >-
+      The checkpoint of a persistent subscription on `$all` is ahead of events that no consumer has processed. After
+      an election they would never be delivered.
+    remedy: >-
+      Let the consumers catch up and try again. To accept the loss, add `-e allow_skipped_events=<group>`.
+
+  subscriptions-unknown:
+    severity: [warning]
+    meaning: >-
+      The leader did not report the state of some persistent subscriptions. This is normal just after an election.
+    remedy: >-
+      Run playbook `status` again.
 
   support-ends:
     severity: [warning]
