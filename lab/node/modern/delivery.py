@@ -69,10 +69,8 @@ class Delivery:
         return Response.of_json({"result": "Success"})
 
 
-def view_parked(stored: dict[str, t.Any], stream: str, start: str, accept: str) -> Response:
+def view_parked(stored: dict[str, t.Any], stream: str, start: str) -> Response:
     """Return a page with one entry of the parked stream."""
-    if "competingatom" not in accept:
-        return Response(406)
     if not stored["end_parked"]:
         return Response(404)
     number = stored["end_parked"] - 1 if start == "head" else int(start)

@@ -99,7 +99,7 @@ class Subscriptions:
         elif rest == ["replayParked"]:
             response = delivery.replay(stored, request.query.get("stopAt", str(2**63)))
         else:
-            response = view_parked(stored, stream, rest[0], request.headers.get("accept", ""))
+            response = view_parked(stored, stream, rest[0])
         if stored != self._read(key):
             await keep(self._node, f"{CONSUMERS}-{key}", "state", stored)
         return response

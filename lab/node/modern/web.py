@@ -72,7 +72,7 @@ class ModernWeb:
         subscriptions = Subscriptions(self._node).answer
         yield Route("GET", "/subscriptions(/[^/]+/[^/]+/info)?", USER, subscriptions)
         parked = "/subscriptions/viewparkedmessages/[^/]+/[^/]+/(head/backward|[0-9]+/forward)/1"
-        yield Route("GET", parked, USER, subscriptions)
+        yield Route("GET", parked, USER, subscriptions, ("application/vnd.eventstore.competingatom+json",))
         yield Route("POST", "/subscriptions/[^/]+/[^/]+/replayParked", OPERATOR, subscriptions)
         yield Route("PUT", "/lab/subscriptions/[^/]+/[^/]+", OPERATOR, subscriptions)
         for method in ("PUT", "POST", "DELETE"):
