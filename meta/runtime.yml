@@ -34,6 +34,7 @@ action_groups:
     - es_projection
     - es_promotion
     - es_refuse
+    - es_replay
     - es_report
     - es_restore
     - es_scavenge

@@ -3,6 +3,8 @@
 # Makes another node the leader. Writes pause for one election. With --check it changes nothing. Not needed before a restart, because the playbooks do this
 # themselves.
 #   -e move_leader_to=<host>      the machine of the new leader (default: any but the current one)
+#   -e stop_wait=<seconds>        how long subscriptions on $all may take to drain (default: 15)
+#   -e allow_skipped_events=<group>   continues although this group will skip events
 #   eventstore_admin_password     password of eventstore_admin_user, for nodes of 20.6 and later with certificates
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
@@ -18,6 +20,7 @@
         user: "{{ eventstore_admin_user | default(omit) }}"
         password: "{{ eventstore_admin_password | default(omit) }}"
         machine: "{{ move_leader_to | default(move_master_to) | default(omit) }}"
+        wait: "{{ stop_wait | default(omit) }}"
       register: move_leader_done
       run_once: true
 

@@ -5,8 +5,9 @@
 # 12 s for a machine, and names those that it could not look at.
 #   -e eventstore_report=FILE.html   also writes an HTML report, as site, rolling_restart and upgrades do
 #   -e status_fail=false             succeeds even if the cluster is not healthy
-#   eventstore_admin_password        also looks at disks and projections, and compares the options of the running nodes with the plan
-#   -e enable_projections=true       enables projections again that have stopped
+#   eventstore_admin_password        also looks at disks, projections and subscriptions, and compares the options of the running nodes with the plan
+#   -e enable_projections=true       restarts faulted and stalled projections
+#   -e status_watch=<seconds>        how long a consumer must make no progress to count as stalled (default: 10)
 - name: Show the cluster of {{ eventstore_inventory_group | default('eventstore') }}
   hosts: "{{ eventstore_inventory_group | default('eventstore') }},all,localhost" # as in check_group.yml, so that it can fail without a machine
   strategy: ansible.builtin.linear

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import time
 import typing as t
+from dataclasses import replace
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.groups import ALL, POLL_S, Group, Groups, Name
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy
@@ -17,15 +18,18 @@ NOT_DELIVERING = "subscription-not-delivering"
 NOT_ACKNOWLEDGED = "subscription-not-acknowledged"
 REPLAY_STUCK = "subscription-replay-stuck"
 CLEAR_REPLAY = "Update the group with a client or in the web UI, which ends a replay that is stuck"
-_STALLS = {
-    NO_CONSUMER: ("has waiting events and no consumer", "Start its consumer, or delete the group if it is not used"),
-    NOT_DELIVERING: (
+_STALLS = (
+    Problem(
+        NO_CONSUMER, "has waiting events and no consumer", "Start its consumer, or delete the group if it is not used"
+    ),
+    Problem(
+        NOT_DELIVERING,
         "has a consumer, but the server delivers nothing",
         "Reconnect the consumer. If that does not help, move the leader",
     ),
-    NOT_ACKNOWLEDGED: ("gets no acknowledgements", "Check the log of its consumer, and restart it"),
-    REPLAY_STUCK: ("does not finish replaying its parked messages", CLEAR_REPLAY),
-}
+    Problem(NOT_ACKNOWLEDGED, "gets no acknowledgements", "Check the log of its consumer, and restart it"),
+    Problem(REPLAY_STUCK, "does not finish replaying its parked messages", CLEAR_REPLAY),
+)
 
 
 def find_stall(first: Group, now: Group, seconds: float) -> str:
@@ -86,10 +90,11 @@ def check_groups(groups: Groups, names: t.Collection[Name], watch_s: float) -> t
 def report_group(group: Group, stall: str) -> t.Iterator[Problem]:
     """Yield the problems of one group. ``stall``: the result of ``find_stall``."""
     if stall:
-        text, hint = _STALLS[stall]
+        problem = next(each for each in _STALLS if each.code == stall)
+        hint = problem.hint
         if group.name.stream == ALL and group.waiting:
             hint += ". If the group has a filter, an election can make it skip its backlog"
-        yield Problem(stall, f"{group.name} {text} ({group.counts})", hint)
+        yield replace(problem, text=f"{group.name} {problem.text} ({group.counts})", hint=hint)
     if group.parked:
         replay = Playbook("replay_parked", {"replay_stream": group.name.stream, "replay_group": group.name.group})
         # Ansible would evaluate a template in a name that the operator pastes as an extra variable.

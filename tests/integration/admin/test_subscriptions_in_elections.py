@@ -16,6 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.admin.nodes imp
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.replay import Replay
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.plugin_utils import switchover
+from tests.doubles.certificates import authority
 from tests.integration.lab.modern_nodes import ADMIN, ModernNodes, build, until
 
 IPS = [f"127.0.161.{number}" for number in (1, 2, 3)]
@@ -41,10 +42,10 @@ def group(nodes: ModernNodes, path: str, **state: object) -> t.Any:
     return nodes.ask(nodes.leader(), f"/lab/subscriptions/{path}", "PUT", **sent).json()
 
 
-def prepare_stop(nodes: ModernNodes, number: int, cluster: t.Any = (), **variables: str) -> str:
+def prepare_stop(number: int, cluster: t.Any = (), **variables: str) -> str:
     """Do what es_service does before it stops this node, and return the warnings."""
     operator = switchover.Operator({"eventstore_admin_password": ADMIN[1], **variables}, SimpleNamespace(template=str))
-    trust = {"ca": str(nodes.directory / "1/certs/ca")}
+    trust = {"ca": authority().certificate_pem.decode()}
     given = {"endpoints": ENDPOINTS, "cluster_size": 3, "tls": trust, "wait": 2, **dict(cluster)}
     leaving = ["n1", "n2", "n3"] if "override" in given else []
     return " ".join(switchover.hand_over(given, f"n{number}", operator, leaving).warnings)
@@ -58,20 +59,20 @@ def test_the_leader_stays_while_a_group_would_skip_events(nodes: ModernNodes) ->
     leader, follower = nodes.leader(), nodes.others()[0]
     group(nodes, "$all/billing", filtered=True, waiting=50)
     with pytest.raises(EventStoreError, match="allow_skipped_events=billing"):
-        prepare_stop(nodes, leader)
+        prepare_stop(leader)
     with pytest.raises(EventStoreError, match="subscription-would-skip"):
-        prepare_stop(nodes, follower, {"override": "cluster1", "wait": 0})
-    assert prepare_stop(nodes, follower) == ""
-    assert prepare_stop(nodes, leader, {"override": "cluster1", "hold": "restore"}) == ""
-    assert "were not checked" in prepare_stop(nodes, leader, eventstore_admin_password="")
+        prepare_stop(follower, {"override": "cluster1", "wait": 0})
+    assert prepare_stop(follower) == ""
+    assert prepare_stop(leader, {"override": "cluster1", "hold": "restore"}) == ""
+    assert "were not checked" in prepare_stop(leader, eventstore_admin_password="")
     assert (nodes.leader(), group(nodes, "$all/billing")["waiting"]) == (leader, 50)
 
     group(nodes, "$all/billing", connected=True)
-    assert prepare_stop(nodes, leader, {"wait": 30}) == ""
+    assert prepare_stop(leader, {"wait": 30}) == ""
     assert nodes.leader() != leader
     assert group(nodes, "$all/billing", connected=False, waiting=50)["skipped"] == 0
 
-    assert "will skip events" in prepare_stop(nodes, nodes.leader(), allow_skipped_events="other, billing")
+    assert "will skip events" in prepare_stop(nodes.leader(), allow_skipped_events="other, billing")
     assert group(nodes, "$all/billing")["skipped"] == 50
 
 
@@ -108,7 +109,7 @@ def test_a_replay_survives_an_election(nodes: ModernNodes, first: int, said: str
     with ThreadPoolExecutor() as pool:
         running = pool.submit(replay, nodes, name)
         until("a batch is in memory only", lambda: group(nodes, f"orders/{name}")["first_parked"] > first)
-        prepare_stop(nodes, nodes.leader(), {"wait": 30})
+        prepare_stop(nodes.leader(), {"wait": 30})
         with pytest.raises(EventStoreError, match=said):
             running.result()
     group(nodes, f"orders/{name}", acknowledges=True)
