@@ -8,6 +8,7 @@
 - name: Check that there are machines
   ansible.builtin.import_playbook: check_group.yml
   vars:
+    check_playbook: adopt
     check_plan: false
 
 - name: Adopt a running cluster

@@ -6,6 +6,8 @@
 #   -e backup_timeout=<s>      for a large database, which opens slowly (default: 900)
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
+  vars:
+    check_playbook: backup_verify
 
 - name: Verify backups
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"

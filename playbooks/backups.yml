@@ -4,6 +4,8 @@
 #   eventstore_backup_list  command that prints the names of the backups in other storage, which are then listed too
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
+  vars:
+    check_playbook: backups
 
 - name: List the backups
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"

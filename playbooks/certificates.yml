@@ -5,6 +5,8 @@
 #   -e new_authority=true   the former name of new_ca
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
+  vars:
+    check_playbook: certificates
 
 - name: Show the certificates of the cluster
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
@@ -14,7 +16,7 @@
     - name: Create a CA if there is none
       eventstore.cluster.es_certificates:
         state: authority
-      when: new_ca | default(new_authority) | default(false) | bool
+      when: lookup('eventstore.cluster.es_option', 'new_ca')
       register: certificates_authority
       run_once: true
 

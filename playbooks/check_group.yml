@@ -11,9 +11,9 @@
   vars:
     check_plan: true
     check_group: "{{ ansible_play_name.split() | last }}"
-    check_problems: "{{ groups | eventstore.cluster.es_group_problems(check_group, ansible_play_hosts_all) }}"
-    check_lost: "{{ [lost | default('', true)] | flatten | join(',') | split(',') | map('trim') | select | list }}"
-    check_needs_all: "{{ check_playbook | default('') in ['restore', 'scale', 'replace', 'promote'] }}"
+    check_command: "{{ lookup('eventstore.cluster.es_command', check_playbook | default('')) }}"
+    check_problems: "{{ groups | eventstore.cluster.es_group_problems(check_group, ansible_play_hosts_all) or check_command.problems }}"
+    check_lost: "{{ check_command.lost }}"
   tasks:
     - name: Plan the cluster
       ansible.builtin.set_fact:
@@ -24,10 +24,10 @@
       no_log: true # the plan holds every option, secret ones too
       tags: always
 
-    - name: Go on if the plan has no problem
+    - name: Continue if the options and the inventory are valid
       ansible.builtin.meta: end_play
       when: not (check_plan or check_problems | length > 0)
-        or (preflight_plan.problems | length == 0 and check_lost | length == 0 and not check_needs_all | bool)
+        or (preflight_plan.problems | length == 0 and check_lost | length == 0 and not check_command.needs_all)
       tags: always
 
     - name: Find out which machines are lost
@@ -44,9 +44,15 @@
             directory: "{{ check_machine.config_dir }}"
           when:
             - inventory_hostname in preflight_plan.hosts
-            - inventory_hostname in check_lost or (check_needs_all | bool and check_machine.platform == 'linux')
+            - inventory_hostname in check_lost or (check_command.needs_all and check_machine.platform == 'linux')
           register: check_probe
           diff: false
+
+        - name: Continue if all machines answer
+          ansible.builtin.meta: end_play
+          when:
+            - check_lost | length == 0
+            - ansible_play_hosts | map('extract', hostvars, 'check_probe') | map(attribute='silent', default='') | select | list | length == 0
 
         - name: Ask whether the nodes of lost machines run
           eventstore.cluster.es_gossip_facts:
@@ -59,11 +65,11 @@
         - name: Leave out the lost machines
           ansible.builtin.set_fact:
             preflight_plan: "{{ preflight_plan | eventstore.cluster.es_lost(hostvars, check_playbook | default(''),
-              check_gossip.ansible_facts.es_gossip.members | default([]), ansible_play_hosts_all) }}"
+              check_gossip.ansible_facts.es_gossip.members | default([]), ansible_play_hosts_all, declared=check_lost) }}"
           run_once: true
           no_log: true # the plan holds every option, secret ones too
 
-    - name: Refuse a plan with problems
+    - name: Report the problems
       eventstore.cluster.es_refuse:
         problems: "{{ preflight_plan.problems }}"
       when: preflight_plan.problems | length > 0

@@ -10,6 +10,8 @@
 #   -e reset_projections=<name>  lets a projection start again from the first event, if its new query requires that; this truncates its output streams
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
+  vars:
+    check_playbook: definitions
 
 - name: Set the definitions of the database
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"

@@ -4,6 +4,8 @@
 # answer. With eventstore_admin_password, playbook status compares them too, but does not fail.
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
+  vars:
+    check_playbook: drift
 
 - name: Compare the options of running nodes with the plan
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"

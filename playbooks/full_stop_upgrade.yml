@@ -26,7 +26,7 @@
       stop_cluster: "{{ preflight_plan.cluster_name }}"
       upgrade_accept: "{{ upgrade_accept | default('') }}"
       upgrade_from: "{{ upgrade_from | default('') }}"
-      upgrade_shortest: "{{ 'true' if upgrade_shortest | default(false) | bool else '' }}"
+      upgrade_shortest: "{{ 'true' if lookup('eventstore.cluster.es_option', 'upgrade_shortest') else '' }}"
       lost: "{{ preflight_plan.lost | default([]) | join(',') }}"
   tasks:
     - name: Plan the hop

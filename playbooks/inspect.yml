@@ -2,7 +2,7 @@
 ---
 # Shows what was written by stream and type, which streams were deleted, and what fills the disk. Reads the files of the node with the newest
 # log; choose another machine with --limit. Changes nothing there, and needs no running server.
-#   -e since=<point> -e until=<point>  only this span; a point is a time with a zone, as 2026-12-18T14:05Z, or a position
+#   -e since=<point> -e before=<point> only this span; a point is a time with a zone, as 2026-12-18T14:05Z, or a position
 #   -e backup_name=<name>              a backup in place of a node's log, or latest
 #   -e aside=before-restore-<time>     data that promote or restore has put aside, in place of a node's log
 #   -e show=deletions, -e show=sizes   one part in full
@@ -11,6 +11,8 @@
 #   eventstore_report                  file on the controller for an HTML report, with a drawing of the writes over time
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
+  vars:
+    check_playbook: inspect
 
 - name: Inspect the log
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
@@ -26,12 +28,12 @@
           data: "{{ preflight_plan.hosts[inventory_hostname].nodes | map(attribute='options.Db') }}"
           path: "{{ eventstore_backup_dir | default(omit) }}"
           backup: "{{ backup_name | default(omit) }}"
-          aside: "{{ aside | default(omit) }}"
-          since: "{{ since | string if since is defined else omit }}"
-          until: "{{ until | string if until is defined else omit }}"
-          stream: "{{ stream | string if stream is defined else omit }}"
-          show: "{{ show | default(omit) }}"
-          export: "{{ export | default(omit) }}"
+          aside: "{{ lookup('eventstore.cluster.es_option', 'aside') or omit }}"
+          since: "{{ lookup('eventstore.cluster.es_option', 'since') or omit }}"
+          until: "{{ lookup('eventstore.cluster.es_option', 'before') or omit }}"
+          stream: "{{ lookup('eventstore.cluster.es_option', 'stream') or omit }}"
+          show: "{{ lookup('eventstore.cluster.es_option', 'show') or omit }}"
+          export: "{{ lookup('eventstore.cluster.es_option', 'export') or omit }}"
         locate: true
       ignore_unreachable: true # another host can be read instead
       register: inspect_found

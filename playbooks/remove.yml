@@ -4,6 +4,8 @@
 #   -e stop_cluster=<cluster name>   required if the cluster would lose its quorum
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
+  vars:
+    check_playbook: remove
 
 - name: Remove the cluster
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"

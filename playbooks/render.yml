@@ -4,6 +4,8 @@
 #   -e render_directory=FOLDER   folder to write to (default: eventstore-rendered)
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
+  vars:
+    check_playbook: render
 
 - name: Write the configuration of every machine to a folder on this computer
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"

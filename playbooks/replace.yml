@@ -16,7 +16,7 @@
   gather_facts: false
   any_errors_fatal: true
   vars:
-    replace_named: "{{ [lost | default('', true), replace_lost | default('', true)] | flatten | select | join(',') | replace(' ', '') }}"
+    replace_named: "{{ query('eventstore.cluster.es_option', 'lost', 'replace_lost') | flatten | join(',') }}"
   tasks:
     - name: Check that the lost machine is named
       eventstore.cluster.es_refuse:

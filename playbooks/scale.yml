@@ -23,4 +23,4 @@
         name: eventstore.cluster.scaling
         tasks_from: main.yml
       vars:
-        scaling_lost: "{{ [lost | default('', true)] | flatten | join(',') | replace(' ', '') }}"
+        scaling_lost: "{{ lookup('eventstore.cluster.es_option', 'lost') | join(',') }}"

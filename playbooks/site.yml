@@ -6,6 +6,8 @@
 #   -e new_cluster=<cluster name>   lets new machines form a cluster although others may have data, which they lose when they return
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
+  vars:
+    check_playbook: site
 
 - name: Deploy the cluster and wait until it has quorum
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"

@@ -4,6 +4,8 @@
 #   -e stop_cluster=<cluster name>   required if the cluster would lose its quorum
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
+  vars:
+    check_playbook: stop
 
 - name: Stop the cluster, or some of its machines
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"

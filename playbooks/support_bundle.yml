@@ -6,6 +6,8 @@
 #   eventstore_admin_password    adds the answers that need a user
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
+  vars:
+    check_playbook: support_bundle
 
 - name: Collect what explains the cluster
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"

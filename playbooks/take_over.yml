@@ -8,6 +8,8 @@
 #   -e stop_cluster=<cluster name>        required for a cluster of one node, which is down for some seconds
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
+  vars:
+    check_playbook: take_over
 
 - name: Check all machines, and prepare them without a stop
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"

@@ -4,6 +4,8 @@
 #   ansible-playbook eventstore.cluster.upgrade_plan -i inventory -e upgrade_to=5.0.11
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
+  vars:
+    check_playbook: upgrade_plan
 
 - name: Plan an upgrade
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"

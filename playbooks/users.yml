@@ -5,6 +5,8 @@
 #   eventstore_users            the users, including ops, as in option users of es_user; keep both variables in a vault
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
+  vars:
+    check_playbook: users
 
 - name: Set the users of the database
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"

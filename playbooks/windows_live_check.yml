@@ -6,6 +6,7 @@
 - name: Check that there are machines
   ansible.builtin.import_playbook: check_group.yml
   vars:
+    check_playbook: windows_live_check
     check_plan: false
 
 - name: Test the collection on a Windows host

@@ -14,9 +14,9 @@
     services_state: stopped
     services_hold_arguments:
       lost: "{{ preflight_plan.lost | default([]) | join(',') }}"
-      stop_cluster: "{{ stop_cluster }}"
-      start_empty: "{{ start_empty | default('') }}"
-      fence: "{{ fence | default('') }}"
+      stop_cluster: "{{ stop_cluster }}" # also keeps release_hold from freeing these nodes: see Hold.may_be_released
+      start_empty: "{{ lookup('eventstore.cluster.es_option', 'start_empty') | join(',') }}"
+      fence: "{{ lookup('eventstore.cluster.es_option', 'fence') }}"
       archive_closed: "{{ archive_closed | default('') }}"
   when: inventory_hostname in promotion.stops and inventory_hostname not in promotion.new
 

@@ -30,6 +30,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_use
+from ansible_collections.eventstore.cluster.plugins.module_utils.playbooks.hosts import parse_hosts
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import planned
 from ansible_collections.eventstore.cluster.plugins.module_utils.software.archive import check_checksum, open_archive
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import conditions, unfinished
@@ -89,7 +90,7 @@ class ActionModule(HostAction):
 
     def _refuse_holds(self, operation: str, release_hold: str) -> None:
         """Raise TaskFailure if another operation, or another run of this one, keeps a node of the play stopped."""
-        released = [name for name in release_hold.split(",") if name]
+        released = parse_hosts(release_hold)
         unknown = [name for name in released if name not in self.plan["hosts"]]
         if unknown:
             raise TaskFailure(

@@ -31,6 +31,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.starting import
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.modules.es_promotion import ARGUMENTS, RULES
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result, TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.playbook_options import list_typed, read_given
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.runs import find_hold_owner, is_other_run_here
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.switchover import Operator, warn_of_missing_password
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
@@ -105,13 +106,13 @@ class ActionModule(HostAction):
         return self._plan(seen.sites, seen.request, is_stopped=is_stopped)
 
     def _read_request(self) -> steps.Request:
-        typed = {name: self.resolve(self.variables.get(name)) for name in lost.TYPED}
+        given = read_given(self.variables, self._templar)
         return steps.Request(
             self.plan["cluster_name"],
             self.plan["cluster_size"],
             lost=lost.list_lost(self.plan),
-            given_up=lost.read_names(typed["start_empty"]),
-            typed={name: str(value) for name, value in typed.items() if value},
+            given_up=given.read("start_empty"),
+            typed=list_typed(nodes.PLAYBOOK, given),
         )
 
     def _observe(self, looks: Result, request: steps.Request, *, is_stopped: bool) -> Seen:

@@ -8,6 +8,8 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.playbooks.hosts import parse_hosts
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.playbook_options import Given, list_typed
 
 HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
 
@@ -38,6 +40,11 @@ options:
     type: list
     elements: str
     required: true
+  declared:
+    description: The hosts that are declared lost, instead of the variable C(lost).
+    type: list
+    elements: str
+    version_added: 2.4.0
 """
 
 EXAMPLES = r"""
@@ -53,12 +60,18 @@ _value:
 
 
 def es_lost(
-    plan: Plan, hostvars: HostVars, playbook: str, members: t.Sequence[t.Any], hosts: t.Sequence[str]
+    plan: Plan,
+    hostvars: HostVars,
+    playbook: str,
+    members: t.Sequence[t.Any],
+    hosts: t.Sequence[str],
+    declared: t.Sequence[str] | None = None,
 ) -> dict[str, t.Any]:
     """Return the plan with its lost machines, or with a refusal."""
     given = hostvars[next(iter(plan["hosts"]))]
-    typed = {name: str(given[name]) for name in lost.TYPED if name in given}
-    request = lost.Request(str(playbook), lost.read_names(given.get(lost.LOST)), typed, list(hosts))
+    typed = list_typed(str(playbook), Given(given.get, passed=()))
+    names = parse_hosts(given.get(lost.LOST) if declared is None else declared)
+    request = lost.Request(str(playbook), names, typed, list(hosts))
     found = lost.decide(plan, request, _read_probes(plan, hostvars), members)
     return {**plan, "problems": [found.facts()]} if isinstance(found, Problem) else {**plan, lost.LOST: found}
 

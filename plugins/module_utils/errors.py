@@ -63,7 +63,7 @@ class Playbook:
         return {"playbook": self.name, "variables": dict(self.variables), "limit": list(self.limit)}
 
     def __str__(self) -> str:
-        words = ["ansible-playbook", f"eventstore.cluster.{self.name}", *_list_arguments(self.variables)]
+        words = ["ansible-playbook", f"eventstore.cluster.{self.name}", *list_arguments(self.variables)]
         if self.limit:
             words += ["--limit", ",".join(self.limit)]
         return f"`{shlex.join(words)}`"
@@ -82,11 +82,11 @@ class Again:
     def __str__(self) -> str:
         changes = ["without `--limit`"] if self.without_limit else []
         if self.variables:
-            changes.append(f"with `{shlex.join(_list_arguments(self.variables))}`")
+            changes.append(f"with `{shlex.join(list_arguments(self.variables))}`")
         return f"the same command {' and '.join(changes) or 'again'}"
 
 
-def _list_arguments(variables: t.Mapping[str, str]) -> list[str]:
+def list_arguments(variables: t.Mapping[str, str]) -> list[str]:
     words = []
     for name, value in variables.items():
         # Ansible splits name=value at blanks, and keeps JSON whole.
@@ -336,6 +336,7 @@ __all__ = [
     "end_sentence",
     "format_problem_lines",
     "group_problem_places",
+    "list_arguments",
     "name_machine",
     "order_remedies",
     "read_problem",

@@ -15,14 +15,18 @@ import os
 import typing as t
 
 from ansible import constants, errors
+from ansible import context as cli
 from ansible.executor import module_common
 from ansible.executor.process.worker import WorkerProcess
+from ansible.parsing.dataloader import DataLoader
 from ansible.playbook.play_context import PlayContext
 from ansible.plugins.action import ActionBase
 from ansible.plugins.loader import connection_loader
 from ansible.release import __version__
 from ansible.template import Templar
+from ansible.utils.vars import load_extra_vars
 from ansible.vars.hostvars import HostVars, HostVarsVars
+from jinja2 import Undefined
 
 Result = dict[str, t.Any]
 
@@ -204,6 +208,30 @@ def resolve_with_hostvars(hostvars: t.Mapping[str, t.Mapping[str, t.Any]], host:
     return Templar(hostvars._loader, {**variables._vars, "hostvars": hostvars}).template(variables._vars[name])
 
 
+def resolve_or_none(templar: t.Any, variables: t.Mapping[str, t.Any], name: str) -> t.Any:
+    """Return the value of a variable; None if its template is undefined or gives ``omit``."""
+    try:
+        value = templar.template(variables[name])
+    except errors.AnsibleError as error:
+        if isinstance(error, errors.AnsibleUndefinedVariable) or error.__class__ is _OMITTED:
+            return None
+        raise
+    is_omitted = type(value).__name__ == "_OmitType" if HAS_TAGS else value == variables.get("omit")
+    return None if isinstance(value, Undefined) or is_omitted else value
+
+
+def list_playbooks() -> list[str]:
+    """Return the playbooks on the command line; none for another program than ansible-playbook."""
+    return list(cli.CLIARGS["args"]) if "start_at_task" in cli.CLIARGS else []
+
+
+def list_extra_vars() -> list[str]:
+    """Return the names of the extra vars. Ansible has cached them, unless there are none."""
+    with contextlib.suppress(errors.AnsibleError):  # an empty vault file, which this loader cannot open
+        return list(load_extra_vars(DataLoader()))
+    return []
+
+
 def list_plugin_variables(kind: str, plugin: t.Any) -> list[str]:
     """Return the names of the variables that set the options of a plugin."""
     return list(constants.config.get_plugin_vars(kind, plugin._load_name))
@@ -247,6 +275,9 @@ __all__ = [
     "is_openssh",
     "is_unsafe",
     "is_vaulted",
+    "list_extra_vars",
+    "list_playbooks",
     "list_plugin_variables",
+    "resolve_or_none",
     "resolve_with_hostvars",
 ]

@@ -27,42 +27,27 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.fence.keeping i
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import normalize_path
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.in_use import list_cluster_wide_options
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import MachinePlan, Plan, list_machine_units
+from ansible_collections.eventstore.cluster.plugins.module_utils.playbooks.table import (
+    ADDRESS,
+    CONFIG,
+    DIRECTORY,
+    DROPPED,
+    LEAVING,
+    LOG,
+    NAME,
+    NEW,
+    OF_ALL_NODES,
+    OPTION,
+    PORT,
+    ROLE,
+    UNKNOWN,
+    get_rules,
+)
 
 PENDING, UNKNOWN_OPTIONS, ADDRESS_MOVES = "pending-change", "unknown-options", "address-moves"
 
-DIRECTORY, LOG, ADDRESS, PORT, OPTION, ROLE = "directory", "log", "address", "port", "option", "role"
-CONFIG = "config"  # the configuration gets another directory, and the notes beside it stay behind
-NEW = "new"  # a planned node has no files
-LEAVING = "leaving"  # a node is deployed on a machine with eventstore_leaving
-DROPPED = "dropped"  # a node is deployed, and is no longer in eventstore_nodes
-NAME = "name"  # a dropped node beside a new one
-UNKNOWN = "unknown"  # the options of a node cannot be read
-
-_UNPLANNED = frozenset({LEAVING, DROPPED, NAME})
-_OF_ALL_NODES = frozenset({ADDRESS, PORT, OPTION})
-_ALL = _UNPLANNED | _OF_ALL_NODES | {DIRECTORY, LOG, CONFIG, ROLE, NEW, UNKNOWN}
-
-# Playbook -> the changes that it refuses. It makes the others, or works from the record.
-REFUSED: dict[str, frozenset[str]] = {
-    "site": frozenset({NAME}),  # for the others it has rules of its own: data-left-behind, changes-together, ``roles``
-    "start": frozenset({NAME}),
-    "recover": frozenset({NAME}),
-    "stop": _UNPLANNED,
-    "remove": _UNPLANNED,
-    "rolling_restart": _ALL,
-    "patch": _ALL,
-    "restore": _ALL,
-    "clone": _ALL,
-    "move_data": _ALL - {DIRECTORY, LOG},
-    "rolling_upgrade": _ALL - {LOG, NEW, UNKNOWN},
-    "scale": _OF_ALL_NODES | {LOG, CONFIG, ROLE},  # and replace
-    "promote": _ALL - {ROLE, NEW, PORT},  # another port is a fence
-    "full_stop_upgrade": _UNPLANNED | {DIRECTORY, CONFIG, ROLE},
-}
-
-
 # Changes of which no playbook makes two at once.
-_ONE_AT_A_TIME = ({DIRECTORY}, {LEAVING, NEW}, _OF_ALL_NODES | {LOG, CONFIG}, {ROLE})
+_ONE_AT_A_TIME = ({DIRECTORY}, {LEAVING, NEW}, OF_ALL_NODES | {LOG, CONFIG}, {ROLE})
 
 
 class Change(t.NamedTuple):
@@ -171,7 +156,7 @@ def list_stop_all_options(host: str, machine: MachinePlan, record: Record, versi
     running = {server["name"] for server in servers if server["running"] and server["is_ours"]}
     changes = compare_machine(host, machine, record, version)
     return sorted(
-        {change.option for change in changes if change.kind in _OF_ALL_NODES and change.server in running} - {""}
+        {change.option for change in changes if change.kind in OF_ALL_NODES and change.server in running} - {""}
     )
 
 
@@ -182,7 +167,7 @@ def check_pending_changes(playbook: str, plan: Plan, looks: Looks) -> t.Iterator
     is_upgrade = any(node["version"] not in (None, plan["version"]) for node in index_own_nodes(looks).values())
     are_several = is_upgrade + sum(not kinds.isdisjoint(group) for group in _ONE_AT_A_TIME) > 1
     for change in changes:
-        if change.kind not in REFUSED.get(playbook, ()) or (playbook == "promote" and change.option in FENCE_OPTIONS):
+        if change.kind not in get_rules(playbook).refuses or (playbook == "promote" and change.option in FENCE_OPTIONS):
             continue
         text = f"{change.server} {change.text}"
         if change.kind == UNKNOWN:
@@ -283,7 +268,7 @@ def _advise(change: Change, playbook: str, plan: Plan, look: t.Mapping[str, t.An
         return back, [Remedy(finish, Playbook("move_data"))]
     if change.kind == NEW:
         return back, [Remedy("To add a machine to the cluster", Playbook("scale")), Remedy("To deploy it", site)]
-    if change.kind in _OF_ALL_NODES and change.option:
+    if change.kind in OF_ALL_NODES and change.option:
         stop = Playbook("stop", {"stop_cluster": plan["cluster_name"]})
         return back, [Remedy(f"{finish}, with an outage", stop, site)]
     return back, [Remedy(finish, site)]
@@ -292,7 +277,6 @@ def _advise(change: Change, playbook: str, plan: Plan, look: t.Mapping[str, t.An
 __all__ = [
     "PENDING",
     "PORT",
-    "REFUSED",
     "ROLE",
     "UNKNOWN",
     "Change",

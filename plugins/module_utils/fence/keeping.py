@@ -19,12 +19,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types impo
     Plan,
     map_node_roles,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.playbooks.table import get_rules
 
 OUTSIDE, LOST, UNREADABLE, CLOSED = "outside-fence", "fence-lost", "fence-unreadable", "fence-closed"
 FENCE_OPTIONS = (OPTION, "ClusterGossipPort")  # the second changes with the port
 
-# These are the ways out for an old machine. The others write no file, and start the nodes as they are deployed.
-_UNCHECKED, _AS_DEPLOYED = ("promote", "stop", "remove"), ("start", "recover")
 _VARIABLE = "CERTIFICATE_RESERVED_NODE_COMMON_NAME"
 
 
@@ -40,17 +39,6 @@ def apply_to_machine(machine: MachinePlan, fence: Fence | None) -> MachinePlan:
         if not node["options"].get("Insecure"):
             node["options"] = {**node["options"], OPTION: fence["name"]}
     return {**machine, "nodes": nodes}
-
-
-def apply_to_plan(plan: Plan, fence: Fence | None) -> Plan:
-    """Return the plan with the common name of the fence, on all machines that it is not against."""
-    if not fence:
-        return plan
-    hosts = {
-        host: machine if host in fence["against"] else apply_to_machine(machine, fence)
-        for host, machine in plan["hosts"].items()
-    }
-    return {**plan, "hosts": hosts}
 
 
 def is_known_name(name: str, former_names: t.Iterable[str]) -> bool:
@@ -75,7 +63,8 @@ def find_name_variable(machine: MachinePlan) -> str:
 
 def check_fence(playbook: str, plan: Plan, looks: Looks) -> list[Problem]:
     """Return the reasons why a playbook must not go on beside a fence. ``playbook``: empty for any other play."""
-    if playbook in _UNCHECKED:
+    checked = get_rules(playbook).fence_checks
+    if checked == "nothing":
         return []
     unreadable = list(check_readable(plan, looks))
     fence = record.find_fence(looks)
@@ -85,7 +74,7 @@ def check_fence(playbook: str, plan: Plan, looks: Looks) -> list[Problem]:
     if outside:
         return [refuse_outside(plan, looks, fence, outside)]
     hosts = [host for host, look in looks.items() if "deployed" in look and host in plan["hosts"]]
-    return [] if playbook in _AS_DEPLOYED else list(check_plan(plan, fence, hosts))
+    return [] if checked == "deployed" else list(check_plan(plan, fence, hosts))
 
 
 def check_readable(plan: Plan, looks: Looks) -> t.Iterator[Problem]:
@@ -192,7 +181,6 @@ __all__ = [
     "LOST",
     "OUTSIDE",
     "apply_to_machine",
-    "apply_to_plan",
     "check_all_seen",
     "check_fence",
     "check_plan",

@@ -14,36 +14,17 @@ from dataclasses import dataclass, field
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.promote_advice import advise_promotion
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan, list_voting_nodes
+from ansible_collections.eventstore.cluster.plugins.module_utils.playbooks.table import get_rules, list_playbooks_with
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import MemberFacts
 
 LOST = "lost"
-PLAYBOOKS = ("restore", "start", "recover", "replace", "scale", "rolling_upgrade", "full_stop_upgrade", "promote")
-# These also take the address of a node whose machine is no longer in the inventory.
-_BY_ADDRESS = ("replace", "scale")
-# What an operator types for these playbooks. Advice to run one again repeats it.
-TYPED = (
-    "eventstore_inventory_group",
-    "backup_name",
-    "restore_until",
-    "restore_again",
-    "stop_cluster",
-    "start_empty",
-    "release_hold",
-    "fence",
-    "archive_closed",
-    "replace_lost",
-    "upgrade_abandon",
-    "upgrade_accept",
-    "upgrade_from",
-    "upgrade_shortest",
-)
 
 
 @dataclass(frozen=True)
 class Request:
-    """A run of a playbook. ``typed``: the values of the variables in ``TYPED``; ``lost``: names or addresses.
+    """A run of a playbook. ``typed``: its other options; ``lost``: names or addresses.
 
     ``hosts``: those that --limit has left.
     """
@@ -69,12 +50,6 @@ class Probes:
     silent: t.Mapping[str, str] = field(default_factory=dict)
     deployed: t.Collection[str] = ()
     running: t.Collection[str] = ()
-
-
-def read_names(value: object) -> list[str]:
-    """Read the variable ``lost``: a list, or names with commas between them."""
-    words = value if isinstance(value, (list, tuple)) else str("" if value is None else value).split(",")
-    return list(dict.fromkeys(filter(None, (str(word).strip() for word in words))))
 
 
 def list_lost(plan: t.Mapping[str, t.Any]) -> list[str]:
@@ -104,14 +79,14 @@ def _is_new(plan: Plan, request: Request, probes: Probes, host: str) -> bool:
 
 
 def _check_names(plan: Plan, request: Request) -> Problem | None:
-    if request.lost and request.playbook not in PLAYBOOKS:
+    if request.lost and LOST not in get_rules(request.playbook).options:
         return Problem(
             "lost-unknown",
-            f"lost is set, and only these playbooks read it: {', '.join(PLAYBOOKS)}",
+            f"lost is set, and only these playbooks read it: {', '.join(list_playbooks_with(LOST))}",
             "Nothing was changed. Run this one without lost, and leave machines out with --limit",
         )
     unknown = [name for name in request.lost if name not in plan["hosts"]]
-    if request.playbook in _BY_ADDRESS:
+    if get_rules(request.playbook).lost_by_address:
         unknown = [name for name in unknown if "." not in name and ":" not in name]
     if not unknown:
         return None
@@ -259,12 +234,9 @@ def advise_on_lost(plan: Plan) -> list[str]:
 
 __all__ = [
     "LOST",
-    "PLAYBOOKS",
-    "TYPED",
     "Probes",
     "Request",
     "advise_on_lost",
     "decide",
     "list_lost",
-    "read_names",
 ]

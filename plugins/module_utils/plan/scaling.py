@@ -23,6 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types impo
     PlannedEndpoint,
     list_voting_nodes,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.playbooks.hosts import parse_hosts
 from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import (
     allows_split_brain,
     count_common_nodes,
@@ -214,7 +215,7 @@ def check_scaling(
         status = Remedy("To see what to correct first", Playbook("status"))
         return [Problem("not-healthy", text, "", remedies=[status])]
     way = list(_plan_voter_steps(plan, voters))
-    names = [name for name in lost.split(",") if name]
+    names = parse_hosts(lost)
     return [*_check_confirmation(plan, voters, way, confirmed, names), *_check_lost_nodes(plan, gossip, way, names)]
 
 

@@ -12,6 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import S
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import COPYING
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import format_second
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.lost import LOST, list_lost
+from ansible_collections.eventstore.cluster.plugins.module_utils.playbooks.table import get_rules
 from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.nodes import PLAYBOOK, Node, join_hosts
 from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.sites import Sites, is_only_marked
 from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.steps import (
@@ -20,7 +21,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.steps
     needs_full_stop,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import quorum
-from ansible_collections.eventstore.cluster.plugins.module_utils.windows.support import SWAP_BY_HAND
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
@@ -45,7 +45,9 @@ def check_request(plan: Plan, request: Request, hosts: t.Container[str]) -> Prob
         return Problem("promote-unsupported", text, UNCHANGED, remedies=[upgrade])
     if crowded:
         text = "playbook promote needs one node on each machine, as the nodes of a machine get their files together"
-        return Problem("promote-unsupported", text, f"{UNCHANGED}. {SWAP_BY_HAND}", ", ".join(crowded))
+        return Problem(
+            "promote-unsupported", text, f"{UNCHANGED}. {get_rules('promote').on_windows}", ", ".join(crowded)
+        )
     if typed != request.cluster:
         text = f"stop_cluster is {typed}, but the cluster is {request.cluster}"
         return Problem("promote-unconfirmed", text, f"{UNCHANGED}. Check that this is the inventory that you mean")

@@ -24,6 +24,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     ServiceError,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.files.notes import read_if_exists, write
+from ansible_collections.eventstore.cluster.plugins.module_utils.playbooks.table import get_rules
 from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import quorum
 from ansible_collections.eventstore.cluster.plugins.module_utils.restore_name import RestoreName
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json
@@ -32,8 +33,6 @@ HOLD_SUFFIX, RESTORE_SUFFIX = ".hold", ".restore"
 HELD, HOLD_LOST, RESTORE_UNFINISHED = "held", "hold-lost", "restore-unfinished"
 UNKNOWN = "unknown"  # each field of a damaged hold
 FULL_STOP, PROMOTE = "full_stop_upgrade", "promote"
-
-_NO_WAY_BACK = {FULL_STOP: "a node may have opened its data in the new version, or the former one is not recorded"}
 
 # Machine/name -> the node as es_preflight has seen it.
 Seen = t.Mapping[str, t.Mapping[str, t.Any]]
@@ -227,7 +226,7 @@ def _report_hold(hold: Hold, where: str, abandon: t.Sequence[Remedy]) -> Problem
     finish = [] if hold.operation == UNKNOWN else [Remedy("To finish it", _repeat(hold))]
     hint = "Wait for that run, unless it was killed"
     if not abandon:
-        hint += f". It cannot be abandoned: {_NO_WAY_BACK.get(hold.operation, 'a majority has its new data already')}"
+        hint += f". It cannot be abandoned: {get_rules(hold.operation).no_way_back}"
     return Problem(HELD, str(hold), hint, where, [*finish, *abandon])
 
 

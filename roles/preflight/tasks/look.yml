@@ -9,5 +9,5 @@
       dns: "{{ preflight_plan.dns }}"
       provider: "{{ preflight_plan.provider }}"
       version: "{{ preflight_plan.version }}"
-      start_empty: "{{ inventory_hostname in (start_empty | default('')).split(',') }}"
+      start_empty: "{{ start_empty is defined and inventory_hostname in lookup('eventstore.cluster.es_option', 'start_empty') }}"
   register: preflight_look

@@ -16,6 +16,6 @@
       new_cluster: "{{ new_cluster | default('') }}"
       playbook: "{{ __preflight_playbook }}"
       hold: "{{ services_hold | default('') }}"
-      release_hold: "{{ release_hold | default('') }}"
+      release_hold: "{{ lookup('eventstore.cluster.es_option', 'release_hold') | join(',') }}"
   register: preflight_together
   run_once: true

@@ -4,5 +4,5 @@
   eventstore.cluster.es_machine:
     parts: "{{ services_parts | default(['files', 'services']) }}"
     cluster: "{{ __services_cluster }}"
-    start_empty: "{{ inventory_hostname in (start_empty | default('')).split(',') }}"
+    start_empty: "{{ start_empty is defined and inventory_hostname in lookup('eventstore.cluster.es_option', 'start_empty') }}"
   register: services_results

@@ -20,6 +20,6 @@
   eventstore.cluster.es_machine:
     parts: [rejoin]
     cluster: "{{ __services_cluster }}"
-    start_empty: "{{ inventory_hostname in (start_empty | default('')).split(',') }}"
+    start_empty: "{{ start_empty is defined and inventory_hostname in lookup('eventstore.cluster.es_option', 'start_empty') }}"
   when: services_patched.postponed is undefined
   register: services_results

@@ -17,7 +17,7 @@ __services_policy:
   break_lease: "{{ break_lease | default('') }}"
   hold: "{{ services_hold | default('') }}"
   hold_arguments: "{{ services_hold_arguments | default({}) }}"
-  release_hold: "{{ inventory_hostname in (release_hold | default('')).split(',') }}"
+  release_hold: "{{ release_hold is defined and inventory_hostname in lookup('eventstore.cluster.es_option', 'release_hold') }}"
   wait: "{{ stop_wait | default(15) }}"
   whole: "{{ services_whole | default(false) }}"
   calm: "{{ 2 if rolling_last_turn | default(true) else 1 }}" # the next turn's stop waits for the rest

@@ -1,0 +1,172 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""The options of all playbooks. ``table.py`` says which playbook takes which."""
+
+from __future__ import annotations
+
+import typing as t
+
+BOOLEAN, NUMBER, STRING, LIST, PATH, SECRET = "boolean", "number", "string", "list", "path", "secret"
+HOSTS, CLUSTER, VERSION = "host list", "cluster name", "version"
+TIME, POINT, EXACT_POINT = "time", "time or position", "exact time or position"
+
+
+class Option(t.NamedTuple):
+    """A variable that an operator passes to a playbook."""
+
+    type: str
+    description: str
+    default: object = None
+    choices: tuple[str, ...] = ()
+    aliases: tuple[str, ...] = ()  # other names that work
+    guesses: str = ""  # a regular expression for wrong names that people try; misspellings are found anyway
+    is_critical: bool = False  # if it went unnoticed, the playbook would do harm
+
+
+OPTIONS = {
+    "adopt_inventory": Option(PATH, "The inventory file to write. It must not exist.", "adopted.yml"),
+    "archive_closed": Option(CLUSTER, "Confirms that a lost archiver can no longer write to the archive."),
+    "aside": Option(STRING, "Reads data that a restore or failover has set aside, such as ``before-restore-TIME``."),
+    "backup_name": Option(
+        STRING, "The backup to use, as ``backups`` lists it.", guesses="backup|backup_id|restore_(backup|name)"
+    ),
+    "backup_timeout": Option(NUMBER, "Seconds to wait for an isolated node to open a backup.", 900),
+    "before": Option(
+        POINT,
+        "The end of the range. Ansible warns that the name ``until`` is reserved.",
+        aliases=("until",),
+        guesses="to|till|end|(inspect|logs|restore)_until",
+    ),
+    "break_lease": Option(STRING, "Releases the restart lock of a killed run. The error message shows the value."),
+    "clean_logs_days": Option(
+        NUMBER,
+        "Removes logs older than this many days.",
+        30,
+        guesses="days|clean_days|clean_logs_(age|keep)",
+        is_critical=True,
+    ),
+    "clone_password": Option(SECRET, "The admin password in the backup. Pass it in a vault file."),
+    "database_remove_data": Option(CLUSTER, "Also deletes the data.", guesses="(remove|delete)_data"),
+    "enable_projections": Option(BOOLEAN, "Enables projections that have stopped.", False),
+    "eventstore_report": Option(PATH, "Also writes an HTML report to this file.", guesses="(html_)?report"),
+    "export": Option(
+        PATH,
+        "Writes the events to this new file, as JSON lines. Needs ``stream`` or ``since``.",
+        guesses="inspect_export",
+    ),
+    "fence": Option(
+        STRING,
+        "``firewall`` or ``network``: fences the lost site if neither a new common name nor a new port can.",
+        guesses="fencing|promote_fence",
+    ),
+    "logs_since": Option(TIME, "The start of the range.", "24h", guesses="since|(logs_)?(from|start)"),
+    "logs_until": Option(TIME, "The end of the range; by default, now.", guesses="until|(logs_)?(to|end|before)"),
+    "lost": Option(
+        HOSTS,
+        "Hosts that will never return. The playbook continues without them.",
+        guesses="(lost|dead)_(host|node|machine)s?",
+    ),
+    "move_leader_to": Option(
+        STRING,
+        "The host of the new leader; by default, any follower.",
+        aliases=("move_master_to",),
+        guesses="(move_|leader_)?to|(new_)?(leader|master)|candidate",
+    ),
+    "new_ca": Option(
+        BOOLEAN,
+        "Creates a CA in ``eventstore_certificates`` if there is none.",
+        False,
+        aliases=("new_authority",),
+        guesses="create_ca",
+    ),
+    "new_cluster": Option(CLUSTER, "Lets empty hosts form a cluster. Other hosts lose their data when they return."),
+    "patch_reboot_timeout": Option(NUMBER, "Seconds to wait for a host to reboot.", 600),
+    "release_hold": Option(HOSTS, "Starts hosts that an interrupted playbook keeps stopped, and abandons its work."),
+    "render_directory": Option(PATH, "The directory to write to.", "eventstore-rendered", guesses="render_(dir|to)"),
+    "renew_days": Option(
+        NUMBER, "Also renews certificates from your own CA that expire within this many days.", 30, guesses="days"
+    ),
+    "replace_lost": Option(HOSTS, "The former name of ``lost``. Here both also accept the address of a node."),
+    "reset_projections": Option(
+        LIST, "Projections that may restart from the first event. This truncates their output streams."
+    ),
+    "restore_again": Option(CLUSTER, "Confirms that you want to repeat a restore that has finished."),
+    "restore_discard": Option(
+        CLUSTER, "Deletes the replaced data instead of keeping it, for a disk without room for both."
+    ),
+    "restore_until": Option(
+        EXACT_POINT,
+        "Keeps only what was written before this point.",
+        guesses=r"until|since|before|pitr(_\w+)?|point_in_time|(backup|clone|eventstore_restore)_until"
+        r"|(restore|clone|recovery)_(to|at|before|since|target|point)"
+        r"|((restore|clone|recovery)(_target|_to)?|target)_(time|timestamp|date|position)",
+        is_critical=True,
+    ),
+    "rolling_all": Option(
+        CLUSTER, "Restarts all servers, even if no restart is pending.", guesses="restart_all|force_restart"
+    ),
+    "scavenge_backup": Option(BOOLEAN, "Takes a backup first if backups are scheduled.", True, guesses="backup"),
+    "scavenge_discard_undeleted": Option(
+        BOOLEAN, "Scavenges even if that removes events whose deletion was undone.", False
+    ),
+    "scavenge_every": Option(
+        NUMBER, "Skips nodes that were scavenged within this many hours, to resume an interrupted run.", guesses="every"
+    ),
+    "scavenge_stop": Option(
+        BOOLEAN,
+        "Stops a running scavenge instead of starting one. Needs 22.10 or later.",
+        False,
+        guesses=r"(scav\w+_)?(stop|stopped|cancel|abort|pause|kill)(_scav\w+)?|scavenge_state",
+        is_critical=True,
+    ),
+    "show": Option(STRING, "Shows one part in full: ``events``, ``deletions`` or ``sizes``.", guesses="inspect_show"),
+    "since": Option(POINT, "The start of the range.", guesses="from|after|start|(inspect|logs)_since"),
+    "start_empty": Option(HOSTS, "Starts these hosts without their data. They copy it from the other nodes."),
+    "status_fail": Option(BOOLEAN, "Fails if the cluster is not healthy.", True),
+    "stop_cluster": Option(CLUSTER, "Confirms an outage: allows a stop that leaves the cluster without quorum."),
+    "stop_wait": Option(NUMBER, "Seconds to wait for a stop to become safe before it is refused.", 15),
+    "stream": Option(STRING, "Shows only this stream.", guesses="stream_(name|id)|inspect_stream"),
+    "support_directory": Option(
+        PATH, "Where to write the zip file; by default, the current directory.", guesses="support_dir"
+    ),
+    "take_over_back": Option(
+        CLUSTER,
+        "Returns the nodes to their former services.",
+        guesses="take_?over_(undo|rollback|revert)",
+        is_critical=True,
+    ),
+    "take_over_changes": Option(CLUSTER, "Accepts that server options change."),
+    "upgrade_abandon": Option(
+        VERSION,
+        "Rolls a partial upgrade to this version back to ``eventstore_version``.",
+        guesses="abandon|upgrade_(abort|rollback)",
+        is_critical=True,
+    ),
+    "upgrade_accept": Option(
+        VERSION, "Confirms that you accept the prerequisites and irreversible changes of this version."
+    ),
+    "upgrade_from": Option(VERSION, "The version of stopped nodes, if no host shows it."),
+    "upgrade_shortest": Option(BOOLEAN, "Takes the path with the fewest upgrades, even if it needs downtime.", False),
+    "upgrade_to": Option(VERSION, "The target version."),
+    "windows_live_check": Option(STRING, "``yes`` allows the test to write temporary files and reserve a URL."),
+}
+# Each name that works, aliases included -> its option.
+NAMES = {alias: name for name, option in OPTIONS.items() for alias in (name, *option.aliases)}
+
+__all__ = [
+    "BOOLEAN",
+    "CLUSTER",
+    "EXACT_POINT",
+    "HOSTS",
+    "LIST",
+    "NAMES",
+    "NUMBER",
+    "OPTIONS",
+    "PATH",
+    "POINT",
+    "SECRET",
+    "STRING",
+    "TIME",
+    "VERSION",
+    "Option",
+]
