@@ -8,6 +8,8 @@
 #   eventstore_admin_password     password of eventstore_admin_user, for nodes of 20.6 and later with certificates
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
+  vars:
+    check_playbook: move_leader
 
 - name: Make another node the leader
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"

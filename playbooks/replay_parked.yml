@@ -7,6 +7,8 @@
 #   -e replay_from=<number>     replays again from this number, which an interrupted run has printed
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
+  vars:
+    check_playbook: replay_parked
 
 - name: Replay parked messages
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"

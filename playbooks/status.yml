@@ -14,7 +14,8 @@
   gather_facts: false
   vars:
     status_group: "{{ ansible_play_name.split() | last }}"
-    status_missing: "{{ groups | eventstore.cluster.es_group_problems(status_group, ansible_play_hosts_all) }}"
+    status_missing: "{{ groups | eventstore.cluster.es_group_problems(status_group, ansible_play_hosts_all)
+      or lookup('eventstore.cluster.es_command', 'status').problems }}"
     # Most mistakes in a plan leave the addresses, and who has just taken a dead machine out wants to see the cluster.
     status_can_ask: "{{ status_plan.endpoints | length > 0 }}"
     preflight_plan: "{{ status_plan }}" # not a fact, so that no later play takes a plan with problems
@@ -22,10 +23,10 @@
       until: none
       user: "{{ eventstore_admin_user | default(omit) }}"
       password: "{{ eventstore_admin_password | default(omit, true) }}"
-      enable: "{{ ['*'] if enable_projections | default(false) | bool else [] }}"
+      enable: "{{ ['*'] if lookup('eventstore.cluster.es_option', 'enable_projections') else [] }}"
       status: true
       problems: "{{ ansible_play_hosts | map('extract', hostvars, ['status_services', 'problems']) | select('defined') | flatten }}"
-      healthy: "{{ status_fail | default(true) }}"
+      healthy: "{{ lookup('eventstore.cluster.es_option', 'status_fail') }}"
   tasks:
     - name: Plan the cluster
       ansible.builtin.set_fact:

@@ -1,57 +1,122 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Write the page of playbooks from the table in README.md. With --check, compare the page with it instead."""
+"""Write the page of playbooks from the table of playbooks. With --check, compare the page with it instead."""
 
 from __future__ import annotations
 
-import re
 import sys
+import textwrap
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
+sys.path.insert(0, str(ROOT / "collections"))
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.playbooks import options, table  # noqa: E402
+
 PAGE = ROOT / "docs/docsite/rst/playbooks.rst"
 HEAD = """\
 ..
   SPDX-License-Identifier: GPL-3.0-or-later
 
-  Written by scripts/playbooks.py: change the table in README.md.
+  Written by scripts/playbooks.py: change plugins/module_utils/playbooks.
 
 .. _ansible_collections.eventstore.cluster.docsite.playbooks:
 
 Playbooks
 =========
 
-Install the collection from its repository. Then run a playbook by its full name, and pass what it requires with ``-e``:
+Run a playbook by its full name, and pass its options with ``-e``. Add ``--check --diff`` for a dry run.
 
 .. code-block:: console
 
-    $ ansible-galaxy collection install git+URL
     $ ansible-playbook eventstore.cluster.stop -i hosts.yml -e stop_cluster=orders
 
-Each supports ``--check --diff``.
+Every playbook takes ``-e eventstore_inventory_group=GROUP``, for a cluster that is not in the group ``eventstore``.
 
-.. list-table::
-   :header-rows: 1
-   :widths: 25 45 30
+{overview}
+How to write values
+-------------------
 
+boolean
+  ``true``, ``yes``, ``y``, ``on`` or ``1``; ``false``, ``no``, ``n``, ``off`` or ``0``.
+
+host list
+  Inventory names separated by commas, such as ``es1,es2``, or a YAML list.
+
+cluster name
+  The value of ``eventstore_cluster_name``. You type it to confirm something that causes downtime or discards data.
+
+time
+  ``2026-12-18T14:05Z``, ``2026-12-18T15:05+01:00``, a date, Unix time as ``@1797602700``, or how long ago: ``90m``,
+  ``24h``, ``2d``. Without a time zone, it is UTC.
+
+exact time
+  A time with a time zone, or Unix time. Durations are rejected, because the dry run and the real run would differ.
+
+position
+  A log position: ``73418`` or ``C:73418/P:73418``.
+
+Ansible ends a ``NAME=VALUE`` argument at the first space, even inside shell quotes. Pass such a value as JSON:
+``-e '{{"since": "2026-12-18 14:05"}}'``.
+
+Validation
+----------
+
+Before it connects to a host, a playbook rejects invalid values, and values that were cut at a space. It also looks
+for misspellings and synonyms of its options, such as ``scavange_stop`` or ``restore_target_time``:
+
+* On the command line of one of these playbooks, such a name is an error.
+* In ``-e @FILE``, in AWX, or when your playbook imports one of these, it may be your own variable. It is an error
+  only where ignoring it would do harm, as for ``restore_until`` and ``scavenge_stop``.
+* Inventory variables, facts and registered results are never taken for misspellings.
+
+Commands in messages
+--------------------
+
+Suggested commands include your inventory, login and vault arguments. A command that repeats your run also keeps its
+options and ``--limit``. If your command line has a password or a variable of your own, the message says "the same
+command with ..." instead of printing it. Add such variables yourself to any other suggested command.
 """
 
 
-def render_page(readme: str) -> str:
+def render_table(widths: str, *rows: tuple[str, ...]) -> str:
+    lines = [f".. list-table::\n   :header-rows: 1\n   :widths: {widths}\n"]
+    for row in rows:
+        for column, cell in enumerate(row):
+            lines += textwrap.wrap(f"   {' ' if column else '*'} - {cell}", 160, subsequent_indent=" " * 7)
+    return "\n".join(lines) + "\n"
+
+
+def describe_option(name: str) -> tuple[str, ...]:
+    option = options.OPTIONS[name]
+    default = "" if option.default is None else f"``{str(option.default).lower()}``"
+    kind = ", ".join(f"``{choice}``" for choice in option.choices) or option.type
+    return f"``{name}``", kind, default, option.description + "".join(f" Alias: ``{each}``." for each in option.aliases)
+
+
+def render_page() -> str:
     """Return the page in reStructuredText."""
-    section = readme.partition("\n## Playbooks\n")[2].partition("\n## ")[0]
-    lines = []
-    for row in re.findall(r"^\| (.*)\|$", section, re.MULTILINE):
-        for column, cell in enumerate(row.replace("`", "``").split("|")):
-            lines.append(f"   {' ' if column else '*'} - {cell.strip()}".rstrip())
-    return HEAD + "\n".join(lines) + "\n"
+    overview = ((f"`{name}`_", rules.summary) for name, rules in table.PLAYBOOKS.items())
+    parts = [HEAD.format(overview=render_table("25 75", ("Playbook", "Purpose"), *overview))]
+    for name, rules in table.PLAYBOOKS.items():
+        sentences = [
+            rules.summary,
+            rules.requires and f"Requires {rules.requires}.",
+            rules.on_windows and "Linux only.",
+        ]
+        sentences += [f"Former name: ``{former}``." for former, now in table.FORMER_NAMES.items() if now == name]
+        parts.append(f"{name}\n{'-' * len(name)}\n\n{textwrap.fill(' '.join(filter(None, sentences)), 160)}\n")
+        if rules.options:
+            head = ("Option", "Type", "Default", "Description")
+            parts.append(render_table("22 15 10 53", head, *map(describe_option, rules.options)))
+    return "\n".join(parts)
 
 
 def main() -> int:
-    page = render_page((ROOT / "README.md").read_text("utf-8"))
+    page = render_page()
     if "--check" not in sys.argv:
         PAGE.write_text(page, "utf-8")
     elif PAGE.read_text("utf-8") != page:
-        print(f"{PAGE.name} differs from README's table. Run python scripts/playbooks.py", file=sys.stderr)
+        print(f"{PAGE.name} differs from the table of playbooks. Run python scripts/playbooks.py", file=sys.stderr)
         return 1
     return 0
 

@@ -1576,10 +1576,22 @@ codes:
       For a cluster without TLS, set `eventstore_tls: insecure`, or omit `tls` in the module. If only this node runs
       without TLS, correct its configuration: it cannot join nodes that use TLS.
 
+  option-invalid:
+    severity: [refusal]
+    meaning: >-
+      A playbook option has a value of the wrong type, has no value, or was cut at a space.
+    remedy: >-
+      Correct the value as the message shows. Pass a value that contains spaces as JSON.
+  option-unknown:
+    severity: [refusal]
+    meaning: >-
+      An extra variable looks like a misspelling or a synonym of an option of this playbook.
+    remedy: >-
+      Use the name that the message suggests. If the variable is your own, set it in the inventory instead.
   point-misnamed:
     severity: [refusal]
     meaning: >-
-      A variable such as until or restore_untill is set, and restore_until is not. The whole backup would be restored,
+      A variable such as until or restore_untill is passed, and restore_until is not. The whole backup would be restored,
       without the events between it and that point.
     remedy: >-
       Use restore_until. If the variable means something else, make it empty for this run.

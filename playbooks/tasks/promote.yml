@@ -21,7 +21,7 @@
 - name: Decide on the fence
   eventstore.cluster.es_fence:
     state: decided
-    kind: "{{ fence | default(omit) }}"
+    kind: "{{ lookup('eventstore.cluster.es_option', 'fence') or omit }}"
     valid: "{{ promotion.current }}"
     lost: "{{ preflight_plan.lost if promotion.fork and preflight_plan.lost | default([]) else omit }}"
   register: promotion_fence

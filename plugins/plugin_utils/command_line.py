@@ -114,7 +114,7 @@ def _parse_variables(argument: str) -> dict[str, t.Any]:
     if not argument.startswith("{"):
         return dict(parse_kv(argument))
     try:
-        return dict(yaml.load(str(argument), yaml.BaseLoader))  # only strings, whatever their tags
+        return dict(yaml.load(str(argument), yaml.BaseLoader))  # noqa: S506 (it makes only strings)
     except yaml.YAMLError:  # JSON with tabs
         return {"": argument}
 

@@ -114,7 +114,7 @@ def read_given(variables: t.Mapping[str, t.Any], templar: t.Any) -> Given:
         return decrypt(internals.resolve_or_none(templar, variables, name))
 
     hostvars, host = variables.get("hostvars", {}), variables.get("inventory_hostname")
-    of_host = hostvars[host] if host in hostvars else ()
+    of_host = hostvars[host] if host and host in hostvars else ()
     passed = {*internals.list_extra_vars(), *set(variables).difference(of_host)}
     return Given(resolve, {str(name) for name in passed}, hostvars)
 
@@ -127,9 +127,10 @@ def check_options(playbook: str, given: Given, command: CommandLine) -> t.Iterat
     if any(isinstance(found, Problem) for found in stray):  # the truncated value would only add a misleading error
         return
     for option in taken:
+        if OPTIONS[option].type == options.SECRET:
+            continue
         try:
-            if OPTIONS[option].type != options.SECRET:
-                given.read(option)
+            given.read(option)
         except ConfigError as error:
             yield Problem("option-invalid", error.problem, error.hint or _UNCHANGED, error.where)
     for name in sorted(given.passed):

@@ -35,12 +35,6 @@ def test_readme_and_the_table_of_contents_list_each_page() -> None:
     assert [page.name for page in PAGES if f"rst/{page.name})" not in README] == []
 
 
-def test_readme_lists_each_playbook() -> None:
-    unlisted = {"check_group", "windows_live_check", "backup_prove", "move_master"}  # the last two are former names
-    first_column = "".join(re.findall(r"^\| (`.*?) \|", README, re.MULTILINE))
-    assert set(re.findall(r"\w+", first_column)) == {path.stem for path in ROOT.glob("playbooks/*.yml")} - unlisted
-
-
 def test_the_changelog_announces_only_plugins_that_exist() -> None:
     changelog = (ROOT / "CHANGELOG.md").read_text(encoding="utf-8").replace("\\", "")
     announced = set(re.findall(r"^\* eventstore\.cluster\.(\w+) - ", changelog, re.MULTILINE))

@@ -82,5 +82,5 @@ def test_the_dashboard_has_the_words_of_the_guides() -> None:
     assert [text for text in texts if re.search("master|slave", text, re.IGNORECASE)] == []
 
 
-def test_the_site_lists_the_playbooks_of_readme() -> None:
+def test_the_site_lists_the_playbooks_of_the_table() -> None:
     subprocess.run([sys.executable, ROOT / "scripts/playbooks.py", "--check"], check=True)

@@ -25,6 +25,9 @@ class Option(t.NamedTuple):
 
 OPTIONS = {
     "adopt_inventory": Option(PATH, "The inventory file to write. It must not exist.", "adopted.yml"),
+    "allow_skipped_events": Option(
+        LIST, "Persistent subscription groups that may skip events when the leader changes."
+    ),
     "archive_closed": Option(CLUSTER, "Confirms that a lost archiver can no longer write to the archive."),
     "aside": Option(STRING, "Reads data that a restore or failover has set aside, such as ``before-restore-TIME``."),
     "backup_name": Option(
@@ -87,6 +90,12 @@ OPTIONS = {
         NUMBER, "Also renews certificates from your own CA that expire within this many days.", 30, guesses="days"
     ),
     "replace_lost": Option(HOSTS, "The former name of ``lost``. Here both also accept the address of a node."),
+    "replay_from": Option(NUMBER, "Resumes at this message number, which an interrupted run has printed."),
+    "replay_group": Option(STRING, "The subscription group.", guesses="group"),
+    "replay_limit": Option(
+        NUMBER, "Replays at most this many messages.", guesses="limit|stop_at|replay_(count|max)", is_critical=True
+    ),
+    "replay_stream": Option(STRING, "The stream of the subscription.", guesses="stream"),
     "reset_projections": Option(
         LIST, "Projections that may restart from the first event. This truncates their output streams."
     ),
@@ -105,7 +114,11 @@ OPTIONS = {
     "rolling_all": Option(
         CLUSTER, "Restarts all servers, even if no restart is pending.", guesses="restart_all|force_restart"
     ),
-    "scavenge_backup": Option(BOOLEAN, "Takes a backup first if backups are scheduled.", True, guesses="backup"),
+    "scavenge_backup": Option(
+        BOOLEAN,
+        "Whether to take a backup first, if backups are scheduled. Overrides ``eventstore_scavenge_backup``.",
+        guesses="backup",
+    ),
     "scavenge_discard_undeleted": Option(
         BOOLEAN, "Scavenges even if that removes events whose deletion was undone.", False
     ),
@@ -123,6 +136,9 @@ OPTIONS = {
     "since": Option(POINT, "The start of the range.", guesses="from|after|start|(inspect|logs)_since"),
     "start_empty": Option(HOSTS, "Starts these hosts without their data. They copy it from the other nodes."),
     "status_fail": Option(BOOLEAN, "Fails if the cluster is not healthy.", True),
+    "status_watch": Option(
+        NUMBER, "Watches consumers for this many seconds, from 5 to 3600, to find stalled ones.", guesses="watch"
+    ),
     "stop_cluster": Option(CLUSTER, "Confirms an outage: allows a stop that leaves the cluster without quorum."),
     "stop_wait": Option(NUMBER, "Seconds to wait for a stop to become safe before it is refused.", 15),
     "stream": Option(STRING, "Shows only this stream.", guesses="stream_(name|id)|inspect_stream"),

@@ -24,7 +24,7 @@ OF_ALL_NODES = frozenset({ADDRESS, PORT, OPTION})
 ALL = UNPLANNED | OF_ALL_NODES | {DIRECTORY, LOG, CONFIG, ROLE, NEW, UNKNOWN}
 
 # The role services reads these in any playbook that stops or starts a node.
-STOPS = ("stop_cluster", "stop_wait", "break_lease")
+STOPS = ("stop_cluster", "stop_wait", "break_lease", "allow_skipped_events")
 STARTS = ("start_empty", "release_hold", "new_cluster")
 REPORT = "eventstore_report"
 _RESTORES = ("backup_name", "restore_until", "restore_again", "restore_discard", "backup_timeout", *STOPS, REPORT)
@@ -102,7 +102,7 @@ PLAYBOOKS = {
     "move_leader": Rules(
         "Switchover: makes another node the leader.",
         NONE,
-        ("move_leader_to",),
+        ("move_leader_to", "stop_wait", "allow_skipped_events"),
         requires="``eventstore_admin_password`` with TLS",
     ),
     "patch": Rules(
@@ -142,6 +142,12 @@ PLAYBOOKS = {
         requires="``lost``",
         needs_all=True,
         lost_by_address=True,
+    ),
+    "replay_parked": Rules(
+        "Replays the parked messages of a persistent subscription.",
+        NONE,
+        ("replay_stream", "replay_group", "replay_limit", "replay_from"),
+        requires="``replay_stream``, ``replay_group`` and ``eventstore_admin_password``",
     ),
     "restore": Rules(
         "Restores a backup, or the state at a point in time.",
@@ -186,7 +192,7 @@ PLAYBOOKS = {
     "status": Rules(
         "Shows the servers and their problems. Exits with 0 only if the cluster is healthy.",
         NONE,
-        ("status_fail", "enable_projections", REPORT),
+        ("status_fail", "status_watch", "enable_projections", REPORT),
     ),
     "stop": Rules(
         "Stops all servers, or those in ``--limit``.",

@@ -19,7 +19,7 @@
     writable: "{{ __services_writable + services_writable }}"
     cluster: "{{ __services_cluster }}"
     replaces: "{{ (services_replaces | default({}))[item] | default(omit) }}"
-    start_empty: "{{ inventory_hostname in (start_empty | default('')).split(',') }}"
+    start_empty: "{{ start_empty is defined and inventory_hostname in lookup('eventstore.cluster.es_option', 'start_empty') }}"
     upgrade: "{{ __services_upgrade if services_previous | default({}) else omit }}"
   loop: "{{ services_only | default(__services_names) }}" # names only: Ansible shows the items of a loop with -v and in errors
   register: services_results

@@ -4,9 +4,7 @@
 from __future__ import annotations
 
 import functools
-import re
 import typing as t
-from pathlib import Path
 
 import pytest
 
@@ -190,17 +188,6 @@ def test_each_playbook_with_each_pending_change(version, row):
     assert codes == {playbook: {CODES[cell]} if cell != "." else set() for playbook, cell in zip(HEAD, cells)}
     way_out = "eventstore_nodes" if (version, name) == (MODERN, "name") else FINISHED_BY.get(name, "cluster.site")
     assert all(any(way_out in problem["hint"] for problem in problems) for problems in found.values() if problems)
-
-
-def test_the_table_has_each_playbook():
-    assert sorted([*HEAD, "promote"]) == sorted(changes.REFUSED)  # test_promotion_action.py has its row
-
-
-@pytest.mark.parametrize("playbook", sorted(set(changes.REFUSED) - {"scale", "promote"}))  # their plugins have the name
-def test_each_playbook_of_the_table_tells_the_checks_its_name(playbook):
-    text = (Path(__file__).resolve().parents[4] / f"playbooks/{playbook}.yml").read_text("utf-8")
-    text = text.replace("{{ services_hold }}", "restore")  # or clone, which imports it
-    assert re.search(rf"(?m)^    preflight_playbook: .*\b{playbook}\b", text)
 
 
 @pytest.mark.parametrize("version", [OLD, MODERN])

@@ -10,12 +10,11 @@ import yaml
 
 from ansible_collections.eventstore.cluster.plugins.filter.es_plan_for import es_plan_for
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.windows import support
 
 PLAYBOOKS = pathlib.Path(__file__).parents[4] / "playbooks"
 
 
-@pytest.mark.parametrize("playbook", support.INSTEAD)
+@pytest.mark.parametrize("playbook", ["move_data", "clone", "promote"])
 def test_it_is_refused_only_with_a_windows_machine_in_the_play(playbook: str) -> None:
     first = yaml.safe_load((PLAYBOOKS / f"{playbook}.yml").read_text(encoding="utf-8"))[0]
     assert first["vars"]["check_playbook"] == playbook
