@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import base64
 import collections
+import contextlib
 import itertools
 import typing as t
 import zlib
@@ -14,6 +15,7 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils import database, meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import finding, listing, move_aside, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.lineage import find_promotion, read_beginning
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.checking import check_range
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     ConfigError,
     FormatError,
@@ -35,6 +37,7 @@ if t.TYPE_CHECKING:
 
 Params = t.Mapping[str, t.Any]
 LAG_BYTES = 64 * 1024 * 1024  # running nodes are looked at at different moments, so their logs differ by this much
+CHECKED_BYTES = 256 * 1024 * 1024  # each host checks this much of the span before one is chosen
 PAGE_BYTES = 8 * 1024 * 1024  # of an export, compressed; a module's result is held in memory several times
 
 
@@ -90,6 +93,9 @@ def survey(params: Params) -> dict[str, t.Any]:
             if chunk.is_scavenged:
                 with open_chunk(chunk, log.end) as reader:
                     found["removed"] += chunk.end - chunk.start - reader.used
+        with contextlib.suppress(ConfigError):  # the host that is chosen reports it
+            span = selecting.select(log, *read_span(params))
+            found["faults"] += check_range(log, max(span.start, span.end - CHECKED_BYTES), span.end)
     except (FormatError, OSError) as error:
         found["faults"].append(str(error))
     return {**located, "condition": found}
@@ -165,6 +171,7 @@ def _read(log: Log, params: Params) -> dict[str, t.Any]:
     stream = None if params["stream"] is None else params["stream"].encode()
     selection = selecting.select(log, *read_span(params), stream)
     selection.start = max(selection.start, params["export_from"] or 0)
+    selection.check = check_range if params["export_from"] is None else None
     page = _Page(stream, selection.end)
     with meter.step("reading the log", selection.end - selection.start, read_only=True):
         events = selection.read()

@@ -9,7 +9,7 @@ import functools
 import itertools
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import joining
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import checking, joining
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.sources import BACKUP, Source, share_cache
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import PROPOSAL
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, EventStoreError, FormatError
@@ -143,7 +143,7 @@ def _make_offer(source: Source, sources: t.Sequence[Source], point: Point | None
         is_whole=joining.is_whole(base.log if base else None, log, cut),
         may_revive=joining.may_revive(base.log if base else None, log, cut),
         copied_at=source.copied_at,
-        faults=log.faults,
+        faults=[*log.faults, *(checking.check_range(log, cut - 1, cut) if point else ())],
         around="" if position == log.end else _name_neighbours(position, before, after),
         kept=describe_kept(log, cut),
     )

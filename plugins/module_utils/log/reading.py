@@ -65,6 +65,7 @@ class Cache:
     chunks: dict[tuple[int, int, str], Chunk] = field(default_factory=dict)
     previous_epochs: dict[Epoch, Epoch] = field(default_factory=dict)
     points: dict[Path, Record | None] = field(default_factory=dict)
+    checksums: dict[Path, bool] = field(default_factory=dict)
     deleted: dict[t.Hashable, bool] = field(default_factory=dict)
 
 

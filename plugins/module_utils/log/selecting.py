@@ -24,7 +24,8 @@ ALL_TIMES = range(LAST_TICK + 1)
 class Selection:
     """The events that are committed between two positions. ``stream``: only this one, with its metadata.
 
-    ``times`` narrows them where a wrong clock has put events of other times in between.
+    ``times`` narrows them where a wrong clock has put events of other times in between. ``check`` names the
+    corrupt files in each range of positions that was read.
     """
 
     log: Log
@@ -33,6 +34,7 @@ class Selection:
     stream: bytes | None = None
     times: range = ALL_TIMES
     warnings: list[str] = field(default_factory=list)
+    check: t.Callable[[Log, int, int], list[str]] | None = None
 
     def read(self) -> t.Iterator[Record]:
         """Yield the events, and report progress."""
@@ -52,7 +54,14 @@ class Selection:
         for low in range(start, self.end, WINDOW_BYTES):
             high = min(low + WINDOW_BYTES, self.end)
             yield low, high
-            meter.advance(high - low)
+            self._finish(low, high)
+
+    def _finish(self, low: int, high: int) -> None:
+        meter.advance(high - low)
+        for fault in self.check(self.log, low, high) if self.check else ():
+            warning = f"corruption in {fault}. Read another node with --limit"
+            if warning not in self.warnings:
+                self.warnings.append(warning)
 
     def _walk(self, start: int) -> t.Iterator[Record]:
         return itertools.chain.from_iterable(itertools.starmap(self.log.read_events, self._divide(start)))
@@ -78,7 +87,7 @@ class Selection:
         ranges = []
         for low, high in self.log.list_ranges_back(self.end):
             first = next((each for each in self.log.find_streams(stream, low, high) if each.stream == stream), None)
-            meter.advance(high - low)
+            self._finish(low, high)
             if first:
                 ranges.append((low, high))
                 if first.number == 0 and first.flags & COMMITTED:

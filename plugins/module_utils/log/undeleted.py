@@ -13,11 +13,12 @@ import re
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils import meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.log import deletions
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import BLOCK_BYTES, open_file
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.deletions import METADATA, TRUNCATE_BEFORE
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import SECOND
-from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import WINDOW_BYTES, Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.records import COMMITTED, SCAVENGE_POINTS, Record
 
 Limits = t.Mapping[str, int]
@@ -39,7 +40,9 @@ def find_endangered(log: Log, index: Path) -> Endangered | None:
     begun, done = _read_progress(index / STATE)
     points = [*map(log.find_next, sorted(begun)), log.find_scavenge_point(done + 1)]
     for point in {each.position: each for each in points if each and each.stream == SCAVENGE_POINTS}.values():
-        if streams := _list_losing(log, point, _find_relaxed(log, point)):
+        with meter.step("looking for undone deletions", read_only=True):
+            streams = _list_losing(log, point, _find_relaxed(log, point))
+        if streams:
             return Endangered(point, streams, point.position in begun)
     return None
 
@@ -106,10 +109,13 @@ def _find_relaxed(log: Log, point: Record) -> dict[bytes, tuple[Limits, Limits]]
 
 
 def _read_metadata(log: Log, start: int, end: int) -> t.Iterator[tuple[bytes, Record]]:
-    for record in log.find_streams(METADATA, start, end):
-        stream = record.stream[len(METADATA) :]
-        if record.stream.startswith(METADATA) and not deletions.is_housekeeping(stream):
-            yield stream, record
+    for low in range(start, end, WINDOW_BYTES):
+        high = min(low + WINDOW_BYTES, end)
+        for record in log.find_streams(METADATA, low, high):
+            stream = record.stream[len(METADATA) :]
+            if record.stream.startswith(METADATA) and not deletions.is_housekeeping(stream):
+                yield stream, record
+        meter.advance(high - low)
 
 
 def _list_losing(log: Log, point: Record, relaxed: t.Mapping[bytes, tuple[Limits, Limits]]) -> list[bytes]:
@@ -121,6 +127,7 @@ def _list_losing(log: Log, point: Record, relaxed: t.Mapping[bytes, tuple[Limits
             break
         found = log.find_streams(min(undecided), low, high) if len(undecided) == 1 else log.walk(low, high)
         events = [(each.stream, each.number, each.time, each.flags) for each in found if each.stream in undecided]
+        meter.advance(high - low)
         for stream, number, time, flags in reversed(events):
             then, now = relaxed[stream]
             newer = last_numbers.setdefault(stream, number) - number

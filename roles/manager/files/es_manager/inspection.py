@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 import argparse
-import functools
+import dataclasses
 import io
 import os
 import sys
@@ -12,7 +12,7 @@ import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import meter
-from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import joining
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import checking, joining
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.log import (
     exporting,
@@ -76,7 +76,10 @@ def _inspect(given: argparse.Namespace) -> None:
     until = None if given.until is None else parse_point(given.until, where="--until", needs_zone=False)
     stream = None if given.stream is None else os.fsencode(given.stream)
     log = open_log(given.directory, for_inspection=True)
-    select = functools.partial(selecting.select, log, since, until, stream)
+
+    def select() -> selecting.Selection:
+        return dataclasses.replace(selecting.select(log, since, until, stream), check=checking.check_range)
+
     if not (given.events or given.export):
         print(*wording.format_summary(log.read_intact(lambda: _summarize(select())), given.show), sep="\n")
         return

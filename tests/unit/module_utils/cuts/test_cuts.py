@@ -442,3 +442,21 @@ def test_a_chunk_that_backups_share_is_opened_once(machine: Machine, monkeypatch
     monkeypatch.setattr(os, "open", opened := mock.Mock(wraps=os.open))
     assert spans.find_spans(sources)
     assert str(opened.call_args_list).count("chunk-000001.") == 1
+
+
+def test_a_chunk_with_a_wrong_checksum_is_neither_cut_nor_inspected(tmp_path: Path) -> None:
+    hosts = {name: Machine(tmp_path / name) for name in ("es1", "es2")}
+    for host in hosts.values():
+        host.give(real("3.4.0", "after"))
+    chunk = hosts["es1"].db / "chunk-000000.000000"
+    chunk.write_bytes(chunk.read_bytes().replace(b"orders-0", b"orders-9", 1))
+    assert (
+        hosts["es1"].choose(next(open_log(chunk.parent).walk(9000)).position, hosts["es2"])["offer"]["machine"] == "es2"
+    )
+    asked = dict.fromkeys(("backup", "aside", "since", "stream", "export_from", "show"))
+    assert (
+        inspecting.order_hosts({name: inspecting.survey(host.params | asked) for name, host in hosts.items()})[0]
+        == "es2"
+    )
+    (warning,) = inspecting.inspect(hosts["es1"].params | asked)["summary"]["warnings"]
+    assert f"{chunk}: wrong checksum" in warning
