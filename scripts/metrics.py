@@ -60,6 +60,46 @@ with ``kurrentdb_``; alerts and dashboard find both.
      - 24.10
      - Messages that no consumer could process. Only the leader's count. After an election it is 0 for a group that
        has no checkpoint yet, although the messages are still parked.
+   * - ``…_projection_running``
+     - projection
+     - 24.10
+     - 1 while the projection is running, even if it is stalled.
+   * - ``…_projection_progress``
+     - projection
+     - 24.10
+     - From 0 to 1. It freezes in a stall.
+   * - ``…_projection_events_processed_after_restart_total``
+     - projection
+     - 24.10
+     - Events processed since the projection was last started.
+   * - ``…_persistent_sub_items_processed``
+     - event_stream_id, group_name
+     - 24.10
+     - Deliveries, including retries. On 26.1 the name ends in ``_total``.
+   * - ``…_persistent_sub_in_flight_messages``
+     - event_stream_id, group_name
+     - 24.10
+     - Messages that were delivered and not yet acknowledged.
+   * - ``…_persistent_sub_last_known_event_number``
+     - event_stream_id, group_name
+     - 24.10
+     - The last event that the group has read. For ``$all`` the name ends in ``commit_position``.
+   * - ``…_persistent_sub_checkpointed_event_number``
+     - event_stream_id, group_name
+     - 24.10
+     - The checkpoint of the group. For ``$all`` the name ends in ``commit_position``.
+   * - ``…_proc_mem_bytes``
+     - kind
+     - 24.10
+     - Memory of the process.
+   * - ``…_sys_mem_bytes``
+     - kind
+     - 24.10
+     - Memory of the machine.
+   * - ``…_gc_pause_duration_max_seconds``
+     - range
+     - 24.10
+     - Longest garbage collection pause in the last seconds.
    * - ``…_writer_flush_duration_max_seconds``
      - range
      - 24.10

@@ -9,3 +9,5 @@ bugfixes:
 minor_changes:
   - "``status`` warns about stalled persistent subscriptions and parked messages. Rolling restarts warn about consumers that did not reconnect."
   - The new playbook ``replay_parked`` replays parked messages in batches, and parks a batch again after an election.
+  - New alerts and dashboard panels cover stalled consumers, subscription lag, memory and garbage collection pauses. The dashboard also shows standby lag.
+  - "``status`` reports out-of-memory kills, the memory leak of 26.2.0 and 26.2.1, and versions in which persistent subscriptions are known to stall."

@@ -245,7 +245,7 @@ groups:
         annotations:
           summary: >-
             {{ $value }} messages of {{ $labels.event_stream_id }} are parked for {{ $labels.group_name }}
-          description: Read why the consumers failed, and replay the parked messages.
+          description: Fix the consumer, then run the playbook eventstore.cluster.replay_parked.
       - alert: EventStoreNodeSlowDisk
         expr: >-
           max by (cluster, instance) ({__name__=~"(eventstore|kurrentdb)_writer_flush_duration_max_seconds"}) > 0.5
@@ -265,3 +265,88 @@ groups:
             Messages wait up to {{ $value | humanizeDuration }} in the queue {{ $labels.name }} of {{ $labels.instance
             }}
           description: Check the disk and the CPU of the machine, and how much clients write.
+      - alert: EventStoreProjectionStalled
+        expr: >-
+          ({__name__=~"(eventstore|kurrentdb)_projection_running"} == 1 and
+          {__name__=~"(eventstore|kurrentdb)_projection_progress"} > 0 < 1 and
+          changes({__name__=~"(eventstore|kurrentdb)_projection_progress"}[5m]) == 0 and
+          changes({__name__=~"(eventstore|kurrentdb)_projection_events_processed_after_restart_total"}[5m]) == 0 and
+          {__name__=~"(eventstore|kurrentdb)_projection_progress"} offset 5m) and on (instance) (max by (instance)
+          ({__name__=~"(eventstore|kurrentdb)_statuses(_total)?",name="Node",status="Leader"}) == max by (instance)
+          ({__name__=~"(eventstore|kurrentdb)_statuses(_total)?",name="Node"}))
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The projection {{ $labels.projection }} is running, but makes no progress
+          description: >-
+            Run the playbook eventstore.cluster.status. With -e enable_projections=true it restarts the projection.
+      - alert: EventStoreSubscriptionNotDelivering
+        expr: >-
+          (changes({__name__=~"(eventstore|kurrentdb)_persistent_sub_items_processed(_total)?"}[10m]) == 0 and
+          {__name__=~"(eventstore|kurrentdb)_persistent_sub_last_known_event_(number|commit_position)(_total)?"} offset
+          5m > {__name__=~"(eventstore|kurrentdb)_persistent_sub_last_known_event_(number|commit_position)(_total)?"}
+          offset 10m) and on (instance) (max by (instance)
+          ({__name__=~"(eventstore|kurrentdb)_statuses(_total)?",name="Node",status="Leader"}) == max by (instance)
+          ({__name__=~"(eventstore|kurrentdb)_statuses(_total)?",name="Node"}))
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ $labels.event_stream_id }}::{{ $labels.group_name }} has new events, but delivers none
+          description: >-
+            Check that its consumer is connected. The playbook eventstore.cluster.status shows the backlog.
+      - alert: EventStoreSubscriptionNotAcknowledged
+        expr: >-
+          (min_over_time({__name__=~"(eventstore|kurrentdb)_persistent_sub_in_flight_messages"}[10m]) > 0 and
+          {__name__=~"(eventstore|kurrentdb)_persistent_sub_in_flight_messages"} offset 10m unless
+          changes({__name__=~"(eventstore|kurrentdb)_persistent_sub_checkpointed_event_(number|commit_position)(_total)?"}[10m])
+          > 0) and on (instance) (max by (instance)
+          ({__name__=~"(eventstore|kurrentdb)_statuses(_total)?",name="Node",status="Leader"}) == max by (instance)
+          ({__name__=~"(eventstore|kurrentdb)_statuses(_total)?",name="Node"}))
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The consumer of {{ $labels.event_stream_id }}::{{ $labels.group_name }} does not acknowledge messages
+          description: >-
+            Check the log of the consumer, and restart it.
+      - alert: EventStoreSubscriptionLag
+        expr: >-
+          ({__name__=~"(eventstore|kurrentdb)_persistent_sub_last_known_event_number(_total)?"} -
+          {__name__=~"(eventstore|kurrentdb)_persistent_sub_checkpointed_event_number(_total)?"} > 100) and on
+          (instance) (max by (instance)
+          ({__name__=~"(eventstore|kurrentdb)_statuses(_total)?",name="Node",status="Leader"}) == max by (instance)
+          ({__name__=~"(eventstore|kurrentdb)_statuses(_total)?",name="Node"}))
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ $labels.event_stream_id }}::{{ $labels.group_name }} is at least {{ $value }} events behind
+          description: >-
+            Add consumers, or find out why they are slow. Raise the threshold for groups that process more than 100
+            events between checkpoints.
+      - alert: EventStoreNodeMemoryHigh
+        expr: >-
+          {__name__=~"(eventstore|kurrentdb)_proc_mem_bytes",kind="working-set"} / ignoring (kind)
+          {__name__=~"(eventstore|kurrentdb)_sys_mem_bytes",kind="total"} > 0.9
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The node on {{ $labels.instance }} uses {{ $value | humanizePercentage }} of the memory
+          description: >-
+            Add memory or lower StreamInfoCacheCapacity. The playbook eventstore.cluster.status reports versions with a
+            known leak.
+      - alert: EventStoreNodeLongGcPause
+        expr: >-
+          max by (cluster, instance)
+          (max_over_time({__name__=~"(eventstore|kurrentdb)_gc_pause_duration_max_seconds"}[5m])) > 1
+        for: 0m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            Garbage collection paused {{ $labels.instance }} for {{ $value | humanizeDuration }}
+          description: >-
+            Long pauses cause elections. On 24.10 and earlier, set StreamInfoCacheCapacity to 100000, and
+            DOTNET_gcServer to 1 in eventstore_environment.

@@ -32,7 +32,11 @@ _SURPLUS = "SURPLUS OF NODES IN THE CLUSTER"
 _LICENCE = re.compile("Shutting down due to licensing error: (.+)")
 # systemd's own line in the journal of a unit.
 _STATUS = re.compile(r"Main process exited, code=\w+, status=(\d+)")
-_SIGNALLED = {"143": "it was stopped by SIGTERM before it answered"}
+_OOM_KILL = re.compile("killed by the OOM killer|Failed with result 'oom-kill'")
+_SIGNALLED = {
+    "9": "it was killed by SIGKILL, possibly because memory ran out: see journalctl -k",
+    "143": "it was stopped by SIGTERM before it answered",
+}
 # [pid,thread,time,LEVEL] text; from 24.x on the text begins with its source, in 30 columns.
 _LINE = re.compile(r"\[ *\d+, *\d+,[\d:.]+,(?P<level>[A-Z]{3})\] (?:\S+ {2,})?(?P<text>.*)")
 _CRASH = re.compile(r"Unhandled exception\. (.+)")
@@ -58,6 +62,8 @@ _QUICK_S, _QUICK_ENDS = 60.0, 3
 
 def read(output: str) -> End:
     """Find why a node has exited, in all that it printed since its start."""
+    if _OOM_KILL.search(output):
+        return End("the kernel killed it because memory ran out", "Add memory, or reduce the caches of the node")
     if TRUNCATES.search(output):
         return End("the node must restart to truncate its log to the leader's position", "Start it again", again=True)
     if _SURPLUS in output:

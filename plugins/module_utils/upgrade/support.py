@@ -54,6 +54,11 @@ DEFECTS = (
         "a scavenge fails on RHEL 8 and Ubuntu 20.04, and the schema registry can miss new schemas",
         (span("26.2.0", "26.2.1"),),
     ),
+    Defect(
+        "a persistent subscription can stop delivering events",
+        (span("24.10.0", "24.10.14"), span("25.1.0", "25.1.3"), span("26.0.0", "26.0.3")),
+    ),
+    Defect("the server leaks memory", (span("26.2.0", "26.2.2"),)),
 )
 
 

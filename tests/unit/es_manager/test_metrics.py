@@ -186,7 +186,7 @@ def test_any_name_of_a_file_is_one_label(name: str) -> None:
 
 def used_in(expression: str) -> set[str]:
     """Names of metrics; those of the servers themselves without their prefix."""
-    return set(re.findall(r"eventstore_\w+|(?<=kurrentdb\)_)\w+", expression))
+    return set(re.findall(r"eventstore_\w+|(?<=kurrentdb\)_)\w+", expression.replace("(number|", "number|")))
 
 
 def test_the_alerts_use_metrics_that_there_are() -> None:
@@ -211,7 +211,9 @@ def test_the_dashboard_uses_metrics_that_there_are_and_each_id_once() -> None:
         used = used_in(query["expr"]) - {"statuses"}  # which only tells who leads
         assert used
         assert used <= there
-        assert query["expr"].count('cluster=~"$cluster"') == len(re.findall("|".join(used), query["expr"]))
+        assert query["expr"].count('cluster=~"$cluster"') == len(
+            re.findall("|".join(used), query["expr"].replace("(number|", "number|"))
+        )
 
 
 @pytest.mark.skipif(not PROMTOOL, reason="promtool is not installed (Debian's package prometheus)")
@@ -268,8 +270,24 @@ HEALTHY = {
     'kurrentdb_persistent_sub_parked_messages{event_stream_id="s",group_name="g"': "0",
     'kurrentdb_writer_flush_duration_max_seconds{range="16-20 seconds"': "0.01",
     'kurrentdb_queue_queueing_duration_max_seconds{name="Main",range="16-20 seconds"': "0.01",
+    'kurrentdb_projection_running{projection="orders"': "1",
+    'kurrentdb_projection_progress{projection="orders"': "1",
+    'kurrentdb_projection_events_processed_after_restart_total{projection="orders"': "7",
+    'kurrentdb_persistent_sub_items_processed_total{event_stream_id="s",group_name="g"': "0+1x90",
+    'kurrentdb_persistent_sub_in_flight_messages{event_stream_id="s",group_name="g"': "0",
+    'kurrentdb_persistent_sub_last_known_event_number{event_stream_id="s",group_name="g"': "0+1x90",
+    'kurrentdb_persistent_sub_checkpointed_event_number{event_stream_id="s",group_name="g"': "0+1x90",
+    'kurrentdb_proc_mem_bytes{kind="working-set"': "5e8",
+    'kurrentdb_sys_mem_bytes{kind="total"': "15e9",
+    'kurrentdb_gc_pause_duration_max_seconds{range="16-20 seconds"': "0.02",
 }
 WRONG = {
+    "EventStoreProjectionStalled": {"projection_progress": "0.99"},
+    "EventStoreSubscriptionNotDelivering": {"items_processed": "0"},
+    "EventStoreSubscriptionNotAcknowledged": {"in_flight": "10", "checkpointed": "0"},
+    "EventStoreSubscriptionLag": {"last_known": "200+1x90"},
+    "EventStoreNodeMemoryHigh": {"proc_mem": "14e9"},
+    "EventStoreNodeLongGcPause": {"gc_pause": "1.5"},
     "EventStoreNoQuorum": {"has_quorum": "0"},
     "EventStoreTwoMasters": {"masters": "2"},
     "EventStoreManyElections": {"epoch_number": "7x60 8x10 9x10 10"},
@@ -349,6 +367,32 @@ def test_an_unknown_loss_is_an_alert_unless_another_one_says_why(tmp_path: Path)
         ("EventStoreNoQuorum", {quorum: "0", answering: "2"}),
     ]
     require_alerts(tmp_path, cases)
+
+
+@pytest.mark.skipif(not PROMTOOL, reason="promtool is not installed (Debian's package prometheus)")
+def test_stall_alerts_on_series_recorded_from_real_servers(tmp_path: Path) -> None:
+    """Each recording has two scrapes. Counters continue at their rate, and gauges alternate between both values."""
+    verdicts = {
+        "stalled": "EventStoreProjectionStalled",
+        "no-consumer": "EventStoreSubscriptionNotDelivering",
+        "never-ack": "EventStoreSubscriptionNotAcknowledged",
+    }
+    rules = [{"alert": name, "expr": ALERTS[name], "for": "1m"} for name in verdicts.values()]
+    (tmp_path / "stalls.yml").write_text(json.dumps({"groups": [{"name": "stalls", "rules": rules}]}))
+    cases = []
+    for path in sorted((ROOT / "tests/unit/fixtures/consumers").glob("[gp]ro*.json")):
+        recorded = json.loads(path.read_text())
+        first, second = (
+            dict(line.split("} ") for line in recorded[key]) for key in ("first_metrics", "second_metrics")
+        )
+        series = {'kurrentdb_statuses{name="Node",status="Leader"': "0+60x90"}
+        for name in second:
+            before, after = (float(scrape.get(name, "0").split()[0]) for scrape in (first, second))
+            is_counter = re.search("processed|_event_", name.partition("{")[0])
+            series[name] = f"{before}{after - before:+}x90" if is_counter else " ".join([f"{before} {after}"] * 46)
+        cases.append((next((alert for word, alert in verdicts.items() if word in path.name), ""), series))
+    assert len(cases) == 43
+    require_alerts(tmp_path, cases, tmp_path / "stalls.yml")
 
 
 def require_alerts(folder: Path, cases: list[tuple[str, dict[str, str]]], rules: Path = RULES) -> None:

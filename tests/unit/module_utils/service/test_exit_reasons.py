@@ -160,3 +160,10 @@ def test_the_exit_reason_is_kept_when_the_node_goes_on_logging() -> None:
     output = "\n".join([*said, *["[20047,19,09:52:29.552] ELECTIONS: (V=2) SHIFT TO LEADER ELECTION."] * 40])
     assert select_exit_reason(output) == said
     assert read(output).reason == "Corrupt database detected. chunk-000001.000000 not found."
+
+
+def test_a_kill_for_lack_of_memory_is_the_reason() -> None:
+    killed = "es.service: Main process exited, code=killed, status=9/KILL\n"
+    assert "possibly because memory ran out" in read(killed).reason
+    end = read(f"{killed}es.service: Failed with result 'oom-kill'.")
+    assert (end.reason, end.final) == ("the kernel killed it because memory ran out", False)
