@@ -17,15 +17,5 @@
   vars:
     preflight_playbook: backup
   tasks:
-    - name: Read what is deployed
-      ansible.builtin.import_role:
-        name: eventstore.cluster.preflight
-        tasks_from: look.yml
-
-    - name: Use the directories of the nodes, also before or during a move
-      ansible.builtin.import_role:
-        name: eventstore.cluster.preflight
-        tasks_from: follow
-
     - name: Make the backup
       ansible.builtin.import_tasks: tasks/back_up.yml

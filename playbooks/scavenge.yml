@@ -36,7 +36,7 @@
   vars:
     scavenge_scheduled: "{{ preflight_plan.hosts | zip(preflight_plan.hosts | map('extract', hostvars)
       | map(attribute='eventstore_backup_schedule', default='')) | selectattr(1) | map('first') | list }}"
-    backup_hosts: "{{ scavenge_scheduled | intersect(ansible_play_hosts) }}"
+    __backup_hosts: "{{ scavenge_scheduled | intersect(ansible_play_hosts) }}"
   tasks:
     - name: Keep the events that the scavenge removes
       when: scavenge_scheduled | length > 0 and scavenge_backup | default(eventstore_scavenge_backup) | default(true) | bool

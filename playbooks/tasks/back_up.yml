@@ -1,24 +1,43 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# For playbooks backup and scavenge: copies a node of backup_hosts, by default of any machine of the play.
-- name: Ask every node
-  eventstore.cluster.es_gossip_facts:
+# For playbooks backup and scavenge: copies a node of __backup_hosts, by default of any host of the play.
+# It logs in only to the host that it copies, so that a host that is down or hangs cannot fail the backup.
+- name: Read the state of the cluster
+  eventstore.cluster.es_gossip_facts: &gossip
     cluster: "{{ preflight_plan.cluster }}"
     await_election: true
   run_once: true
 
+- name: Look for the nodes at their deployed addresses, which may differ from the inventory
+  when: preflight_playbook | default('') == 'backup' and __backup_first.name == ''
+  vars:
+    __backup_first: "{{ ansible_facts.es_gossip | eventstore.cluster.es_backup_node(ansible_play_hosts, explain=true) }}"
+  ignore_unreachable: true
+  block:
+    - name: Read what is deployed
+      ansible.builtin.import_role:
+        name: eventstore.cluster.preflight
+        tasks_from: look.yml
+
+    - name: Use the deployed addresses
+      ansible.builtin.import_role:
+        name: eventstore.cluster.preflight
+        tasks_from: follow
+
+    - name: Read the state of the cluster again
+      eventstore.cluster.es_gossip_facts: *gossip
+      run_once: true
+
 - name: Choose the node
   ansible.builtin.set_fact:
-    backup_node: "{{ backup_choice.name }}"
-  vars: &choice
-    backup_choice: "{{ ansible_facts.es_gossip | eventstore.cluster.es_backup_node(backup_hosts | default(ansible_play_hosts, true), explain=true) }}"
+    __backup_choice: "{{ ansible_facts.es_gossip | eventstore.cluster.es_backup_node(__backup_hosts | default(ansible_play_hosts, true), true, {}) }}"
+    __backup_tried: {}
   run_once: true
 
 - name: Check that a node can be backed up
   ansible.builtin.fail:
-    msg: "{{ backup_choice.refusal }}"
-  vars: *choice
-  when: backup_node == ''
+    msg: "{{ __backup_choice.refusal }}"
+  when: __backup_choice.name == ''
   run_once: true
 
 # For backup_verify. Nodes from 20.6 on take it with EnableAtomPubOverHttp.
@@ -31,18 +50,5 @@
   register: backup_event
   run_once: true
 
-- name: Back up the node
-  eventstore.cluster.es_backup:
-    name: "{{ backup_node }}"
-    data: "{{ backup_options.Db }}"
-    index: "{{ backup_options.Index | default(omit) }}"
-    path: "{{ eventstore_backup_dir | default(omit) }}"
-    keep: "{{ eventstore_backup_keep | default(omit) }}"
-    fetch: "{{ eventstore_backup_fetch | default(omit) }}"
-    event: "{{ backup_event.event }}"
-    current: true
-    cluster: "{{ preflight_plan.cluster | combine({'break_lease': break_lease | default(none)}) }}"
-  vars:
-    backup_options: "{{ (preflight_plan.hosts[inventory_hostname].nodes | selectattr('name', 'eq', backup_node.split('/') | last) | first).options }}"
-  register: backup_made
-  when: backup_node.split('/') | first == inventory_hostname
+- name: Back up the chosen node
+  ansible.builtin.import_tasks: back_up_node.yml

@@ -7,7 +7,7 @@ import typing as t
 
 from ansible.errors import AnsibleFilterError
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup.choice import choose
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.choice import choose_next
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts
 
@@ -27,6 +27,11 @@ options:
     type: bool
     default: false
     version_added: 2.1.0
+  tried:
+    description: The nodes that gave no backup, each with whether it is corrupt. With O(explain), the result then also
+      has C(is_last), which says that no other node is left to try.
+    type: dict
+    version_added: 2.4.0
   _input:
     description: The fact C(es_gossip).
     type: dict
@@ -49,15 +54,17 @@ _value:
 """
 
 
-def es_backup_node(gossip: ClusterFacts, hosts: Hosts, explain: bool = False) -> str | dict[str, str]:
+def es_backup_node(
+    gossip: ClusterFacts, hosts: Hosts, explain: bool = False, tried: t.Mapping[str, bool] | None = None
+) -> str | dict[str, t.Any]:
     """Return the node to back up; AnsibleFilterError if none is in sync, unless the caller wants to ``explain``."""
     try:
-        name = choose(gossip, hosts)["name"]
+        name, is_last = choose_next(gossip, hosts, tried or {})
     except EventStoreError as error:
         if explain:
             return {"name": "", "refusal": str(error)}
         raise AnsibleFilterError(str(error)) from None
-    return {"name": name, "refusal": ""} if explain else name
+    return {"name": name, "refusal": "", **({} if tried is None else {"is_last": is_last})} if explain else name
 
 
 class FilterModule:

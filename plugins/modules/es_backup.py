@@ -14,6 +14,8 @@ description:
   - Reads the files in an order that lets a node start with the copy, and starts over if the node replaces files
     meanwhile. The backup gets its name only when it is complete and on disk.
   - Links completed files that the previous backup of the node already has, so that they take no space again.
+  - On Linux, compares the server's checksums of chunks and index files while it copies. If one is wrong, the backup
+    is kept and marked as failed, and the task fails. An interrupted backup resumes in the next run.
   - Fails at once if the node is being scavenged, if the disk of O(path) is not mounted, or if there is no space for
     the backup.
   - Until the backup is done, M(eventstore.cluster.es_service) stops no node of the cluster, and
@@ -54,6 +56,12 @@ options:
     type: bool
     default: false
     version_added: 2.3.0
+  skip_corrupt:
+    description: Whether to stop at the first corrupt file, make no backup, and return RV(corrupt_file) with a warning
+      instead of failing. The playbooks and the timers set this while they have another node to try.
+    type: bool
+    default: false
+    version_added: 2.4.0
 """
 
 EXAMPLES = r"""
@@ -66,6 +74,11 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
+corrupt_file:
+  description: The path of the corrupt file. No backup was made, and none of the other values is returned.
+  returned: if O(skip_corrupt) has skipped the node
+  type: str
+  version_added: 2.4.0
 directory:
   description: The directory of the backup.
   returned: success
@@ -115,6 +128,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "keep": {"type": "int", "default": 7},
     "fetch": {"type": "str"},  # read by the action plugin
     "event": {"type": "str", "default": ""},
+    "skip_corrupt": {"type": "bool", "default": False},
     "current": {"type": "bool", "default": False},
 }
 

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import json
 import os
 import struct
@@ -19,6 +20,15 @@ def header(first: int, last: int, size: int, encryption: int = 0) -> bytes:
     """The beginning of a chunk, as ChunkHeader.cs writes it."""
     fields = (2, 3, size, first, last, 0, uuid.uuid4().bytes, 0, encryption)
     return struct.pack("<BBiiii16sBB", *fields).ljust(128, b"\0")
+
+
+def sign(content: bytes) -> bytes:
+    return content + hashlib.md5(content, usedforsecurity=False).digest()
+
+
+def complete(content: bytes) -> bytes:
+    """Add the footer of ChunkFooter.cs to a header and its records."""
+    return sign(content + struct.pack("<Biqi95x", 3, len(content) - 128, len(content) - 128, 0))
 
 
 class Database:
@@ -38,6 +48,8 @@ class Database:
         with self.chunk(0).open("r+b") as stream:
             stream.seek(128)
             stream.write(struct.pack("<i", len(record)) + record + struct.pack("<i", len(record)))
+        if self.writer >= self.size:
+            self._complete(self.chunk(0))
 
     def write(self, length: int) -> None:
         """Append random bytes to the log; a chunk that is full gets its footer, and the next one is begun."""
@@ -48,9 +60,8 @@ class Database:
             with path.open("r+b") as stream:
                 stream.seek(128 + offset)
                 stream.write(os.urandom(part))
-                if offset + part == self.size:
-                    stream.seek(128 + self.size)
-                    stream.write(os.urandom(128))
+            if offset + part == self.size:
+                self._complete(path)
             self.writer += part
             length -= part
             self._set("writer.chk", self.writer)
@@ -63,15 +74,20 @@ class Database:
         """Replace a complete chunk by a smaller one."""
         old = max(self.path.glob(f"chunk-{number:06}.*"))
         new = old.with_suffix(f".{int(old.suffix[1:]) + 1:06}")
-        new.write_bytes(header(number, number, self.size) + os.urandom(self.size // 2))
+        new.write_bytes(complete(header(number, number, self.size) + os.urandom(self.size // 2)))
         old.unlink()
 
     def add_table(self, name: str = TABLE) -> None:
-        (self.path / "index" / name).write_bytes(os.urandom(500))
-        (self.path / "index/indexmap").write_text(f"{'0' * 32}\n4\n1/1\n1000\n0,0,{name}\n")
+        (self.path / "index" / name).write_bytes(sign(os.urandom(484)))
+        lines = f"\n4\n1/1\n1000\n0,0,{name}\n"
+        (self.path / "index/indexmap").write_text(sign(lines.encode())[-16:].hex().upper() + lines)
 
     def chunk(self, number: int) -> Path:
         return self.path / f"chunk-{number:06}.000000"
+
+    def _complete(self, path: Path) -> None:
+        with path.open("r+b") as stream:
+            stream.write(complete(stream.read(128 + self.size))[-128:])
 
     def _begin(self) -> None:
         number = self.writer // self.size

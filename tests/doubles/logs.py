@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import atexit
 import functools
+import hashlib
 import json
 import shutil
 import struct
@@ -97,11 +98,15 @@ class Writer:
 
     def _write_chunk(self, footer: bytes, size: int) -> None:
         number = (self.position - len(self._records)) // self._size
-        with open(self.directory / f"chunk-{number:06}.000000", "wb") as stream:
+        with open(self.directory / f"chunk-{number:06}.000000", "w+b") as stream:
             stream.write(struct.pack("<BBiiii", 2, 3, self._size, number, number, 0).ljust(128, b"\0"))
             stream.write(self._records)
             stream.seek(size + -size % 4096 - 128)
             stream.write(footer)
+            if footer[0]:
+                end = stream.tell() - 16
+                stream.seek(0)
+                stream.write(hashlib.md5(stream.read(end), usedforsecurity=False).digest())
 
     def close(self) -> Path:
         """Bring all to the disk, and return the directory. The writer can go on afterwards."""

@@ -67,6 +67,16 @@ def choose(gossip: ClusterFacts, hosts: t.Collection[str]) -> MemberFacts:
     return rank(gossip, hosts)[0]
 
 
+def choose_next(gossip: ClusterFacts, hosts: t.Collection[str], tried: t.Mapping[str, bool]) -> tuple[str, bool]:
+    """Return the node to try next, and whether it is the last attempt. ``tried``: node -> it was found corrupt.
+
+    If no node gives an intact backup, the first corrupt one is copied as it is.
+    """
+    left = [member["name"] for member in rank(gossip, hosts) if member["name"] not in tried]
+    left += [name for name, is_corrupt in tried.items() if is_corrupt][:1]
+    return left[0], len(left) == 1
+
+
 def require_backup(backups: Store, name: str) -> Backup:
     """Return the backup of this name; if there is none, raise ServiceError with the names of the others."""
     backup = backups.find(name)
@@ -139,4 +149,12 @@ def require_restorable(cluster: ClusterView, host: str, position: int) -> None:
         )
 
 
-__all__ = ["LIST_BACKUPS", "choose", "rank", "require_backup", "require_no_archive", "require_restorable"]
+__all__ = [
+    "LIST_BACKUPS",
+    "choose",
+    "choose_next",
+    "rank",
+    "require_backup",
+    "require_no_archive",
+    "require_restorable",
+]

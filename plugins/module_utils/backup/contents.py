@@ -29,7 +29,13 @@ _TABLE = re.compile(r"\b[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}\b")
 # ChunkHeader.cs: kind of file, version, bytes of the log in a chunk, first and last number, scavenged, GUID, version
 # again, and from 24.10 on how the content is encrypted. The file has HEADER_BYTES for it.
 _HEADER = struct.Struct("<BBiiii16sBB")
-_CHUNK_FILE = 2
+_CHUNK_FILE, _AES_GCM = 2, 1
+# ChunkFooter.cs: flags that include "complete", three sizes, padding, and the MD5.
+_FOOTER = re.compile(rb"[\x01\x03].{16}\0{95}(?!\0{16}).{16}", re.DOTALL)
+
+
+class BadChunk(FormatError):
+    """A chunk is missing or has no valid header. During a scavenge that can be temporary."""
 
 
 class Chunk(t.NamedTuple):
@@ -106,7 +112,7 @@ def log(db: Path, writer: int, first: int = 0) -> list[Chunk]:
     while not chunks or (chunks[-1].last + 1) * chunks[-1].size < writer:
         number = chunks[-1].last + 1 if chunks else first
         if number not in newest:
-            raise FormatError(f"chunk {number} is missing")
+            raise BadChunk(f"chunk {number} is missing")
         chunks.append(_read_chunk(db / newest[number], writer))
     # A node that has filled its last chunk exactly may have made the next one, or not.
     after = chunks[-1].last + 1
@@ -123,11 +129,34 @@ def _read_chunk(path: Path, writer: int) -> Chunk:
     except struct.error:
         kind = size = 0
     if kind != _CHUNK_FILE or size <= 0 or last < first:
-        raise FormatError(f"{path.name} does not begin as a chunk")
+        raise BadChunk(f"{path.name} does not begin as a chunk")
     is_full = writer >= (last + 1) * size
     # In an encrypted chunk a position of the log is not at its own place in the file.
     used = length if is_full or encryption else min(HEADER_BYTES + writer - first * size, length)
     return Chunk(path.name, size, last, used, is_full)
+
+
+def has_checksum(path: Path, descriptor: int) -> bool:
+    """Tell whether an open file of a node or a backup must match an MD5 that the server wrote into it."""
+    if path.name == database.INDEX_MAP or _TABLE.fullmatch(path.name):
+        # The server uses no part of an index whose map has only a placeholder for its checksum.
+        with (
+            contextlib.suppress(FileNotFoundError),
+            open_without_links(path.with_name(database.INDEX_MAP)) as index_map,
+        ):
+            return index_map.read(32) != b"0" * 32
+        return True
+    if not database.CHUNK.fullmatch(path.name):
+        return False
+    head = os.pread(descriptor, HEADER_BYTES, 0).ljust(HEADER_BYTES, b"\0")
+    _kind, _version, size, _first, last, _scavenged, _id, _again, encryption = _HEADER.unpack_from(head)
+    if encryption == _AES_GCM:
+        return False
+    with contextlib.suppress(OSError):  # a chunk before the active one is complete, even if it has lost its footer
+        if int.from_bytes(path.with_name(database.WRITER).read_bytes(), "little") > (last + 1) * size:
+            return True
+    end = os.fstat(descriptor).st_size
+    return bool(_FOOTER.fullmatch(os.pread(descriptor, HEADER_BYTES, max(0, end - HEADER_BYTES))))
 
 
 def find_first_chunk(names: t.Iterable[str]) -> int:
@@ -136,9 +165,11 @@ def find_first_chunk(names: t.Iterable[str]) -> int:
 
 
 __all__ = [
+    "BadChunk",
     "Chunk",
     "find_first_chunk",
     "find_table_names",
+    "has_checksum",
     "log",
     "open_without_links",
     "order_checkpoints",

@@ -10,10 +10,12 @@ import stat
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils import meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import contents, emptiness, move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.disk import (
     LOCAL,
     MIB,
+    Corrupt,
     Disk,
     File,
     Keep,
@@ -23,15 +25,18 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup.disk imp
     lock_directory,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB, INDEX
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.resuming import Partial
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.store import FAILED, UNFINISHED, Backup, Store
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import CHUNK, EPOCH, INDEX_MAP, WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import join_names
 
 RESERVE_BYTES = 2 * 256 * MIB  # two new chunks
 
 # Completed chunks and tables of the index end with a checksum of their content (ChunkFooter.cs, PTable.cs).
 ENDS_BYTES = 128
 ATTEMPTS = 5
+FILTER = ".bloomfilter"
 NO_LINKS = "This file system makes no hard links, so each backup is a full copy"
 
 
@@ -56,23 +61,30 @@ class Copied(t.NamedTuple):
 
 
 class Copier:
-    """One attempt at a backup."""
+    """One attempt at a backup.
+
+    Set ``partial`` to resume an interrupted one, and ``keeps_corrupt`` to record corrupt files and continue.
+    """
 
     def __init__(
         self, backups: Store, new: Backup, data_dirs: move_aside.DataDirectories, last: Backup | None, keep: Keep
     ) -> None:
         self._backups, self._disk, self._data_dirs = backups, backups.disk, data_dirs
         self._new, self._last, self._keep = new, last, keep
-        self._is_doubtful = bool(last and has_failed(last))
+        self._is_doubtful = bool(last and _is_doubtful(last, self._disk))
         self._copied_bytes = self._unlinked_bytes = 0
+        self.partial: Partial | None = None
+        self.keeps_corrupt = False
 
     def fill(self) -> Copied:
         """Do as the function ``fill``."""
-        self._new.files = {}
+        self._new.files, self._new.corrupt, self._new.is_checked = {}, [], self._disk.is_local
         if self._last:
             look_at(self._last, self._disk)
-        with self._backups.begun(self._new):
+        with self.partial.open(self._new) if self.partial else self._backups.begun(self._new):
             self._run()
+            if self.partial:
+                self.partial.seal(self._new.files)
             require_whole(self._new)
             self._new.is_empty = emptiness.is_empty(self._new.path / DB)
             self._backups.finish(self._new)
@@ -92,7 +104,7 @@ class Copier:
         except FileNotFoundError as error:
             raise Moved(f"{error.filename} has vanished") from None
         except FormatError as error:
-            raise Moved(str(error)) from None
+            raise Moved(str(error)) from error
         if contents.was_truncated(positions, after):
             raise Moved("the node has truncated its log")
 
@@ -106,10 +118,10 @@ class Copier:
         for _attempt in range(ATTEMPTS):
             with contextlib.suppress(FileNotFoundError):
                 names = contents.read_index_tables(self._look(INDEX))
-                tables = [Wanted(name, is_final=True) for name in names if f"{INDEX}/{name}" not in self._new.files]
                 # Only tables from 21.10 on have a filter.
-                filters = [Wanted(f"{name}.bloomfilter") for name in names if (index / f"{name}.bloomfilter").exists()]
-                self._take(INDEX, [*tables, *filters, Wanted(INDEX_MAP)])
+                filters = [f"{name}{FILTER}" for name in names if (index / f"{name}{FILTER}").exists()]
+                missing = [name for name in (*names, *filters) if f"{INDEX}/{name}" not in self._new.files]
+                self._take(INDEX, [*(Wanted(name, is_final=True) for name in missing), Wanted(INDEX_MAP)])
                 if contents.read_index_tables(self._new.path / INDEX) == names:
                     return
         raise Moved("the node merges its index")
@@ -122,22 +134,40 @@ class Copier:
     def _take(self, part: str, wanted: t.Sequence[Wanted]) -> None:
         """Link the files that have not changed, and copy the others in their order."""
         target = self._new.path / part
-        linked = self._link(part, [file.name for file in wanted if file.is_final])
-        copies = [file for file in wanted if file.name not in linked]
-        for number, file in enumerate(self._disk.copy(self._data_dirs[part], target, copies, self._keep)):
-            self._new.files[f"{part}/{copies[number].name}"] = file
-            self._copied_bytes += file.used
+        resumed = self.partial.files if self.partial else {}
+        done = {file.name for file in wanted if file.is_final and f"{part}/{file.name}" in resumed}
+        self._new.files.update({f"{part}/{name}": resumed[f"{part}/{name}"] for name in sorted(done)})
+        done |= self._link(part, [file.name for file in wanted if file.is_final and file.name not in done])
+        copies = [file for file in wanted if file.name not in done]
+        while copies:
+            try:
+                for file in self._disk.copy(self._data_dirs[part], target, list(copies), self._keep):
+                    self._record(part, copies.pop(0), file)
+            except Corrupt:  # noqa: PERF203 -- once for each corrupt file
+                if not self.keeps_corrupt:
+                    raise
+                self._new.corrupt.append(f"{part}/{copies[0].name}")
+                copies[0] = copies[0]._replace(is_final=False, is_checked=False)
         move_aside.look({part: target}, self._disk)
+
+    def _record(self, part: str, wanted: Wanted, file: File) -> None:
+        self._new.files[f"{part}/{wanted.name}"] = file
+        self._copied_bytes += file.used
+        if self.partial and wanted.is_final:
+            self.partial.add(f"{part}/{wanted.name}", file)
 
     def _link(self, part: str, names: t.Sequence[str]) -> set[str]:
         """Link those of the files from the last backup that have not changed, and return their names."""
         if not self._last:
             return set()
-        old, same = self._last.path / part, {}
-        for name in names:
-            file = self._find_unchanged(part, name)
-            if file and (not self._is_doubtful or self._disk.is_sound(old / name, file, self._keep)):
-                same[name] = file
+        old = self._last.path / part
+        same = {name: file for name in names if (file := self._find_unchanged(part, name))}
+        if self._is_doubtful:
+            with meter.step("verifying the previous backup", sum(file.used for file in same.values())):
+                bad = {name for name, file in same.items() if not self._disk.is_sound(old / name, file, self._keep)}
+            if bad and self._disk.is_local:
+                note_failure(self._last.path, [f"{part}/{name}" for name in bad])
+            same = {name: file for name, file in same.items() if name not in bad}
         linked = set(self._disk.link(old, self._new.path / part, list(same)))
         self._new.files.update({f"{part}/{name}": file for name, file in same.items() if name in linked})
         # The estimate before the backup has counted on links, which SMB and exFAT lack.
@@ -152,9 +182,22 @@ class Copier:
         if file and self._last:
             source, old = self._data_dirs[part] / name, self._last.path / part / name
             with contextlib.suppress(OSError):
+                # A filter ends with no checksum, so only its time shows that a repair has replaced it.
+                if name.endswith(FILTER) and not (
+                    self._disk.is_local and source.stat().st_mtime <= old.stat().st_mtime
+                ):
+                    return None
                 if file.used == file.size == source.stat().st_size and read_ends(source) == read_ends(old):
                     return file
         return None
+
+
+def _is_doubtful(last: Backup, disk: Disk) -> bool:
+    """Tell whether the files of a backup must be read before they are linked."""
+    if disk.is_local and not last.is_checked:
+        return True
+    is_explained = last.corrupt and set(last.corrupt) == set(Store.around(last.path).damaged_files(last.name))
+    return has_failed(last) and not is_explained
 
 
 def look_at(backup: Backup, disk: Disk) -> None:
@@ -188,10 +231,12 @@ def require_whole(backup: Backup) -> None:
 
 def require_sound(backup: Backup) -> None:
     """Read all files of a backup, and raise ServiceError if a checksum is wrong."""
-    names = [name for name, file in backup.files.items() if not is_sound(backup.path / name, file)]
+    with meter.step(f"verifying backup {backup.name}", backup.size, read_only=True):
+        names = [name for name, file in backup.files.items() if not is_sound(backup.path / name, file)]
     if names:
         note_failure(backup.path, names)
-        raise report_damage(names[0], backup.path)
+        raise _explain_damage(names, backup.path)
+    backup.is_checked = True
 
 
 def has_failed(backup: Backup) -> bool:
@@ -208,10 +253,15 @@ def note_failure(directory: Path, names: t.Collection[str] = (), disk: Disk = LO
 def report_damage(name: str, directory: Path, disk: Disk = LOCAL) -> ServiceError:
     """Note that a file of a backup has another checksum, and return the error for it."""
     note_failure(directory, [name], disk)
+    return _explain_damage([name], directory)
+
+
+def _explain_damage(names: t.Sequence[str], directory: Path) -> ServiceError:
+    more = f". Also damaged: {join_names(names[1:])}" if names[1:] else ""
     return ServiceError(
-        f"{name} is damaged: its checksum has changed since it was copied",
+        f"{names[0]} is damaged: its checksum does not match{more}",
         where=str(directory),
-        hint="Use another backup, and check the disk. The next backup copies this file from the node again",
+        hint="Use another backup or copy, and check the disk. The next backup copies this file from the node again",
     )
 
 
@@ -228,7 +278,8 @@ def estimate_bytes(db: str, index: str, last: Backup | None, *, has_holes: bool 
                 with contextlib.suppress(FileNotFoundError):
                     status = entry.stat(follow_symlinks=False)
                     old = had.get(f"{part}/{entry.name}")
-                    if stat.S_ISREG(status.st_mode) and not (old and old.used == old.size == status.st_size):
+                    is_copied = stat.S_ISREG(status.st_mode) and not entry.name.startswith("kurrent.ddb")
+                    if is_copied and not (old and old.used == old.size == status.st_size):
                         total += min(status.st_size, status.st_blocks * 512) if has_holes else status.st_size
     return total
 
@@ -260,6 +311,7 @@ __all__ = [
     "NO_LINKS",
     "Copied",
     "Copier",
+    "Corrupt",
     "Moved",
     "Wanted",
     "copy_file",

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import contextlib
 import fcntl
+import io
 import os
 import stat
 import sys
@@ -18,15 +19,16 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import contents
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import ASIDE, COPY
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import ASIDE, COPY, INDEX_MAP
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic, directories, gate
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import checksums
 
 BLOCK_BYTES = 256 * 1024  # stays in the processor's cache between its reading, its checksum and its writing
 MIB = 1024 * 1024
-# So much goes to the disk at once. A node's writes would wait behind all that the disk still has to write.
-SLICE_BYTES = MIB
+# Writeback starts after each slice, and is awaited after each batch. A larger backlog would delay the node.
+SLICE_BYTES, BATCH_BYTES = MIB, 16 * MIB
 # Of the files that a node gets. Those of a backup on an SMB share have the mode of the mount.
 NODE_MODE = 0o640
 
@@ -46,11 +48,21 @@ class File(t.NamedTuple):
 
 
 class Wanted(t.NamedTuple):
-    """A file to copy, up to ``used``. ``is_final``: the node never changes it."""
+    """A file to copy, up to ``used``. ``is_final``: the node never changes it. ``is_checked``: see ``copy_file``."""
 
     name: str
     used: int = sys.maxsize
     is_final: bool = False
+    is_checked: bool = True
+
+
+class Corrupt(ServiceError):
+    """A file does not match the checksum that the server wrote into it."""
+
+    def __init__(self, path: Path, reason: str = "its content does not match its checksum") -> None:
+        hint = "It was not copied. Repair the node, or use another node or backup"
+        super().__init__(f"{path.name} is damaged: {reason}", where=str(path.parent), hint=hint, codes=["data-damaged"])
+        self.path = path
 
 
 class Space(t.NamedTuple):
@@ -64,10 +76,12 @@ class Disk(t.Protocol):
     """The files of a machine. After a look at a directory, ordinary calls can read what that look names.
 
     ``has_holes``: the part of a file that was never written takes no space. ``like``: a node's directory; what is made
-    then belongs to that node, and otherwise only to the administrator.
+    then belongs to that node, and otherwise only to the administrator. ``is_local``: this process reads the files
+    itself, so it can compare the server's checksums and resume a copy.
     """
 
     has_holes: bool
+    is_local: bool
 
     def look(self, directory: Path) -> None:
         """Look at the names and sizes in a directory."""
@@ -138,7 +152,7 @@ class Disk(t.Protocol):
 class LocalDisk:
     """The ``Disk`` of this machine."""
 
-    has_holes = True
+    has_holes = is_local = True
 
     def look(self, directory: Path) -> None:
         """Do nothing: all files can be read."""
@@ -205,10 +219,10 @@ class LocalDisk:
     def copy(
         self, source: Path, target: Path, wanted: t.Sequence[Wanted], keep: Keep, *, like: Path | None = None
     ) -> t.Iterator[File]:
-        for name, used, _is_final in wanted:
+        for name, used, _is_final, is_checked in wanted:
             if os.path.lexists(target / name):  # the map of an index is copied again after a merge
                 gate.remove_file(target / name)
-            yield copy_file(source / name, target / name, used, keep, like=like)
+            yield copy_file(source / name, target / name, used, keep, like=like, is_checked=is_checked)
         atomic.sync(target)
 
     def link(self, source: Path, target: Path, names: t.Sequence[str]) -> list[str]:
@@ -248,26 +262,40 @@ def read_owner(db: Path) -> tuple[int, int]:
     return (status.st_uid, status.st_gid) if os.geteuid() == 0 else (-1, -1)
 
 
-def copy_file(source: Path, target: Path, used: int, keep: Keep = lambda: None, *, like: Path | None = None) -> File:
+def copy_file(
+    source: Path,
+    target: Path,
+    used: int,
+    keep: Keep = lambda: None,
+    *,
+    like: Path | None = None,
+    is_checked: bool = True,
+    reserves: bool = False,
+) -> File:
     """Copy the first ``used`` bytes of a file; the rest of the new file is a hole.
 
     It gets the owner and the mode of the old one, or with ``like`` those of a file of the node in that directory.
+    ``is_checked``: raise Corrupt if a whole file fails the server's checksum; the copy then stays incomplete.
+    ``reserves``, or ``like``: allocate the rest, as the server does for its active chunk.
     """
-    checksum, block = 0, memoryview(bytearray(BLOCK_BYTES))
+    checksum = done = 0
     with contents.open_without_links(source) as reader, open(target, "xb") as writer:
         status = os.fstat(reader.fileno())
-        todo = used = min(used, status.st_size)
-        while todo and (length := reader.readinto(block[:todo])):
+        for block in _read_blocks(reader, source, used, is_checked=is_checked):
             keep()
-            checksum = zlib.crc32(block[:length], checksum)
-            writer.write(block[:length])
-            todo -= length
-            meter.advance(length)
-            if (used - todo) % SLICE_BYTES < length:
-                os.posix_fadvise(reader.fileno(), used - todo, SLICE_BYTES, os.POSIX_FADV_WILLNEED)  # read meanwhile
+            checksum = zlib.crc32(block, checksum)
+            writer.write(block)
+            done += len(block)
+            if done % SLICE_BYTES < len(block):
+                os.posix_fadvise(reader.fileno(), done, SLICE_BYTES, os.POSIX_FADV_WILLNEED)  # read meanwhile
+                os.posix_fadvise(writer.fileno(), done - SLICE_BYTES, 0, os.POSIX_FADV_DONTNEED)  # starts writeback
+            if done % BATCH_BYTES < len(block):
                 os.fdatasync(writer.fileno())
         writer.flush()
         os.ftruncate(writer.fileno(), status.st_size)
+        if (like or reserves) and done < status.st_size:
+            with contextlib.suppress(OSError):  # a sparse chunk works too
+                os.posix_fallocate(writer.fileno(), done, status.st_size - done)
         if like:
             os.fchown(writer.fileno(), *read_owner(like))
         elif os.geteuid() == 0:
@@ -277,22 +305,42 @@ def copy_file(source: Path, target: Path, used: int, keep: Keep = lambda: None, 
         os.fsync(writer.fileno())
         # The pages of the copy would take the place of those that the node needs.
         os.posix_fadvise(writer.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
-    return File(status.st_size, used - todo, checksum)
+    return File(status.st_size, done, checksum)
+
+
+def _read_blocks(reader: io.FileIO, path: Path, used: int, *, is_checked: bool) -> t.Iterator[memoryview]:
+    """Yield the first ``used`` bytes. Corrupt is raised before the last block, so that no corrupt copy looks whole."""
+    is_checked = is_checked and contents.has_checksum(path, reader.fileno())
+    size, block = os.fstat(reader.fileno()).st_size, memoryview(bytearray(BLOCK_BYTES))
+    todo = min(used, size)
+    check = checksums.Md5Check(size) if is_checked and todo == size else None
+    if check and path.name == INDEX_MAP:
+        check = None
+        if not checksums.is_valid_map(os.pread(reader.fileno(), size, 0)):
+            raise Corrupt(path)
+    while todo and (length := reader.readinto(block[:todo])):
+        todo -= length
+        meter.advance(length)
+        if check:
+            check.add(block[:length])
+            if not todo and not check.is_valid:
+                break
+        yield block[:length]
+    if check and not check.is_valid:
+        raise Corrupt(path)
 
 
 def is_sound(path: Path, file: File, keep: Keep = lambda: None) -> bool:
-    """Return whether a file can be read and has its checksum."""
-    checksum, todo = 0, file.used
+    """Return whether a file can be read, and has both the checksum of its backup and that of the server."""
+    checksum = 0
     try:
-        with open(path, "rb") as stream:
-            while todo and (block := stream.read(min(BLOCK_BYTES, todo))):
+        with open(path, "rb", buffering=0) as reader:
+            for block in _read_blocks(reader, path, file.used, is_checked=True):
                 keep()
                 checksum = zlib.crc32(block, checksum)
-                todo -= len(block)
-                meter.advance(len(block))
     except PermissionError:  # says nothing about the file
         raise
-    except OSError:
+    except (OSError, Corrupt):
         return False
     return checksum == file.crc32
 
@@ -313,6 +361,7 @@ def lock_directory(directory: Path, refused: str) -> t.Iterator[None]:
 __all__ = [
     "LOCAL",
     "MIB",
+    "Corrupt",
     "Disk",
     "File",
     "Keep",

@@ -55,6 +55,7 @@ class Backup:
     its place in the order of its store, 0 for a backup of release 2.0. ``history``: that of the node's data, empty if
     it is not known. ``cut_of``: the backup of which this one is the beginning, empty for the copy of a node.
     ``is_empty``: no client has written to its log. ``keys``: the master keys of an encrypted log (``keys.py``).
+    ``is_checked``: the server's checksums were compared during the copy. ``corrupt``: the files that failed that check.
     """
 
     cluster: str
@@ -73,6 +74,8 @@ class Backup:
     cut_of: str = ""
     is_empty: bool = False
     keys: dict[str, str] = field(default_factory=dict)
+    is_checked: bool = False
+    corrupt: list[str] = field(default_factory=list)
 
     @property
     def name(self) -> str:
@@ -133,6 +136,8 @@ def read(text: str | bytes) -> Backup:
             history=str(content.get("history", "")),
             cut_of=str(content.get("cut_of", "")),
             is_empty=content.get("is_empty") is True,
+            is_checked=content.get("is_checked") is True,
+            corrupt=[str(name) for name in content.get("corrupt", ())],
             keys={str(number): str(fingerprint) for number, fingerprint in content.get("keys", {}).items()},
         )
     except (KeyError, TypeError, ValueError, AttributeError) as error:
@@ -259,7 +264,7 @@ class Store:
             if entry.node == node:
                 with contextlib.suppress(FileNotFoundError, FormatError):
                     last = load(entry.path)
-                    for name in self.damaged_files(last.name):
+                    for name in (*last.corrupt, *self.damaged_files(last.name)):
                         last.files.pop(name, None)
                     return last
         return None
@@ -366,6 +371,8 @@ class Store:
             atomic.sync(backup.path / part)
         if not (final / MANIFEST).exists():
             self.forget(backup.name)  # the notes of an earlier copy that was removed by hand
+            if backup.corrupt:
+                self.note(backup.name, FAILED, "".join(f"{name}\n" for name in backup.corrupt))
         try:
             if os.path.lexists(final):
                 raise FileExistsError(errno.EEXIST, "that directory exists")

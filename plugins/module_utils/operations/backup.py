@@ -11,13 +11,14 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import identity, server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils import identity, meter, server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import (
     contents,
     copying,
     keys,
     mounts,
     move_aside,
+    resuming,
     retention,
     store,
 )
@@ -26,9 +27,15 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import k
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import read_settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import LAST_BACKUP
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    ConfigError,
+    Playbook,
+    Remedy,
+    ServiceError,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import locations
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import join_names
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import exclusive
@@ -140,6 +147,8 @@ def run(
     )
     last = backups.last_of(node.name)
     needed = copying.estimate_bytes(str(db), str(data_dirs[INDEX]), last, has_holes=disk.has_holes)
+    partial = resuming.Partial(backups, node.name, data_dirs) if disk.is_local else None
+    needed = max(0, needed - sum(file.used for file in partial.files.values())) if partial else needed
     directory = str(backups.path / new.name)
     if check:
         with _blame_storage(backups):
@@ -155,14 +164,24 @@ def run(
 
         with _blame_storage(backups):
             backups.create()
-            backups.clear()  # what a killed run has left takes space
-            copying.require_space(backups.path, needed, disk)
+            with partial.open(new) if partial else contextlib.nullcontext():
+                backups.clear()  # what a killed run has left takes space
+                copying.require_space(backups.path, needed, disk)
         new.keys = _find_keys(source, version)
-        copied = make(source, new, last, keep)
+        try:
+            with meter.step("copying the data", needed):
+                copied = make(source, new, last, keep, partial, keeps_corrupt=not params.get("skip_corrupt"))
+        except copying.Corrupt as error:
+            if not params.get("skip_corrupt"):
+                raise
+            warning = f"{node.name} was not backed up: {error.where}/{error.problem}. Repair that node"
+            return {"changed": False, "corrupt_file": str(error.path), "warnings": [warning]}
         if params.get("is_extra"):
             backups.note(new.name, store.EXTRA)
-        warnings = machine.note(new, db, began)
+        warnings = [] if new.corrupt else machine.note(new, db, began)
         outcome = retention.apply(backups, params["keep"], new.name)
+    if new.corrupt:
+        raise _explain_corruption(new)
     warnings += [*stops.warnings, *_warn(backups, new, copied, outcome)]
     return {
         "changed": True,
@@ -189,6 +208,16 @@ def _blame_storage(backups: store.Store) -> t.Iterator[None]:
         raise ServiceError(
             f"{REFUSED}: {error.strerror}", where=str(backups.path), hint=hint, codes=[STORAGE]
         ) from None
+
+
+def _explain_corruption(new: store.Backup) -> ServiceError:
+    return ServiceError(
+        f"the node's data is corrupt: wrong checksum in {join_names(new.corrupt)}",
+        where=new.node,
+        hint=f"The backup was kept as {new.path} and marked as failed. It replaces no intact backup",
+        codes=["data-damaged"],
+        remedies=[Remedy("To see the intact backups", Playbook("backups"))],
+    )
 
 
 def read_history(db: str) -> str:
@@ -230,13 +259,25 @@ def _warn(
         yield f"{new.name} is the newest backup, but {ahead[-1]} has a later date. Check the clock of this machine"
 
 
-def make(source: Source, new: store.Backup, last: store.Backup | None, keep: t.Callable[[], None]) -> copying.Copied:
+def make(
+    source: Source,
+    new: store.Backup,
+    last: store.Backup | None,
+    keep: t.Callable[[], None],
+    partial: resuming.Partial | None = None,
+    *,
+    keeps_corrupt: bool = False,
+) -> copying.Copied:
     """Fill and finish the new backup."""
     for attempt in range(1, ATTEMPTS + 1):
         require_quiet(new.node, source)
+        copier = copying.Copier(source.backups, new, source.data_dirs, last, keep)
+        copier.partial, copier.keeps_corrupt = partial, keeps_corrupt
         try:
-            return copying.Copier(source.backups, new, source.data_dirs, last, keep).fill()
+            return copier.fill()
         except copying.Moved as moved:
+            if attempt == ATTEMPTS and isinstance(moved.__cause__, contents.BadChunk):
+                raise copying.Corrupt(source.data_dirs[DB], str(moved)) from None
             if attempt == ATTEMPTS:
                 raise ServiceError(
                     f"no backup was made: the files did not fit together in {ATTEMPTS} attempts (last: {moved})",

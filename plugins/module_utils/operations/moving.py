@@ -13,7 +13,7 @@ import os
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import database, identity
+from ansible_collections.eventstore.cluster.plugins.module_utils import database, identity, meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import contents, copying, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, writing
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
@@ -113,9 +113,12 @@ class Mover:
         self._remove_writer()
         for room in reversed(self._copied):  # writer.chk last
             missing = self._find_missing(room)
-            for name in sorted(missing, key=lambda name: (name == WRITER, name)):
-                if name in self._final or not runs:
-                    self._copy(room, name, missing[name].st_size, owner)
+            sizes = {
+                name: self._used.get(name, missing[name].st_size) for name in missing if name in self._final or not runs
+            }
+            with meter.step(f"copying {room.old} to {room.new}", sum(sizes.values())):
+                for name in sorted(sizes, key=lambda name: (name == WRITER, name)):
+                    self._copy(room, name, sizes[name], owner)
             for name in room.files(room.new).keys() - room.files(room.old).keys():
                 gate.remove_file(room.new / name)  # a merge or a scavenge has replaced it
             atomic.sync(room.new)
@@ -203,7 +206,9 @@ class Mover:
         if name == WRITER:
             atomic.sync(room.new)
         with contextlib.suppress(FileNotFoundError):  # a node that runs has replaced it
-            copying.copy_file(room.old / name, target, self._used.get(name, size))
+            # The node ignores the other chunks and tables, which are leftovers of an interrupted merge or scavenge.
+            is_checked = name in self._final or name == database.INDEX_MAP
+            copying.copy_file(room.old / name, target, size, is_checked=is_checked, reserves=name in self._used)
 
     def _find_missing(self, room: Room) -> dict[str, os.stat_result]:
         """Find the files that are not in the new directory, or not as they are."""

@@ -20,7 +20,7 @@ _TITLES = {
 }
 # A refusal, such as during an election or a restart, is over soon; a network can be away for an hour.
 _AGAIN_S = {BACKUP: 300, SEND: 600, SCAVENGE: 600, CERTIFICATES: 600, RESUME: 600}
-# A backup that is ended begins again with nothing, so with a limit a large one would never be finished.
+# Backups and scavenges take time in proportion to the database, so they have no limit.
 _LONGEST = {BACKUP: "infinity", SEND: "24h", SCAVENGE: "infinity", CERTIFICATES: "10min", RESUME: "10min"}
 
 

@@ -21,7 +21,7 @@ if t.TYPE_CHECKING:
 class WindowsDisk:
     """The ``Disk`` of a Windows host. Files inherit their permissions, and the mirror renews locks and claims."""
 
-    has_holes = False
+    has_holes = is_local = False
 
     def __init__(self, mirror: Mirror) -> None:
         self.mirror = mirror

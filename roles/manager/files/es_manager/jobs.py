@@ -167,7 +167,13 @@ def back_up(settings: Settings) -> str:
             "current": True,
             "cluster": _build_cluster_option(settings, "backup"),
         }
-        made = backup.run(task, check=False, alive=beacon.working)
+        made = backup.run({**task, "skip_corrupt": bool(others)}, check=False, alive=beacon.working)
+        if "corrupt_file" in made:
+            beacon.close()  # the next machine takes over when the signal ends
+            print(made["warnings"][0], file=sys.stderr, flush=True)
+            if maker := signals.await_backup(here, len(order) * TURN_S):
+                return f"the machine {maker} has made the backup. {made['warnings'][0]}"
+            made = backup.run(task, check=False, alive=beacon.working)
         if settings["send"]:
             _open_store(settings).note(Path(made["directory"]).name, store.DUE)
             _start(settings, units.SEND)

@@ -1,0 +1,164 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A backup of a corrupt node, backups that older releases made of one, and a backup that was interrupted."""
+
+from __future__ import annotations
+
+import itertools
+import os
+import random
+import shutil
+import zlib
+from pathlib import Path
+from unittest.mock import MagicMock
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations import backup
+from tests.doubles import logs
+from tests.doubles.database import TABLE, Database, back_up
+from tests.kills import each_kill
+
+CHUNK = "db/chunk-000001.000000"
+
+
+class Node:
+    """A database with two complete chunks and an index, and the work of es_backup for it."""
+
+    def __init__(self, path: Path) -> None:
+        self.database = Database(path / "db")
+        self.database.write(2500)
+        self.database.add_table()
+        self.backups = store.Store(str(path / "backups"), "orders")
+        stops, self.machine = MagicMock(warnings=[]), MagicMock()
+        stops.target().name, stops.version.return_value = "es1/database", "24.10.4"
+        self.machine.overlaps.return_value, self.machine.find_activity.return_value = False, (True, False)
+        self.machine.note.return_value = []
+        self._source = backup.Source({"db": path / "db", "index": path / "db/index"}, self.backups, stops, self.machine)
+
+    def locate(self, name: str) -> Path:
+        return self.database.path / name.removeprefix("db/")
+
+    def back_up(self, alive=int, **given):
+        params = {"name": "es1/database", "cluster": {"name": "orders"}, "event": "", "keep": 1, **given}
+        return backup.run(params, check=False, source=self._source, alive=alive)
+
+    def list_damage(self) -> list[list[str]]:
+        return [self.backups.damaged_files(entry.name) for entry in self.backups.all()]
+
+
+@pytest.fixture
+def node(tmp_path: Path, monkeypatch) -> Node:
+    monkeypatch.setattr(os, "fsync", lambda _descriptor: None)
+    clock = MagicMock(wraps=backup.time, time=itertools.count(1_700_000_000).__next__)
+    monkeypatch.setattr(backup, "time", clock)
+    return Node(tmp_path)
+
+
+def flip(path: Path, at: int = 200) -> None:
+    content = bytearray(path.read_bytes())
+    content[at] ^= 1
+    path.chmod(0o644)
+    path.write_bytes(content)
+
+
+@pytest.mark.parametrize(("name", "at"), [(CHUNK, 200), (CHUNK, -1), (f"index/{TABLE}", 200), ("index/indexmap", 35)])
+def test_a_corrupt_file_is_named_and_is_copied_again_after_its_repair(node: Node, name: str, at: int) -> None:
+    flip(node.locate(name), at)
+    assert node.back_up(skip_corrupt=True)["corrupt_file"] == str(node.locate(name))
+    assert node.list_damage() == []
+    with pytest.raises(ServiceError, match=f"es1/database: .* {name}.*data-damaged"):
+        node.back_up()
+    assert node.list_damage() == [[name]]
+    node.machine.note.assert_not_called()
+    flip(node.locate(name), at)
+    assert Path(node.back_up()["directory"], name).read_bytes() == node.locate(name).read_bytes()
+    assert node.list_damage() == [[]]
+
+
+def test_a_node_that_lacks_a_chunk_is_skipped(node: Node) -> None:
+    node.locate(CHUNK).unlink()
+    assert "chunk 1 is missing" in node.back_up(skip_corrupt=True)["warnings"][0]
+
+
+def test_corrupt_backups_displace_no_intact_one_and_do_not_pile_up(node: Node) -> None:
+    for _night in range(2):
+        node.back_up(keep=2)
+    node.database.write(1000)
+    flip(node.database.chunk(2))
+    for _night in range(5):
+        with pytest.raises(ServiceError, match="corrupt"):
+            node.back_up(keep=2)
+    assert list(map(len, node.list_damage())) == [0, 0, 1, 1]
+
+
+def test_backups_before_scavenges_displace_no_regular_one(node: Node) -> None:
+    made = [Path(node.back_up(keep=2, is_extra=bool(number % 2))["directory"]) for number in range(6)]
+    assert [path.exists() for path in made] == [False, False, True, False, True, True]
+
+
+@pytest.mark.parametrize("is_verified", [True, False])
+def test_corruption_that_an_older_release_has_copied_is_found_and_not_linked(node: Node, is_verified: bool) -> None:
+    old = store.load(Path(node.back_up()["directory"]))
+    flip(old.path / CHUNK)
+    old.files[CHUNK] = old.files[CHUNK]._replace(crc32=zlib.crc32((old.path / CHUNK).read_bytes()))
+    old.is_checked = False
+    (old.path / store.MANIFEST).write_text(old.to_text())
+    if is_verified:
+        with pytest.raises(ServiceError, match=f"{CHUNK} is damaged"):
+            copying.require_sound(old)
+    assert Path(node.back_up(keep=2)["directory"], CHUNK).read_bytes() == node.locate(CHUNK).read_bytes()
+    assert node.list_damage() == [[CHUNK], []]
+
+
+def test_a_filter_is_linked_until_it_is_replaced(node: Node) -> None:
+    name = f"index/{TABLE}.bloomfilter"
+    node.locate(name).write_bytes(bytes(1000))
+    first, second = (Path(node.back_up(keep=3)["directory"], name) for _night in range(2))
+    assert first.samefile(second)
+    flip(node.locate(name))
+    os.utime(node.locate(name), (0, first.stat().st_mtime + 1))
+    assert Path(node.back_up()["directory"], name).read_bytes() == node.locate(name).read_bytes()
+
+
+def test_a_backup_that_is_killed_at_any_step_resumes(node: Node) -> None:
+    copied = set()
+    for _kills in each_kill(node.back_up):
+        if not node.backups.all():
+            result = node.back_up()
+            copied.add(result["size"] - result["copied"])
+            made = Path(result["directory"])
+            assert [made] == list(node.backups.path.iterdir())
+            assert sorted(os.listdir(made)) == ["backup.json", "db", "index"]
+            assert all((made / name).read_bytes() == node.locate(name).read_bytes() for name in store.load(made).files)
+        shutil.rmtree(node.backups.path)
+    assert len(copied) == 4, "nothing, the table, and one or two chunks are kept"
+
+
+def test_a_file_that_was_scavenged_since_the_interruption_is_not_kept(node: Node) -> None:
+    flip(node.locate(CHUNK))
+    node.back_up(skip_corrupt=True)
+    for number in range(2):
+        node.database.scavenge(number)
+    names = sorted(path.name for path in Path(node.back_up()["directory"]).glob("db/chunk-*"))
+    assert names == ["chunk-000000.000001", "chunk-000001.000001", "chunk-000002.000000"]
+
+
+@pytest.mark.parametrize("server", ["3.4.0", "4.1.4", "24.10.14-to-26.1.0", "26.1.0-scavenged"])
+def test_real_files_pass_and_fail_with_any_flipped_bit(tmp_path: Path, server: str) -> None:
+    db = max(
+        sorted(path.parent for path in logs.unpack(server).rglob("writer.chk")), key=lambda path: len(os.listdir(path))
+    )
+    made, seed = back_up(db, tmp_path / "backups", "1"), random.Random(1)
+    copying.require_sound(made)
+    whole = [
+        name for name, file in made.files.items() if file.used == file.size and not name.endswith((".chk", "filter"))
+    ]
+    assert whole
+    for path in map(made.path.joinpath, whole):
+        size = path.stat().st_size
+        flip(path, seed.randrange(size))
+        with pytest.raises(copying.Corrupt):
+            copying.copy_file(path, tmp_path / path.name, size)
+        assert (tmp_path / path.name).stat().st_size < size
