@@ -10,6 +10,7 @@
 #   -e restore_until=<point>         keeps what was written before this time, with its zone, or position
 #   -e stop_cluster=<cluster name>   required, the name of this cluster
 #   -e restore_again=<cluster name>  required to clone the same backup once more after its clone has finished
+#   -e restore_discard=<cluster name>  deletes the old data first on hosts where the copy does not fit beside them
 # The backup comes from the machines, from eventstore_backup_fetch or through eventstore_backup_receive, as in playbook restore.
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
@@ -21,11 +22,10 @@
   strategy: ansible.builtin.linear
   gather_facts: false
   any_errors_fatal: true
-  vars_files: [vars/find_backup.yml]
+  vars_files: [vars/restore.yml]
   vars:
-    restore_wanted: "{{ cut_backup | default(backup_name) | default('') }}"
-    restore_cluster: "{{ eventstore_clone_of }}"
-    clone_host: "{{ restore_having | first | default(ansible_play_hosts_all | first) }}"
+    __restore_source: "{{ eventstore_clone_of }}"
+    __clone_host: "{{ __restore_plan.worker }}"
     services_hold: clone
     preflight_playbook: clone
     new_cluster: "{{ preflight_plan.cluster_name }}" # all nodes get another database
@@ -38,22 +38,8 @@
       when: eventstore_clone_of | default('', true) in ['', preflight_plan.cluster_name]
       run_once: true
 
-    - name: Require all machines
-      eventstore.cluster.es_refuse:
-        msg: >-
-          Nothing was cloned. All machines of {{ preflight_plan.cluster_name }} must get the same data.
-        remedies:
-          - purpose: To clone to all of them
-            commands: [{again: true, without_limit: true}]
-      when: restore_others | length > 0
-      run_once: true
-
-    - name: Check that a start does not change the version of a node
-      ansible.builtin.import_role:
-        name: eventstore.cluster.preflight
-        tasks_from: machines
-      vars:
-        preflight_only_version: true
+    - name: Plan the clone
+      ansible.builtin.import_tasks: tasks/restore_plan.yml
 
     - name: Check that the planned directories are those of the nodes
       eventstore.cluster.es_refuse:
@@ -63,44 +49,15 @@
         clone_problems: "{{ preflight_look.problems | selectattr('code', 'in', ['data-left-behind', 'index-left-behind']) }}"
       when: clone_problems | length > 0
 
-    - name: Find the backup
-      ansible.builtin.import_tasks: tasks/find_backup.yml
-
-    - name: Find out how far this clone has come
-      ansible.builtin.import_tasks: tasks/restore_step.yml
-
-    - name: Get the backup, unless an interrupted run has replaced the data on all machines
-      ansible.builtin.import_tasks: tasks/get_backup.yml
-      when: not restore_step.is_put
-
-    - name: Find out what this clone does
-      ansible.builtin.include_tasks: tasks/preview.yml
-      when: not restore_step.is_put and not (ansible_check_mode and restore_found.is_away)
-
-    - name: Require the name of the cluster
-      eventstore.cluster.es_refuse:
-        msg: "{{ ([clone_refusal] + restore_preview.lines | default([])) | join('\n') }}"
-        remedies:
-          - purpose: If you want that, type the name of the cluster that loses its data
-            discards: "all events of {{ preflight_plan.cluster_name }}"
-            commands: [{again: true, variables: {stop_cluster: "{{ preflight_plan.cluster_name }}"}}]
-      vars:
-        clone_refusal: Nothing was cloned. This replaces all data of {{ preflight_plan.cluster_name }} with those of {{ eventstore_clone_of }}.
-      when: stop_cluster | default('') != preflight_plan.cluster_name and not ansible_check_mode
-      run_once: true
-
-    - name: Derive a backup that ends at restore_until, and find that one
-      ansible.builtin.include_tasks: "tasks/{{ restore_file }}"
-      loop: [cut.yml, find_backup.yml]
-      loop_control:
-        loop_var: restore_file
-      when: restore_until is defined and not restore_step.is_put and not ansible_check_mode
+    - name: Derive a backup that ends at restore_until
+      ansible.builtin.import_tasks: tasks/cut.yml
+      when: inventory_hostname == __clone_host and restore_until is defined
 
     - name: Replace the passwords in a copy of the backup
       eventstore.cluster.es_clone:
         name: "{{ inventory_hostname }}/{{ clone_node.name }}"
         source: "{{ eventstore_clone_of }}"
-        backup: "{{ restore_backup }}"
+        backup: "{{ __clone_cut.backup | default(__restore_steps.backup) }}"
         path: "{{ eventstore_backup_dir | default(omit) }}"
         fetch: "{{ eventstore_backup_fetch | default('backups') }}"
         executable: "{{ clone_software.home }}/{{ clone_software.executable }}"
@@ -116,10 +73,8 @@
       vars:
         clone_node: "{{ preflight_plan.hosts[inventory_hostname].nodes | first }}"
         clone_software: "{{ preflight_plan.hosts[inventory_hostname].software }}"
-      when: # --check gets nothing from where the backup was taken
-        - inventory_hostname == clone_host and not restore_step.is_put
-        - not (ansible_check_mode and (restore_found.is_away or restore_until is defined))
-      register: clone_made
+      when: inventory_hostname == __clone_host
+      register: __clone_made
 
     - name: Write the configuration, with connectors and scheduled scavenges off
       ansible.builtin.import_role:
@@ -128,7 +83,7 @@
 
     - name: Restore that copy
       ansible.builtin.set_fact:
-        clone_backup: "{{ hostvars[clone_host].clone_made.backup | default(restore_source) }}"
+        __restore_copy: "{{ hostvars[__clone_host]['__clone_made'].backup if __clone_host else __restore_steps.named or 'none' }}"
       when: not ansible_check_mode
 
 - name: Restore the copy on all machines

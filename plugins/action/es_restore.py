@@ -33,6 +33,7 @@ class ActionModule(HostAction):
     """Runs the module es_restore on a POSIX host, or on Windows does its work from here."""
 
     _supports_async = False
+    shows_progress = True
 
     @property
     def source(self) -> tuple[str, str]:

@@ -61,6 +61,7 @@ class Traits:
     starts_alone: bool = True  # without seeds and DNS: logs an error and continues
     licensed_clusters: bool = False  # a node of a cluster shuts down without a licence
     licensed_single_nodes: bool = True  # else a single node has all plugins without a licence
+    files_per_chunk: int = 5  # that a node keeps open; read in TFChunk.cs of 3.4.0 to 24.2.0, and of 24.10
     # -- the network
     managers: bool = True
     master: str = "master"  # the servers' word for the node that accepts writes
@@ -143,6 +144,7 @@ _CHANGES: tuple[tuple[str, dict[str, t.Any]], ...] = (
     # 23.10.6 ignores the option; ClusterVNode.cs of 25.0.0 gives it to the scavenge, and 26.1.0 scavenges rightly.
     ("24.2.0", {"key_usages": True, "scavenges_any_chunk_size": False}),
     ("24.6.0", {"reader": SECTIONS, "unreadable_file": CRASH, "truncations": 2, "stats_of_data_disk": False}),
+    ("24.6.0", {"files_per_chunk": 1}),
     ("24.10.0", {"package": "eventstoredb-ee", "gossip": "internalHttpEndPointIp", "scavenge": BY_LAST}),
     ("24.10.2", {"stats_of_data_disk": True}),
     ("24.10.6", {"windows_service": True}),

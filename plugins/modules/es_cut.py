@@ -25,6 +25,7 @@ options:
       survey: Says what each log of the machine has of O(until), or describes O(backup).
       choose: Chooses a log from the surveys in O(registered). Runs on the controller.
       compare: Says what the restore of O(offer) drops of the log in the first directory of O(data).
+      describe: Lists the files of O(backup), or of the first intact log in O(offers). Private to the playbooks.
       derive: Makes the backup of O(offer) in O(path).
       remove: Removes the backups that V(derive) has made for O(target).
       advise: Prints what clients must do after the restore. Runs on the controller.
@@ -67,6 +68,12 @@ options:
   offer:
     description: RV(offer) of the step V(choose).
     type: dict
+  offers:
+    description: Logs of this machine that give the same result as O(offer), the best first.
+    type: list
+    elements: dict
+    default: []
+    version_added: 2.4.0
   shared:
     description: RV(shared) of the step V(compare).
     type: int
@@ -127,9 +134,10 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import store
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import task
+from ansible_collections.eventstore.cluster.plugins.module_utils.delta import blueprint
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
 
-STEPS = ["survey", "choose", "compare", "derive", "remove", "advise", "find_spans", "show_spans"]
+STEPS = ["survey", "choose", "compare", "describe", "derive", "remove", "advise", "find_spans", "show_spans"]
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "step": {"type": "str", "required": True, "choices": STEPS},
     "cluster": {"type": "str", "required": True},
@@ -139,6 +147,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "until": {"type": "str"},
     "backup": {"type": "str", "default": ""},
     "offer": {"type": "dict"},
+    "offers": {"type": "list", "elements": "dict", "default": []},
     "version": {"type": "str", "default": ""},
     # Read by the action plugin.
     "fetch": {"type": "str"},
@@ -158,6 +167,8 @@ RULES: dict[str, t.Any] = {
 
 def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     """Do one of the steps that run on a machine, and return the result of the module."""
+    if params["step"] == "describe":
+        return blueprint.describe(params)
     if params["step"] == "derive":
         return task.derive(params, check=check)
     if params["step"] == "remove":

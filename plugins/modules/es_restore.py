@@ -11,6 +11,7 @@ version_added: 2.0.0
 description:
   - Replaces the data of a node with a backup that M(eventstore.cluster.es_backup) made. The old data stay in the
     directory C(before-restore-TIME), below O(data) and O(index).
+  - On Linux, files that already match the backup are verified and kept. Only the others are copied.
   - The playbook C(eventstore.cluster.restore) does this on all machines, and stops and starts the nodes.
   - Fails if a running server would start the node meanwhile, or would replace the log of the backup with its own.
   - Fails if the node would delete the log at its start, lacks a master key of the backup, or with O(history) has an
@@ -105,6 +106,11 @@ options:
     description: The directory of the node's program, where it reads JSON files too.
     type: path
     version_added: 2.3.0
+  delta:
+    description: Private to the playbook C(eventstore.cluster.restore), and may change in any release. Describes the
+      files that the node must have, in place of a backup in O(path).
+    type: dict
+    version_added: 2.4.0
   hold_owner:
     description: Set by the action plugin if this run has stopped the node. The task fails if the hold is gone.
     type: str
@@ -179,6 +185,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "options": {"type": "dict", "default": {}},
     "environment": {"type": "dict", "default": {}},
     "home": {"type": "path"},
+    "delta": {"type": "dict"},
     "hold_owner": {"type": "str", "default": ""},
     "version": {"type": "str", "required": True},
     "cluster": query.CLUSTER,
@@ -186,8 +193,17 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
 RULES: dict[str, t.Any] = {"required_if": [("state", "finished", ["config"]), ("state", "received", ["origin"])]}
 
 
+class RestoreModule(DiscreetModule):
+    """Keeps the list of all files, which can have a megabyte, out of the system log."""
+
+    def _log_invocation(self) -> None:
+        delta = self.params.pop("delta")
+        super()._log_invocation()
+        self.params["delta"] = delta
+
+
 def main() -> None:
-    module = DiscreetModule(argument_spec=ARGUMENTS, supports_check_mode=True, **RULES)
+    module = RestoreModule(argument_spec=ARGUMENTS, supports_check_mode=True, **RULES)
     require_yaml(module)
     finish(module, lambda: restore.run(restore.open_target(module.params), check=module.check_mode))
 

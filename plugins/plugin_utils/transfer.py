@@ -20,8 +20,11 @@ from pathlib import Path
 from ansible.errors import AnsibleError
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, retention, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.delta import checking
+from ansible_collections.eventstore.cluster.plugins.module_utils.delta.pieces import Piece
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import format_byte_size
+from ansible_collections.eventstore.cluster.plugins.module_utils.meter import Meter
 from ansible_collections.eventstore.cluster.plugins.plugin_utils import internals
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import arrival, channels
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.arrival import Message, Output
@@ -34,8 +37,6 @@ if t.TYPE_CHECKING:
 
 # So many attempts in a row may bring nothing, with a pause after each.
 ATTEMPTS, PAUSE_S = 3, 5.0
-# The time until the first line of progress. It doubles, up to the second.
-FIRST_LINE_S, LINE_S = 5.0, 60.0
 
 
 class Part(t.NamedTuple):
@@ -112,6 +113,52 @@ class End:
         copy.run(self.name)
         notes = f"{path}/{store.NOTES}/{backup.name}"
         copy.ask("publish", [manifest], length=len(manifest), name=backup.name, data=data, notes=notes)
+
+    def put(self, source: Source, files: t.Mapping[str, Piece], title: str) -> list[str]:
+        """Copy pieces of the source to these paths, and verify them on the way. Return the paths of the corrupt ones.
+
+        A file gets its name only when it is whole. Its directory must exist, and belong to the user of the task.
+        """
+        todo, corrupt, failures = dict(files), [], 0
+        meter = Meter(title, sum(piece.used for piece in files.values()), show)
+        while count := len(todo):
+            try:
+                for path in self._put(source, dict(todo), meter):
+                    del todo[path]
+            except Damaged as damage:  # noqa: PERF203 -- each round copies whole files
+                corrupt.append(next(path for path, piece in todo.items() if piece.path == str(damage)))
+                del todo[corrupt[-1]]
+            except Interrupted as error:
+                failures = 1 if len(todo) < count else failures + 1
+                if failures >= ATTEMPTS:
+                    raise ServiceError(
+                        error.problem, where=error.where, hint="Run the playbook again to resume"
+                    ) from None
+                show(f"{title}: interrupted, resuming in {PAUSE_S:.0f} s: {error}")
+                time.sleep(PAUSE_S)
+        return corrupt
+
+    def _put(self, source: Source, files: t.Mapping[str, Piece], meter: Meter) -> t.Iterator[str]:
+        feed = arrival.Feed(read_verified(source, list(files.values()), meter))
+        for batch in _split((Part(path, 0, piece.used) for path, piece in files.items()), self.channel.write_bytes):
+            sizes = {part.path: (files[part.path].size, files[part.path].used, -1) for part in batch}
+            for message in self.run("put", feed.take(sum(part.length for part in batch)), parts=batch, files=sizes):
+                yield t.cast("Message", message)["arrived"]
+
+
+def read_verified(source: Source, pieces: t.Sequence[Piece], meter: Meter) -> t.Iterator[bytes]:
+    """Yield the bytes of the pieces. In place of the last block of a corrupt one, raise Damaged."""
+    feed = arrival.Feed(source.read([Part(piece.path, 0, piece.used) for piece in pieces if piece.used]))
+    for piece in pieces:
+        check = checking.Check(piece)
+        try:
+            for block in feed.take(piece.used):
+                if not check.add(block):
+                    raise Damaged(piece.path)
+                meter.add(len(block))
+                yield block
+        except EOFError:
+            raise Damaged(piece.path) from None
 
 
 class Controller(End):
@@ -250,7 +297,7 @@ class _Copy:
         return messages
 
     def _attempt(self, subject: str) -> None:
-        meter = Meter(f"{subject}: checking the files that {self._receiver.name} has", self._backup.size)
+        meter = Meter(f"{subject}: checking the files that {self._receiver.name} has", self._backup.size, show)
         found = self.ask("begin", meter=meter, files=self._backup.files, trusted=self.trusted)[-1]
         self._missing = found["missing"]
         needed = sum(part.length for part in self._list_missing())
@@ -260,7 +307,9 @@ class _Copy:
         if found["similar"]:
             self._reuse(found["similar"], meter)
         parts = self._list_missing()
-        meter = Meter(f"{subject}: copying the backup to {self._receiver.name}", sum(part.length for part in parts))
+        meter = Meter(
+            f"{subject}: copying the backup to {self._receiver.name}", sum(part.length for part in parts), show
+        )
         feed = arrival.Feed(self._count(self._read(parts), meter))
         for batch in _split(parts, self._receiver.channel.write_bytes):
             for message in self.ask("write", feed.take(sum(part.length for part in batch)), parts=batch):
@@ -309,32 +358,6 @@ class _Copy:
         )
 
 
-class Meter:
-    """Prints from time to time how far a work on ``total`` bytes is."""
-
-    def __init__(self, title: str, total: int) -> None:
-        self._title, self._total, self._done = title, total, 0
-        self._began, self._interval_s = time.monotonic(), FIRST_LINE_S
-        self._next = self._began + self._interval_s
-
-    def add(self, length: int) -> None:
-        self._done += length
-        now = time.monotonic()
-        if now >= self._next and 0 < self._done < self._total:
-            self._interval_s = min(2 * self._interval_s, LINE_S)
-            self._next = now + self._interval_s
-            rate = self._done / (now - self._began)
-            done, total, speed = map(format_byte_size, (self._done, self._total, rate))
-            show(f"{self._title}: {done} of {total}, {speed}/s, {_format_time((self._total - self._done) / rate)} left")
-
-
-def _format_time(seconds: float) -> str:
-    minutes = round(seconds / 60)
-    if seconds < 90:
-        return f"{seconds:.0f} s"
-    return f"{minutes} min" if minutes < 90 else f"{minutes // 60} h {minutes % 60} min"
-
-
 def _split(parts: t.Iterable[Part], limit: int | None) -> t.Iterator[list[Part]]:
     """Yield the parts in batches of at most ``limit`` bytes."""
     batch: list[Part] = []
@@ -350,4 +373,4 @@ def _split(parts: t.Iterable[Part], limit: int | None) -> t.Iterator[list[Part]]
         yield batch
 
 
-__all__ = ["Controller", "Damaged", "End", "Machine", "Meter", "Part", "Source", "fetch", "reach"]
+__all__ = ["Controller", "Damaged", "End", "Machine", "Part", "Source", "fetch", "reach", "read_verified"]

@@ -31,6 +31,7 @@ def test_a_cluster_becomes_a_copy_of_another_one_without_its_passwords(cluster: 
         "eventstore_backup_dir": f"{folder}/own/{{{{ inventory_hostname }}}}",
         "eventstore_backup_fetch": f"{folder}/sent",
     }
+    shutil.rmtree(folder / "sent", ignore_errors=True)  # of the other variant
     old = added(cluster)
     cluster.done("playbooks/backup.yml", "-e", json.dumps(where))
     (folder / "sent/cluster1").rename(folder / "sent/orders")  # as if it were another cluster's

@@ -63,7 +63,7 @@ def test_a_cluster_goes_back_to_a_backup_also_after_a_kill(cluster: Site) -> Non
     wait_for(lambda: not works("es_restore"))  # on a machine the module comes to its end
     assert "3 of 3 nodes in sync" in cluster.settled(RESTORE, *named)
     wait_for(lambda: has_full_cluster(cluster.net))
-    assert len(list((cluster.folder / "backups").glob("node?/cluster1/*/backup.json"))) == 3
+    assert len(list((cluster.folder / "backups").glob("node?/cluster1/*/backup.json"))) == 1
     for host, address in zip(HOSTS, cluster.nodes):
         assert old in stored(address)
         assert new not in stored(address)

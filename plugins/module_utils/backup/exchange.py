@@ -16,6 +16,7 @@ import time
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils import database
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import move_aside, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.disk import LOCAL, Disk
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB, INDEX, DataDirectories
@@ -71,7 +72,9 @@ class Exchange:
         with contextlib.suppress(FileNotFoundError, FormatError, TypeError):
             if not (self.staging[DB] / JOURNAL).exists():
                 backup = store.load(self.staging[DB])
-                return Journal(backup.name, list(backup.files))
+                return Journal(
+                    backup.name, list(backup.files), None, list_staying_notes(self.data_dirs[DB], backup.database)
+                )
             content = parse_json((self.staging[DB] / JOURNAL).read_bytes())
             if isinstance(content, dict) and content.pop("format", None) == FORMAT:
                 return Journal(**content)
@@ -87,6 +90,12 @@ class Exchange:
         """Whether the old writer.chk is gone. Until then the node may have run, and the exchange can be dropped."""
         has_moved = any(self.aside[DB].glob(f"{WRITER}*"))
         return has_moved or (self.aside[DB].exists() and not (self.data_dirs[DB] / WRITER).exists())
+
+    @property
+    def has_arrived(self) -> bool:
+        """Whether all renames are done, and only the empty staging directories are left."""
+        has_writer = (self.data_dirs[DB] / WRITER).exists()
+        return bool(self.journal.coming) and has_writer and self.aside[DB].exists() and not self.is_sealed
 
     def record(self, journal: Journal) -> None:
         """Write the journal."""
@@ -156,6 +165,12 @@ class Exchange:
                 )
 
 
+def list_staying_notes(db: Path, identity: str) -> list[str]:
+    """List the notes about backups that survive a restore. Those of another database would hide that it has none."""
+    old = database.find(str(db)) if (db / WRITER).exists() else None
+    return [f"{DB}/{name}" for name in move_aside.BACKUP_NOTES] if old is None or old.identity == identity else []
+
+
 def find_all(data_dirs: DataDirectories, disk: Disk = LOCAL) -> list[Exchange]:
     """List the exchanges that earlier runs have left, oldest first."""
     return [Exchange(data_dirs, path.name[len(COPY) :], disk) for path in sorted(data_dirs[DB].glob(f"{COPY}*"))]
@@ -169,6 +184,10 @@ def settle(data_dirs: DataDirectories, disk: Disk = LOCAL) -> str:
             aside = exchange.finish()
         else:
             exchange.drop()
+            for directory in exchange.aside.values():
+                disk.look(directory)
+                if directory.is_dir() and not os.listdir(directory):
+                    disk.remove_scratch(directory)
     return aside
 
 
@@ -184,4 +203,4 @@ def begin(data_dirs: DataDirectories, purpose: str, disk: Disk = LOCAL) -> Excha
     return exchange
 
 
-__all__ = ["LAST", "Exchange", "Journal", "begin", "find_all", "settle"]
+__all__ = ["LAST", "Exchange", "Journal", "begin", "find_all", "list_staying_notes", "settle"]

@@ -64,12 +64,16 @@ def read_fingerprints(settings: Settings, home: str) -> Keys | None:
     return found
 
 
-def require_keys(backup: Backup, settings: Settings, read_present: t.Callable[[], Keys | None]) -> list[str]:
+def find_needed(backup: Backup) -> dict[str, str]:
+    """Return the keys with which a backup is encrypted."""
+    return {number: backup.keys.get(number, "") for number in list_needed(backup.path / DB)}
+
+
+def require_keys(name: str, needed: Keys, settings: Settings, read_present: t.Callable[[], Keys | None]) -> list[str]:
     """Raise ServiceError if a node cannot open a backup; return warnings about what is not known."""
-    needed = {number: backup.keys.get(number, "") for number in list_needed(backup.path / DB)}
     if not needed:
         return []
-    name, present = backup.name, read_present()
+    present = read_present()
     is_on, path = settings.is_on(SWITCH), settings.find(KEY_PATH)
     directory = path.value if isinstance(path, Found) else KEY_PATH
     missing = [number for number in needed if present is not None and number not in present]
@@ -97,4 +101,4 @@ def require_keys(backup: Backup, settings: Settings, read_present: t.Callable[[]
     )
 
 
-__all__ = ["Keys", "list_needed", "read_fingerprints", "require_keys"]
+__all__ = ["Keys", "find_needed", "list_needed", "read_fingerprints", "require_keys"]

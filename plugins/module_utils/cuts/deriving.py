@@ -28,6 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.starting import
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.surveying import Offer
     from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import Chunk
+    from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
 
 
 def plan_backup(offer: Offer, cluster: str, target: str, version: str) -> store.Backup:
@@ -52,24 +53,37 @@ def derive(backups: store.Store, new: store.Backup, offer: Offer, sources: t.Ite
     there = backups.find(new.name)
     if there and not (backups.noted(new.name, store.FAILED) and backups.remove(there)):
         return False
-    by_name = {source.name: source for source in sources}
-    donor, base = by_name.get(offer["name"]), by_name.get(offer["base"])
+    base, donor = find_sources(offer, sources)
     with contextlib.ExitStack() as held:
         for source in (base, donor):
             if source and source.kind == BACKUP:
                 held.enter_context(store.keep_in_use(source.directory.parent))
-        if donor is None or (offer["base"] and base is None) or not _is_unchanged(offer, base, donor):
-            raise ServiceError(
-                "a scavenge, an election or the removal of a backup has changed the logs since the cut was found",
-                where=offer["name"],
-                hint=f"{REFUSED}. Run the playbook again",
-            )
         backups.create()
         with backups.begun(new):
             _Deriver(new, base, donor).fill(offer["proposal"])
             copying.require_whole(new)
             backups.finish(new)
     return True
+
+
+def find_sources(offer: Offer, sources: t.Iterable[Source]) -> tuple[Source | None, Source]:
+    """Return the base and the donor of an offer; raise ServiceError if they no longer give its cut."""
+    by_name = {source.name: source for source in sources}
+    donor, base = by_name.get(offer["name"]), by_name.get(offer["base"])
+    if donor is None or (offer["base"] and base is None) or not _is_unchanged(offer, base, donor):
+        raise ServiceError(
+            "a scavenge, an election or the removal of a backup has changed the logs since the cut was found",
+            where=offer["name"],
+            hint=f"{REFUSED}. Run the playbook again",
+        )
+    return base, donor
+
+
+def list_checkpoints(log: Log, cut: int, proposal: int) -> dict[str, int]:
+    """Return the checkpoints of a log that ends at a cut, by file name."""
+    epoch = log.find_epoch(cut)  # an older one would let a number be used twice
+    positions = {database.CHASER: cut, database.EPOCH: epoch.position if epoch else -1, database.TRUNCATE: -1}
+    return {**({PROPOSAL: proposal} if proposal >= 0 else {}), **positions, database.WRITER: cut}
 
 
 def _is_unchanged(offer: Offer, base: Source | None, donor: Source) -> bool:
@@ -113,15 +127,14 @@ class _Deriver:
                 self._share(self._donor_backup, name)
             else:
                 self._new.files[name] = disk.copy_file(chunk.path, self._new.path / name, chunk.path.stat().st_size)
-        epoch = log.find_epoch(cut)
-        self._new.epoch = epoch.position if epoch else -1  # an older one would let a number be used twice
-        positions = {database.CHASER: cut, database.EPOCH: self._new.epoch, database.TRUNCATE: -1, database.WRITER: cut}
-        for name, value in {**({PROPOSAL: proposal} if proposal >= 0 else {}), **positions}.items():
+        checkpoints = list_checkpoints(log, cut, proposal)
+        self._new.epoch = checkpoints[database.EPOCH]
+        for name, value in checkpoints.items():
             self._write_checkpoint(name, value)
 
     def _share(self, backup: store.Backup, name: str) -> None:
         """Take a file of a backup with its checksum, which the verification compares."""
-        file = self._new.files[name] = _find_file(backup, name)
+        file = self._new.files[name] = find_file(backup, name)
         try:
             os.link(backup.path / name, self._new.path / name)
         except OSError:  # the file system has no links, or no more of them
@@ -132,7 +145,7 @@ class _Deriver:
     def _copy_beginning(self, chunk: Chunk, name: str) -> None:
         """Copy the chunk with the cut, as the file that a node goes on writing: of full size, and without a footer."""
         backup, target = self._donor_backup, self._new.path / name
-        if backup and not disk.is_sound(chunk.path, _find_file(backup, name)):
+        if backup and not disk.is_sound(chunk.path, find_file(backup, name)):
             raise copying.report_damage(name, backup.path)
         file = disk.copy_file(chunk.path, target, identity.HEADER_BYTES + self._new.position - chunk.start)
         target.chmod(stat.S_IMODE(target.stat().st_mode) | stat.S_IWUSR)  # a complete chunk is read-only
@@ -152,10 +165,10 @@ class _Deriver:
         self._new.files[f"{DB}/{name}"] = disk.File(len(content), len(content), zlib.crc32(content))
 
 
-def _find_file(backup: store.Backup, name: str) -> disk.File:
+def find_file(backup: store.Backup, name: str) -> disk.File:
     if name not in backup.files:
         raise ServiceError(f"{store.MANIFEST} does not list {name}", where=str(backup.path), hint="Use another backup")
     return backup.files[name]
 
 
-__all__ = ["derive", "plan_backup", "remove_cuts"]
+__all__ = ["derive", "find_file", "find_sources", "list_checkpoints", "plan_backup", "remove_cuts"]

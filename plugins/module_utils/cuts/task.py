@@ -50,11 +50,6 @@ def choose(params: Params, results: t.Mapping[str, Result]) -> Result:
         lines = [
             f"{params['target']} gets the log before {point}, which ends at position {offer['kept']['end']}",
             f"It comes from {choosing.describe_source(offer)}{base}",
-            *(
-                []
-                if offer["base"]
-                else ["No earlier backup fits, so each node builds its index anew, which takes time"]
-            ),
             *([losses.format_revival(offer["base"])] if offer["may_revive"] else []),
         ]
     elif offers := choosing.collect_offers(surveys):
@@ -75,8 +70,9 @@ def choose(params: Params, results: t.Mapping[str, Result]) -> Result:
 def compare(params: Params) -> Result:
     """Say what the restore drops of the log of a node."""
     kept = params["offer"]["kept"]
-    loss = losses.measure(Path(params["data"][0]), kept)
-    lines = [*losses.warn_of_rebuild(Path(params["data"][0])), *losses.format_loss(loss, kept)]
+    loss = losses.measure(Path(params["data"][0]), kept, most=losses.PREVIEW_BYTES)
+    sources = list_sources(_open_store(params), params["data"])
+    lines = [*losses.warn_of_rebuild(Path(params["data"][0])), *losses.format_loss(loss, kept, sources)]
     return {"changed": False, "lines": lines, "shared": loss["shared"]}
 
 

@@ -84,7 +84,9 @@ def require_keys(source: store.Backup, software: verify.Software) -> list[str]:
     """Raise ServiceError if the node lacks a master key of the backup; return warnings about what is not known."""
     home = os.path.dirname(software.executable)
     settings = read_settings(software.version, software.options, software.environment, home=home)
-    return keys.require_keys(source, settings, lambda: keys.read_fingerprints(settings, home))
+    return keys.require_keys(
+        source.name, keys.find_needed(source), settings, lambda: keys.read_fingerprints(settings, home)
+    )
 
 
 def replace_users(node: Target, access: Access) -> list[str]:

@@ -12,14 +12,23 @@ from ansible_collections.eventstore.cluster.plugins.module_utils import database
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import (
     choice,
     copying,
+    exchange,
     keys,
     move_aside,
     restoring,
     store,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup.disk import Disk
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.disk import LOCAL, Disk
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import Settings, read_settings
+from ansible_collections.eventstore.cluster.plugins.module_utils.delta import (
+    blueprint,
+    checking,
+    deciding,
+    open_files,
+    pieces,
+    staging,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     SEE_STATUS,
     EventStoreError,
@@ -82,6 +91,10 @@ class Target(t.NamedTuple):
     backups: store.Store
     node: Node
 
+    @property
+    def data_dirs(self) -> move_aside.DataDirectories:
+        return move_aside.locate_data_directories(self.params["data"], self.params["index"])
+
 
 def open_target(given: t.Mapping[str, t.Any]) -> Target:
     """Return the node of this machine that the arguments of es_restore name."""
@@ -97,16 +110,18 @@ def run(target: Target, *, check: bool) -> dict[str, t.Any]:
         if not check:
             unfinished.note_restore(params["config"], "")
             disk.flush()
+            _drop_arrived(target)
         return {"changed": has_begun}
     require_lasting(target)
     if params["state"] == "checked":
-        return {"changed": False}
+        return {"changed": False, **_describe_staged(target)}
+    if params.get("delta"):
+        return _run_delta(target, check=check)
     backup = choice.require_backup(target.backups, params["backup"])
     require_readable(backup, params["version"])
-    restorer = restoring.Restorer(params["data"], params["index"], backup, disk)
-    warnings = _check_backup(target, backup)
-    result = {"position": backup.position, "size": backup.size, **({"warnings": warnings} if warnings else {})}
-    return {**result, **_restore(target, backup, restorer, check=check)}
+    restoring.look(target.data_dirs, backup, disk)
+    warnings = _check_backup(target, backup, keys.find_needed(backup) if (backup.path / copying.DB).is_dir() else {})
+    return {"position": backup.position, "size": backup.size, **warnings, **_restore(target, backup, check=check)}
 
 
 def require_lasting(target: Target) -> None:
@@ -125,66 +140,161 @@ def require_lasting(target: Target) -> None:
             choice.require_no_archive(node.read_settings(params["options"]), params["name"])
 
 
-def _check_backup(target: Target, backup: store.Backup) -> list[str]:
+def _check_backup(target: Target, backup: store.Backup, needed: keys.Keys) -> dict[str, list[str]]:
     """Raise ServiceError if the node could not open the backup; return warnings about it."""
     warnings = []
-    if target.params["config"] and (backup.path / copying.DB).is_dir():
+    if target.params["config"] and needed:
         settings = target.node.read_settings()
-        warnings += keys.require_keys(backup, settings, lambda: target.node.read_keys(settings))
+        warnings += keys.require_keys(backup.name, needed, settings, lambda: target.node.read_keys(settings))
     if backup.cluster != target.params["cluster"]["name"]:
         warnings.append(
             f"{backup.name} is a backup of {backup.cluster}, whose passwords work in it, and whose connectors write to "
             f"their targets. {Playbook('clone')} restores it without them"
         )
-    return warnings
+    return {"warnings": warnings} if warnings else {}
 
 
-def _restore(target: Target, backup: store.Backup, restorer: restoring.Restorer, *, check: bool) -> dict[str, t.Any]:
-    """Copy the backup, and for the state restored put it in the place of the data."""
+def _has_history(target: Target) -> bool:
+    """Tell whether this restore has replaced the node's data already."""
+    mark = last_data.read_mark(target.params["data"])
+    return bool(mark and mark.history == target.params["history"])
+
+
+def _list_ready(target: Target) -> list[exchange.Exchange]:
+    found = exchange.find_all(target.data_dirs, target.backups.disk)
+    return [each for each in found if (each.is_sealed or each.has_arrived) and each.journal.leaving is None]
+
+
+def _describe_staged(target: Target) -> dict[str, t.Any]:
+    journals = [each.journal for each in _list_ready(target)] if target.backups.disk is LOCAL else []
+    return {"staged": {"purpose": journals[0].purpose, "history": journals[0].history}} if journals else {}
+
+
+def _drop_arrived(target: Target) -> None:
+    for found in _list_ready(target):
+        if found.has_arrived:
+            found.drop()
+
+
+def _run_delta(target: Target, *, check: bool) -> dict[str, t.Any]:
+    """Do one step of the playbook restore, whose source can be on another host."""
+    params, delta = target.params, target.params["delta"]
+    if _has_history(target):
+        return {"changed": False}
+    if params["state"] == "restored":
+        return {"changed": True, **({} if check else _put_staged(target))}
+    wanted = blueprint.Blueprint.unpack(delta["blueprint"])
+    time, _dash, node = wanted.name.partition("-")
+    backup = store.Backup(wanted.cluster, node, wanted.version, time)
+    require_readable(backup, params["version"])
+    warnings = _check_backup(target, backup, wanted.keys)
+    stager = staging.Stager(target.data_dirs, wanted, is_local=delta["is_local"], verify=delta["verify"])
+    if check:
+        cost = stager.measure()
+        open_files.require_enough(cost["chunks"], params["version"], delta["service"])
+        return {"changed": True, "cost": cost, **warnings}
+    with LOCAL.lock(Path(params["data"]), move_aside.BUSY):
+        if delta["discard"]:
+            require_stopped(target, wanted.position)
+            _note_beginning(params, LOCAL)
+            stager.discard_old()
+        return {"changed": True, "progress": stager.stage(params["history"] or "", only_kept=delta["only_kept"])}
+
+
+def _put_staged(target: Target) -> dict[str, t.Any]:
+    params = target.params
+    with LOCAL.lock(Path(params["data"]), move_aside.BUSY):
+        for found in _list_ready(target):
+            journal, history = found.journal, params["history"]
+            if deciding.is_staged_for(journal._asdict(), history) if history else journal.purpose == params["backup"]:
+                directories = found.staging if found.is_sealed else found.data_dirs
+                position = read_checkpoint(directories[copying.DB], database.WRITER) or 0
+                require_stopped(target, position)
+                return {"position": position, "previous": put(found, params, LOCAL)}
+    raise ServiceError("the staged files of this restore are gone", where=params["data"], hint="Run the playbook again")
+
+
+def _restore(target: Target, backup: store.Backup, *, check: bool) -> dict[str, t.Any]:
+    """Stage a backup of this host, and for the state restored put it in the place of the data."""
     params, disk = target.params, target.backups.disk
-    is_copied = params["state"] == "copied"
-    mark = last_data.read_mark(params["data"])
-    is_done = bool(mark and mark.history == params["history"]) if params["history"] else restorer.is_done
-    if is_done or (is_copied and restorer.is_copied):
-        return {"changed": False, **({} if is_copied or check else {"previous": ""})}
+    only_copies = params["state"] == "copied"
+    is_done = _has_history(target) if params["history"] else _is_restored(target, backup)
+    if is_done and not check and exchange.find_all(target.data_dirs, disk):  # killed while it cleaned up
+        with disk.lock(Path(params["data"]), move_aside.BUSY):
+            exchange.settle(target.data_dirs, disk)
+    if is_done or (only_copies and _find_sealed(target, backup)):
+        return {"changed": False, **({} if only_copies or check else {"previous": ""})}
     if check:
         copying.require_whole(backup)
         return {"changed": True}
     with disk.lock(Path(params["data"]), move_aside.BUSY):
-        restorer.look()  # another run may have ended just now
-        if is_copied:
-            restorer.copy()
+        restoring.look(target.data_dirs, backup, disk)  # another run may have ended just now
+        if only_copies:
+            _stage(target, backup)
             return {"changed": True}
-        require_stopped(target, backup)
-        restorer.copy()
-        require_stopped(target, backup)
-        return {"changed": True, "previous": put(restorer, params, disk)}
+        require_stopped(target, backup.position)
+        found = _stage(target, backup)
+        require_stopped(target, backup.position)
+        return {"changed": True, "previous": put(found, params, disk)}
 
 
-def put(restorer: restoring.Restorer, params: t.Mapping[str, t.Any], disk: Disk) -> str:
-    """Replace the data with the copy and record its history; return the directory of the old data."""
+def _is_restored(target: Target, backup: store.Backup) -> bool:
+    """Tell whether the node has the files of the backup, intact. A Windows host cannot tell, and is restored again."""
+    if target.backups.disk is not LOCAL:
+        return False
+    for key, file in sorted(backup.files.items(), key=lambda item: item[1].used):
+        path = target.data_dirs[os.path.dirname(key)] / os.path.basename(key)
+        is_there = path.is_file() and path.stat().st_size == file.size
+        if not (is_there and checking.is_intact(pieces.sample(path, file.used)._replace(crc32=file.crc32))):
+            return False
+    return True
+
+
+def _find_sealed(target: Target, backup: store.Backup) -> exchange.Exchange | None:
+    return next((each for each in _list_ready(target) if each.is_sealed and each.journal.purpose == backup.name), None)
+
+
+def _stage(target: Target, backup: store.Backup) -> exchange.Exchange:
+    if found := _find_sealed(target, backup):
+        return found
+    if target.backups.disk is not LOCAL:
+        return restoring.stage_whole(target.data_dirs, backup, target.backups.disk)
+    stager = staging.Stager(target.data_dirs, blueprint.describe_backup(backup), is_local=True, verify=True)
+    for key in stager.stage(target.params["history"] or "")["missing"]:
+        raise copying.report_damage(key, backup.path)
+    return exchange.find_all(target.data_dirs)[-1]
+
+
+def _note_beginning(params: t.Mapping[str, t.Any], disk: Disk) -> None:
+    if params["config"] and params["history"]:
+        unfinished.note_restore(params["config"], params["history"])
+        disk.flush()
+
+
+def put(found: exchange.Exchange, params: t.Mapping[str, t.Any], disk: Disk) -> str:
+    """Replace the data with the staged files and record their history; return the directory of the old data."""
     db, config, name = params["data"], params["config"], params["history"]
     mark = last_data.read_mark(db)
-    if not name:  # the node gets its log from the others, so its history stays
-        kept = mark or next(iter(last_data.read_noted(config) if config else ()), None)
-        previous = restorer.put()
-        if kept:
-            last_data.record(config, db, kept)
-            disk.flush()
-        return previous
-    if config:
-        unfinished.note_restore(config, name)
-    if data.find(db) and (not mark or mark.history == identity.ANY_HISTORY):
+    _note_beginning(params, disk)
+    if name and not found.has_begun and data.find(db) and (not mark or mark.history == identity.ANY_HISTORY):
         # If the operator copies the old data back, this mark replaces the new one.
         last_data.record(config, db, last_data.make_mark(identity.ORIGINAL, params["version"]))
-    disk.flush()
-    highest = _read_proposal(db, disk) if params["outvote"] else None
-    previous = restorer.put()
-    if params["outvote"]:
-        _raise_proposal(db, highest, disk)
-    last_data.record(config, db, last_data.make_mark(name, params["version"]))
-    disk.flush()
-    return previous
+        disk.flush()
+    if not found.has_arrived:
+        staging.keep_filter(found)
+        found.swap()
+    if name:
+        mark = last_data.make_mark(name, params["version"])
+        if params["outvote"]:
+            _raise_proposal(db, _read_proposal(str(found.aside[copying.DB]), disk), disk)
+    elif config:  # the node gets its log from the others, so its history stays
+        mark = mark or next(iter(last_data.read_noted(config)), None)
+    if mark:
+        move_aside.look(found.data_dirs, disk)
+        last_data.record(config, db, mark)
+        disk.flush()
+    found.drop()  # last, so that the next run knows whose data these are while they have no mark
+    return str(found.aside[copying.DB])
 
 
 def _read_proposal(db: str, disk: Disk) -> int | None:
@@ -207,7 +317,7 @@ def _raise_proposal(db: str, before: int | None, disk: Disk) -> None:
         disk.write(Path(db, database.PROPOSAL), number.to_bytes(8, "little", signed=True), like=Path(db))
 
 
-def require_stopped(node: Target, backup: store.Backup) -> None:
+def require_stopped(node: Target, position: int) -> None:
     """Raise ServiceError if a running server would use or replace the data, or may have written since the stop."""
     if node.params["hold_owner"] and node.params["config"]:
         node.backups.disk.look_at_file(unfinished.locate_hold(node.params["config"]))
@@ -225,7 +335,7 @@ def require_stopped(node: Target, backup: store.Backup) -> None:
     host = next((target.host for target in targets if target.name == params["name"]), "")
     size = given["cluster_size"]
     cluster = election.await_election_end(lambda: view.ClusterView(query.ask(targets, SWEEP_TIMEOUT_S, sweeper), size))
-    choice.require_restorable(cluster, host, backup.position)
+    choice.require_restorable(cluster, host, position)
 
 
 __all__ = ["REFUSED", "Node", "Target", "open_target", "run"]

@@ -42,7 +42,7 @@ _WANTED, _PART, _COPY = ".wanted", ".part", ".copy"
 
 
 class File(t.NamedTuple):
-    """A file as ``backup.json`` has it."""
+    """A file as ``backup.json`` has it. ``crc32`` is -1 if the sender verifies the file."""
 
     size: int
     used: int
@@ -79,12 +79,17 @@ def digest(files: t.Mapping[str, t.Sequence[int]]) -> str:
 def read(request: Message, _feed: Feed) -> Output:
     """Yield the ``parts``, each a path, a start and a length. A length of None stands for the whole file."""
     for path, start, length in request["parts"]:
-        with open(path, "rb", buffering=0) as stream:
-            size = os.fstat(stream.fileno()).st_size
-            if length and start + length > size:
-                yield {"short": path}
-                return
-            yield from _read_range(stream, start, size if length is None else length)
+        try:
+            with open(path, "rb", buffering=0, opener=_open_plain) as stream:
+                size = os.fstat(stream.fileno()).st_size
+                if not length or start + length <= size:
+                    yield from _read_range(stream, start, size if length is None else length)
+                    continue
+        except OSError as error:
+            if length is None or error.errno not in (errno.ENOENT, errno.EIO):
+                raise
+        yield {"short": path}
+        return
 
 
 def begin(request: Message, _feed: Feed) -> Output:
@@ -144,6 +149,17 @@ def write(request: Message, feed: Feed) -> Output:
                 return
 
 
+def put(request: Message, feed: Feed) -> Output:
+    """Append the ``parts`` of the feed to the ``files`` with these paths, and report each file that is whole."""
+    for name, start, length in request["parts"]:
+        path, file = Path(name), File(*request["files"][name])
+        with _open_own(path.parent) as directory:
+            for _message in _append(directory / f"{path.name}{_PART}", feed.take(length), file, start):
+                pass  # the sender counts for itself
+        if start + length == file.used:
+            yield {"arrived": name}
+
+
 def publish(request: Message, feed: Feed) -> Output:
     """Give the whole backup the manifest in the feed, the owner of ``data``, and its ``name``."""
     directory = Path(request["directory"])
@@ -191,7 +207,7 @@ def note(request: Message, _feed: Feed) -> Output:
     yield {}
 
 
-WORKS = {work.__name__: work for work in (read, begin, reuse, write, publish, discard, note)}
+WORKS = {work.__name__: work for work in (read, begin, reuse, write, put, publish, discard, note)}
 
 
 def seal(directory: Path) -> None:
@@ -231,6 +247,19 @@ def _keep(directory: Path) -> t.Iterator[None]:
     try:
         fcntl.flock(descriptor, fcntl.LOCK_SH)
         yield
+    finally:
+        os.close(descriptor)
+
+
+@contextlib.contextmanager
+def _open_own(directory: Path) -> t.Iterator[Path]:
+    """Yield a path to a directory of this user that a node's account, which may own its parent, cannot redirect."""
+    descriptor = os.open(directory, os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW)
+    try:
+        if os.fstat(descriptor).st_uid != os.geteuid():
+            raise OSError(errno.EPERM, "belongs to another account", str(directory))
+        pinned = Path(f"/proc/self/fd/{descriptor}")
+        yield pinned if pinned.exists() else directory  # a controller can be macOS
     finally:
         os.close(descriptor)
 
@@ -317,7 +346,7 @@ def _append(path: Path, blocks: t.Iterable[bytes], file: File, start: int = 0) -
         checksum, position, unreported = 0, start, 0
         stream.seek(start)
         for block in blocks:
-            checksum = checksum if start else zlib.crc32(block, checksum)
+            checksum = checksum if start or file.crc32 < 0 else zlib.crc32(block, checksum)
             position += stream.write(block)
             unreported += len(block)
             if unreported >= SLICE_BYTES:
@@ -328,11 +357,11 @@ def _append(path: Path, blocks: t.Iterable[bytes], file: File, start: int = 0) -
         if position < file.used:
             return
         stream.flush()
-        for block in _read_range(stream, 0, file.used) if start else ():
+        for block in _read_range(stream, 0, file.used) if start and file.crc32 >= 0 else ():
             checksum = zlib.crc32(block, checksum)
         if not (path.exists() and os.path.samestat(path.stat(), os.fstat(stream.fileno()))):
             raise OSError(errno.EBUSY, _TAKEN, str(path))
-        if checksum != file.crc32:
+        if 0 <= file.crc32 != checksum:
             path.unlink()
             return
         stream.truncate(file.size)  # the rest of the last chunk is a hole

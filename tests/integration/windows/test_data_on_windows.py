@@ -23,7 +23,9 @@ from pathlib import Path
 import pytest
 from ansible.utils.display import Display
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import move_aside, restoring, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import exchange, move_aside, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.delta.blueprint import describe_backup
+from ansible_collections.eventstore.cluster.plugins.module_utils.delta.staging import Stager
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import backup as operation
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import states
@@ -169,9 +171,9 @@ def test_a_backup_of_windows_restores_on_linux(windows: Direct, node: Database, 
         assert ((there / name).stat().st_size, zlib.crc32((there / name).read_bytes()[:used])) == (size, crc32)
     fetched = backups.fetch_backup(windows.host(), made["directory"], str(tmp_path / "fetched"), 7)
     (tmp_path / "linux").mkdir()
-    restorer = restoring.Restorer(str(tmp_path / "linux"), str(tmp_path / "linux/index"), store.load(fetched))
-    restorer.copy()
-    restorer.put()
+    data_dirs = {"db": tmp_path / "linux", "index": tmp_path / "linux/index"}
+    Stager(data_dirs, describe_backup(store.load(fetched)), is_local=True, verify=True).stage("")
+    exchange.find_all(data_dirs)[0].finish()
     (node.path / "notes of Jörg's.txt").unlink()
     assert of_node(tmp_path / "linux") == of_node(node.path)
     assert os.listdir(there.parent) == [there.name]

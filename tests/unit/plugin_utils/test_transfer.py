@@ -8,6 +8,7 @@ import shutil
 import subprocess
 import sys
 import tracemalloc
+import zlib
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -15,6 +16,7 @@ import pytest
 from ansible.plugins.loader import become_loader, get_shell_plugin
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.delta.pieces import sample
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.plugin_utils import transfer
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import channels
@@ -351,10 +353,15 @@ def test_memory_does_not_grow_with_a_file(tmp_path):
         tracemalloc.stop()
 
 
-def test_progress_has_rate_and_time_left(monkeypatch, lines):
-    clock = iter([0, 1, 10, 11])
-    monkeypatch.setattr(transfer, "time", SimpleNamespace(monotonic=lambda: next(clock)))
-    meter = transfer.Meter("es1", 100 * 1024 * MIB)
-    for length in (0, 100 * MIB, 1):
-        meter.add(length)
-    assert lines == ["es1: 100.0 MiB of 100.0 GiB, 10.0 MiB/s, 2 h 50 min left"]
+@pytest.mark.parametrize("fault", ["changed", "short", "missing"])
+def test_a_corrupt_file_gets_no_name_and_the_others_arrive(tmp_path: Path, fault: str) -> None:
+    (tmp_path / "target").mkdir()
+    files, content = {}, os.urandom(600_000)
+    for name in "abc":
+        (tmp_path / name).write_bytes(content)
+        files[f"{tmp_path}/target/{name}"] = sample(tmp_path / name)._replace(crc32=zlib.crc32(content))
+    (tmp_path / "b").write_bytes(b"changed" + content[7:] if fault == "changed" else content[:100])
+    if fault == "missing":
+        (tmp_path / "b").unlink()
+    assert transfer.Controller().put(transfer.Controller(), files, "es1") == [f"{tmp_path}/target/b"]
+    assert {path.name: path.read_bytes() for path in (tmp_path / "target").glob("?")} == {"a": content, "c": content}

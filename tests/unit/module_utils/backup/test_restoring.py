@@ -11,11 +11,14 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, restoring
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import put_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.store import Backup
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import ASIDE, COPY
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations import restore as operation
+from ansible_collections.eventstore.cluster.plugins.modules.es_restore import ARGUMENTS
 from tests.doubles.database import TABLE, Database, back_up
 from tests.kills import each_kill
 
@@ -27,6 +30,8 @@ def disk(monkeypatch) -> None:
     """A busy disk takes a second for each of thousands of files."""
     monkeypatch.setattr(os, "fsync", lambda _descriptor: None)
     monkeypatch.setattr(procfs, "all_pids", lambda: iter(()))  # no process has these files, and a search takes long
+    monkeypatch.setattr(os, "fdatasync", lambda _descriptor: None)
+    monkeypatch.setattr(operation, "require_stopped", lambda *_any: None)
 
 
 @pytest.fixture
@@ -54,12 +59,12 @@ def content(path: Path) -> Content:
 
 def aside(path: Path) -> Content:
     """What was moved aside, under the names that it had."""
-    found = {name: data for name, data in content(path).items() if restoring.ASIDE in name}
-    return {"/".join(part for part in name.split("/") if restoring.ASIDE not in part): found[name] for name in found}
+    found = {name: data for name, data in content(path).items() if ASIDE in name}
+    return {"/".join(part for part in name.split("/") if ASIDE not in part): found[name] for name in found}
 
 
 def restored(path: Path) -> Content:
-    return {name: data for name, data in content(path).items() if restoring.ASIDE not in name}
+    return {name: data for name, data in content(path).items() if ASIDE not in name}
 
 
 def expected(backup: Path) -> Content:
@@ -67,27 +72,27 @@ def expected(backup: Path) -> Content:
     return {name.replace("db/", ""): data for name, data in content(backup).items() if "/" in name}
 
 
-def restore(data: Path, made: Backup) -> None:
-    restorer = restoring.Restorer(str(data), str(data / "index"), made)
-    if not restorer.is_done:
-        restorer.copy()
-        restorer.put()
+def restore(data: Path, made: Backup, state: str = "restored", index: object = None) -> dict[str, t.Any]:
+    params = {name: option.get("default") for name, option in ARGUMENTS.items()}
+    params |= {"state": state, "data": str(data), "index": index and str(index), "version": made.version}
+    params |= {"backup": made.name, "path": str(made.path.parents[1]), "cluster": {"name": "orders"}}
+    return operation.run(operation.open_target(params), check=False)
 
 
 def test_each_disk_needs_space_for_what_comes_to_it(tmp_path: Path, made: Backup, monkeypatch) -> None:
     asked: dict[Path, int] = {}
-    monkeypatch.setattr(copying, "require_space", lambda directory, needed, _disk: asked.update({directory: needed}))
+    monkeypatch.setattr(copying, "require_space", lambda directory, needed: asked.update({directory: needed}))
     data = tmp_path / "data"
     data.mkdir()
     index = sum(file.used for name, file in made.files.items() if name.startswith("index/"))
     with tempfile.TemporaryDirectory(dir="/dev/shm") as other:
-        restoring.Restorer(str(data), other, made).copy()
-        assert asked == {data: made.size - index, Path(other): index}
+        restore(data, made, "copied", other)
+        assert asked == {data: 3 * 1256, Path(other): index}
     shutil.rmtree(data)
     data.mkdir()
     asked.clear()
     restore(data, made)
-    assert asked == {data: made.size}
+    assert asked[data] == 3 * 1256 + index
 
 
 def test_a_restore_that_was_killed_at_any_moment_is_finished_by_the_next_one(tmp_path: Path, made: Backup) -> None:
@@ -111,16 +116,17 @@ def test_a_restore_that_was_killed_at_any_moment_is_finished_by_the_next_one(tmp
 def test_what_is_restored_is_not_restored_again_until_a_node_has_written(tmp_path: Path, made: Backup) -> None:
     data = tmp_path / "data"
     old_data(data)
-    restorer = restoring.Restorer(str(data), str(data / "index"), made)
-    assert not restorer.is_done
-    restorer.copy()
-    assert restorer.is_copied
-    assert not restorer.is_done
-    first = restorer.put()
-    assert restorer.is_done
+    assert [restore(data, made, "copied")["changed"] for _run in range(2)] == [True, False]
+    first = restore(data, made)["previous"]
+    assert not restore(data, made)["changed"]
     for name in ("writer.chk", "chaser.chk"):
         (data / name).write_bytes((2600).to_bytes(8, "little"))
-    assert not restorer.is_done
+    assert restore(data, made)["changed"]
+    with open(data / "chunk-000001.000000", "r+b") as stream:
+        stream.seek(300)
+        stream.write(b"corrupt")
+    assert restore(data, made)["changed"]
+    assert restored(data) == expected(made.path)
     assert Path(first, "chunk-000004.000000").exists()
 
 
@@ -135,7 +141,7 @@ def test_another_backup_after_a_killed_restore_leaves_the_old_data_together(tmp_
     for kills in each_kill(lambda: restore(data, made)):
         restore(data, second)
         assert restored(data) == expected(second.path), kills
-        first = min(data.glob(f"{restoring.ASIDE}*"))
+        first = min(data.glob(f"{ASIDE}*"))
         assert {name: (first / name).read_bytes() for name in before if "/" not in name} == {
             name: before[name] for name in before if "/" not in name
         }, kills
@@ -222,11 +228,10 @@ def test_the_modes_of_a_share_do_not_reach_the_data(tmp_path: Path, made: Backup
 def test_a_copy_that_has_lost_a_file_replaces_nothing(tmp_path: Path, made: Backup) -> None:
     data = tmp_path / "data"
     before = old_data(data)
-    restorer = restoring.Restorer(str(data), str(data / "index"), made)
-    restorer.copy()
-    next(data.glob(f"{restoring.COPY}*/chunk-000001.*")).unlink()
+    restore(data, made, "copied")
+    next(data.glob(f"{COPY}*/chunk-000001.*")).unlink()
     with pytest.raises(ServiceError, match="is missing in the copy"):
-        restorer.put()
+        restore(data, made)
     assert before.items() <= content(data).items()
 
 
@@ -234,9 +239,7 @@ def test_an_index_on_another_disk_keeps_its_old_files_there(tmp_path: Path, made
     data, index = tmp_path / "data", tmp_path / "index"
     before = old_data(data)
     (data / "index").rename(index)
-    restorer = restoring.Restorer(str(data), str(index), made)
-    restorer.copy()
-    restorer.put()
+    restore(data, made, index=index)
     assert {**restored(data), **{f"index/{name}": text for name, text in restored(index).items()}} == expected(
         made.path
     )
@@ -264,17 +267,17 @@ def test_nothing_is_changed_for_a_damaged_backup(
     spoil(made.path / "db/chunk-000000.000000")
     with pytest.raises(ServiceError, match=problem):
         restore(tmp_path / "data", made)
-    assert {name: data for name, data in content(tmp_path / "data").items() if restoring.COPY not in name} == before
+    assert {name: data for name, data in content(tmp_path / "data").items() if COPY not in name} == before
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs root, which another account could lead elsewhere")
-@pytest.mark.parametrize("name", [restoring.COPY, restoring.ASIDE])
+@pytest.mark.parametrize("name", [COPY, ASIDE])
 def test_a_link_of_the_services_account_is_not_followed(tmp_path: Path, made: Backup, monkeypatch, name: str) -> None:
     data, elsewhere = tmp_path / "data", tmp_path / "etc"
     old_data(data)
     elsewhere.mkdir()
     (elsewhere / "writer.chk").touch()
-    monkeypatch.setattr(restoring.move_aside, "now", lambda: "now")
+    monkeypatch.setattr(move_aside, "now", lambda: "now")
     (data / f"{name}now").symlink_to(elsewhere)
     os.chown(data, 65534, 65534)
     with pytest.raises(ServiceError, match="a link that another account could have created"):
@@ -300,7 +303,19 @@ def test_an_index_that_was_never_made_is_not_missed(tmp_path: Path) -> None:
 
 def test_a_copy_that_was_given_up_is_not_taken_by_a_later_restore(tmp_path: Path, made: Backup) -> None:
     old_data(tmp_path / "data")
-    restorer = restoring.Restorer(str(tmp_path / "data"), str(tmp_path / "data/index"), made)
-    restorer.copy()
+    restore(tmp_path / "data", made, "copied")
     put_aside(str(tmp_path / "data"), "index")
-    assert not restorer.is_copied
+    assert restore(tmp_path / "data", made, "copied")["changed"]
+
+
+def test_an_exchange_that_2_3_0_left_half_done_is_finished(tmp_path: Path, made: Backup) -> None:
+    data, tag = tmp_path / "data", "20261218T140500Z"
+    before = old_data(data)
+    shutil.copytree(made.path / "db", data / f"{COPY}{tag}")
+    shutil.copytree(made.path / "index", data / f"index/{COPY}{tag}")
+    shutil.copy(made.path / "backup.json", data / f"{COPY}{tag}")
+    (data / f"{ASIDE}{tag}").mkdir()
+    for name in ("writer.chk", "chaser.chk", "chunk-000000.000000"):
+        (data / name).rename(data / f"{ASIDE}{tag}" / name)
+    assert restore(data, made)["previous"].endswith(tag)
+    assert (restored(data), aside(data)) == (expected(made.path), before)

@@ -1,0 +1,26 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# Plans a restore or a clone, and shows or refuses that plan. A dry run ends after this file.
+- name: Check the nodes and list the backups
+  eventstore.cluster.es_restore_step: {step: look, request: "{{ __restore_request }}"}
+
+- name: Check that a start does not change the version of a node
+  ansible.builtin.import_role:
+    name: eventstore.cluster.preflight
+    tasks_from: machines
+  vars:
+    preflight_only_version: true
+
+- name: Find what to restore
+  ansible.builtin.include_tasks: "{{ 'restore_find_limited.yml' if __restore_others else 'restore_find.yml' }}"
+
+- name: Choose the files to restore
+  eventstore.cluster.es_restore_step: {step: describe, request: "{{ __restore_request }}"}
+
+- name: Compare them with the data of each node
+  eventstore.cluster.es_restore_step: {step: measure, request: "{{ __restore_request }}"}
+
+- name: Check and show the plan
+  eventstore.cluster.es_restore_step: {step: approve, request: "{{ __restore_request }}"}
+  register: __restore_plan
+  run_once: true

@@ -1,0 +1,26 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# What the operator has asked of restore or clone. The decisions are in plugins/module_utils/delta/deciding.py.
+__restore_request:
+  source: "{{ __restore_source }}"
+  clone_of: "{{ eventstore_clone_of if services_hold == 'clone' else '' }}"
+  copy: "{{ __restore_copy | default('') }}" # the backup that clone has made
+  backup: "{{ backup_name | default('') }}"
+  until: "{{ restore_until | string if restore_until is defined else omit }}"
+  confirmed: "{{ stop_cluster | default('') }}"
+  again: "{{ restore_again | default('') }}"
+  discard: "{{ restore_discard | default('') }}"
+  fetch: "{{ eventstore_backup_fetch | default('backups', true) }}"
+  list: "{{ eventstore_backup_list | default('', true) }}"
+  receive: "{{ eventstore_backup_receive | default('', true) }}"
+  report: "{{ eventstore_report | default('', true) }}"
+# The hosts that a restore with --limit leaves as they are.
+__restore_others: "{{ preflight_plan.hosts | difference(ansible_play_hosts_all + preflight_plan.lost | default([])) | sort }}"
+# The options that finish a killed run, with a name in place of "latest".
+services_hold_arguments:
+  backup_name: "{{ __restore_steps.named | default('') }}"
+  restore_until: "{{ restore_until | default('') }}"
+  restore_again: "{{ restore_again | default('') }}"
+  restore_discard: "{{ restore_discard | default('') }}"
+  stop_cluster: "{{ stop_cluster | default('') }}"
+  lost: "{{ preflight_plan.lost | default([]) | join(',') }}"

@@ -1,0 +1,300 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The steps of the playbooks restore and clone. They gather facts and carry out what ``delta/deciding`` decides."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import identity
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import move_aside
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import collect_preflight_results
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import losses, task
+from ansible_collections.eventstore.cluster.plugins.module_utils.delta import blueprint, costs, deciding
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    EventStoreError,
+    Playbook,
+    Remedy,
+    ServiceError,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import Action, Result, Spec, TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import notes
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.restoring import CONTROLLER, Restore, StepFailed
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
+
+PLANNING = ("look", "decide", "survey", "describe", "measure", "approve")
+STEPS = (*PLANNING, "stage", "relay", "receive", "discard", "replace", "finish")
+_TEXTS = ("source", "backup", "copy", "confirmed", "again", "discard", "clone_of", "list", "receive", "fetch", "report")
+_REQUEST: Spec = {"until": {"type": "str"}, **{name: {"type": "str", "default": ""} for name in _TEXTS}}
+
+
+class ActionModule(Action):
+    """The whole of es_restore_step."""
+
+    _restore: Restore
+    _request: deciding.Request
+
+    def act(self) -> Result:
+        spec = {"step": {"choices": STEPS, "required": True}, "request": {"type": "dict", "options": _REQUEST}}
+        params = self.validate_argument_spec(spec)[1]
+        restore = self._restore = Restore(self, params["request"])
+        self._request = deciding.Request(
+            self.plan["cluster_name"],
+            restore.hosts,
+            restore.others,
+            self.plan.get("lost", ()),
+            is_dry_run=bool(self._task.check_mode),
+            **{name: restore.asked[name] for name in ("until", "confirmed", "again", "discard", "clone_of")},
+        )
+        try:
+            result = getattr(self, f"_{params['step']}")() or {}
+        except StepFailed as failed:
+            return failed.result
+        except deciding.Refusal as refusal:
+            raise TaskFailure.of([it.facts() for it in refusal.problems], refusal.heading, refusal.remedies) from None
+        except OSError as error:
+            raise TaskFailure(f"{error.filename} on the controller: {error.strerror}") from None
+        return {"changed": False, **result, **({"warnings": restore.warnings} if restore.warnings else {})}
+
+    @property
+    def _is_first(self) -> bool:
+        """Whether this host also does the controller's part, and reports the errors that all hosts would have."""
+        return self.target == self._restore.hosts[0]
+
+    @property
+    def _is_windows(self) -> bool:
+        return bool(self.plan["hosts"][self.target]["platform"] == "windows")
+
+    def _look(self) -> None:
+        """List this host's backups, and check that its nodes would keep restored data."""
+        restore, staged = self._restore, {}
+        for what in ("survey", "blueprint", "errors", "loss", "costs", "choice"):  # a clone plans twice
+            for host in (self.target, CONTROLLER):
+                restore.note(what, None, host)
+        task.read_point(restore.asked if self._is_first else {"until": None})
+        for node in (
+            () if restore.others or (restore.asked["clone_of"] and not restore.asked["copy"]) else restore.nodes
+        ):
+            if found := restore.run_on(node, "checked", options=node["options"]).get("staged"):
+                staged[restore.name(node)] = found
+        listed = restore.run("es_backup_info", {"cluster": restore.asked["source"], **restore.store_option})
+        restore.note("staged", staged)
+        restore.note("store", {"backups": listed["backups"]})
+
+    def _decide(self) -> Result:
+        """Find the backup, and decide whether the restore begins or continues."""
+        restore, asked, request = self._restore, self._restore.asked, self._request
+        deciding.check_request(request, self.variables["ansible_facts"].get("es_gossip"))
+        found = self._find_backup(asked["copy"] or asked["backup"])
+        named = restore.decision["named"] if asked["copy"] else found["name"]
+        nodes = identity.index_seen_nodes(collect_preflight_results(self.plan["hosts"], self.variables["hostvars"]))
+        staged = {name: journal for of_host in restore.recall("staged").values() for name, journal in of_host.items()}
+        steps = deciding.decide(request, named, nodes, staged, move_aside.now())
+        if steps["stages"] and found["problems"]:
+            raise TaskFailure.of(found["problems"])
+        having, receives = found["machines"], steps["stages"] and found["is_away"]
+        if receives and not request.is_dry_run:
+            wanted = {"cluster": asked["source"], "backup": found["name"], "command": asked["receive"]}
+            restore.run("es_backup_receive", {**wanted, **restore.store_option})
+            having = [self.target]
+        previews = steps["stages"] and not (receives and request.is_dry_run)
+        decision = {**steps, "backup": found["name"], "named": named, "having": having, "previews": previews}
+        restore.note("decision", decision, CONTROLLER)
+        return {**decision, "changed": receives, "outside": [host for host in having if host in restore.others]}
+
+    def _find_backup(self, wanted: str) -> Result:
+        restore, asked = self._restore, self._restore.asked
+        stores = {**{host: {} for host in (*restore.hosts, *restore.others)}, **restore.recall("store")}
+        names = [backup["name"] for found in stores.values() for backup in found.get("backups", ())]
+        away = {}
+        if asked["list"] and wanted not in names and (wanted or asked["until"] is None):
+            away = restore.run("es_backup_info", {"cluster": asked["source"], "command": asked["list"]})
+        places = {"machines": stores, "away": away, "fetch": asked["fetch"], "can_receive": bool(asked["receive"])}
+        return restore.run(
+            "es_backup_find", {"source": asked["source"], "backup": wanted, "until": asked["until"], **places}
+        )
+
+    @property
+    def _cut_options(self) -> Result:
+        """The options of es_cut for this host. The copy that a clone has made already ends at the point."""
+        restore = self._restore
+        return {
+            "cluster": restore.asked["source"],
+            "target": self._request.cluster,
+            "backup": restore.decision["backup"],
+            "until": None if restore.asked["copy"] else restore.asked["until"],
+            "history": restore.decision["history"],
+            "version": self.plan["version"],
+            "data": [node["options"]["Db"] for node in restore.nodes],
+            **restore.store_option,
+        }
+
+    @property
+    def _controller_options(self) -> Result:
+        return {**self._cut_options, "path": self._restore.fetch, "data": []}
+
+    def _survey(self) -> None:
+        """Find the point, or the end of the backup, in each log of this host."""
+        restore = self._restore
+        if restore.decision["previews"] and not restore.asked["copy"]:
+            found = restore.run("es_cut", {**self._cut_options, "step": "survey"})
+            if "survey" in found:  # not on Windows
+                restore.note("survey", {name: found[name] for name in ("survey", "nodes")})
+                if self._is_first:
+                    restore.note("survey", task.survey(self._controller_options), CONTROLLER)
+
+    def _describe(self) -> None:
+        """Choose the target state, count what it drops, and list the files from which this host could build it."""
+        restore, options = self._restore, self._cut_options
+        if not restore.decision["previews"] or self._is_windows:
+            return
+        surveys = dict(sorted(restore.recall("survey").items(), key=lambda item: (not item[0], item[0])))
+        try:
+            choice = task.choose(options, surveys) if surveys else {}
+        except EventStoreError:
+            if self._is_first:
+                raise
+            return
+        restore.note("choice", choice)
+        if choice.get("longest", {}).get("machine") == self.target:
+            compared = {"step": "compare", "data": [choice["longest"]["directory"]], "offer": choice["offer"]}
+            loss = restore.run("es_cut", {**options, **compared})
+            restore.note("loss", {name: loss[name] for name in ("lines", "shared")})
+        for host in (self.target, CONTROLLER) if self._is_first else (self.target,):
+            if options["until"] is not None:
+                offers = deciding.list_equal_offers(choice["offer"], surveys[host]["survey"], options["history"])
+                if offers:
+                    self._note_blueprint(host, offers)
+            elif host in restore.decision["having"] or (host == CONTROLLER and restore.is_fetched):
+                self._note_blueprint(host, [])
+
+    def _note_blueprint(self, host: str, offers: t.Sequence[object]) -> None:
+        if host == CONTROLLER:
+            found = blueprint.describe({**self._controller_options, "offers": offers})
+        else:
+            found = self._restore.run("es_cut", {**self._cut_options, "step": "describe", "offers": offers})
+        self._restore.note("blueprint", found["blueprint"], host)
+        self._restore.note("errors", [f"{host or 'controller'}: {error}" for error in found["errors"]], host)
+
+    def _measure(self) -> Result:
+        """Work out what the restore costs each node of this host."""
+        restore, found = self._restore, {}
+        sources = list(restore.recall("blueprint").items())
+        for node in restore.nodes:
+            if sources and (cost := restore.run_delta(node, *sources[0], check=True).get("cost")):
+                found[restore.name(node)] = cost
+            elif self._is_windows and self._request.is_dry_run and restore.decision["previews"] and self._has_backup:
+                restore.run_on(node, "copied", fetch=restore.fetch)
+        if restore.asked["clone_of"]:
+            restore.warnings.clear()  # of the other cluster's passwords, which the clone replaces
+        restore.note("costs", found)
+        return {"changed": self._request.is_dry_run and restore.decision["replaces"]}
+
+    def _approve(self) -> Result:
+        """Show the plan, or refuse it."""
+        restore, request = self._restore, self._request
+        errors = [error for of_host in restore.recall("errors").values() for error in of_host]
+        if errors and not restore.recall("blueprint"):
+            remedies = [Remedy("To list the backups", Playbook("backups"))]
+            text = "\n".join([f"{request.refused} No usable source was found:", *errors])
+            raise ServiceError(text, codes=["restore-corrupt"], remedies=remedies)
+        choice, loss = (next(iter(restore.recall(what).values()), {}) for what in ("choice", "loss"))
+        if not restore.asked["copy"]:
+            story = [*choice.get("lines", ()), *loss.get("lines", ())]
+            restore.note("story", {"lines": story, "shared": loss.get("shared")}, CONTROLLER)
+        told, work = restore.recall("story")[CONTROLLER], restore.recall("costs")
+        lines = [
+            *(f"Not used: {error}" for error in errors),
+            *(() if restore.asked["copy"] else told["lines"] or self._explain_no_preview()),
+            *costs.format_costs(work),
+        ]
+        discards = deciding.approve(request, lines, work, is_backed_up=bool(restore.decision["backup"]))
+        restore.note("discards", discards, CONTROLLER)
+        lines += deciding.format_discards(discards)
+        self._show(lines)
+        advice = [] if restore.others else losses.advise_clients(told["shared"])
+        offer, outcome = choice.get("offer"), [*told["lines"], *advice]
+        worker = self._choose_worker(offer)
+        return {"lines": lines, "outcome": outcome, "offer": offer, "discards": discards, "worker": worker}
+
+    def _choose_worker(self, offer: Result | None) -> str:
+        """Choose the host on which a clone prepares its copy; empty if this run prepares none."""
+        restore, cuts = self._restore, self._request.until is not None
+        if not restore.decision["previews"] or (cuts and self._request.is_dry_run):
+            return ""
+        having = [offer["machine"]] if cuts and offer else restore.decision["having"]
+        return next((host for host in (*having, *restore.hosts) if host and self.plan["hosts"][host]["nodes"]), "")
+
+    def _explain_no_preview(self) -> list[str]:
+        decision = self._restore.decision
+        if not decision["stages"]:
+            return [f"Finishing the interrupted restore {decision['history']}"]
+        if not decision["previews"]:
+            return ["A dry run downloads nothing, so the dropped events and the space needed are not known"]
+        return ["On Windows, the dropped events are not listed"] if self._is_windows else []
+
+    def _show(self, lines: list[str]) -> None:
+        gossip, path = self.variables["ansible_facts"].get("es_gossip"), self._restore.asked["report"]
+        page = {"gossip": gossip, "path": path} if path and gossip and self._request.is_dry_run else {}
+        self._restore.run("es_report", {"outcome": lines, **page})
+
+    @property
+    def _has_backup(self) -> bool:
+        return self.target in self._restore.decision["having"] or self._restore.is_fetched
+
+    @property
+    def _discards(self) -> bool:
+        return self.target in self._restore.recall("discards").get(CONTROLLER, ())
+
+    def _stage(self, *, is_relayed: bool = False) -> Result:
+        """Stage the new files while the nodes run. Windows gets a whole backup, by way of the controller."""
+        restore = self._restore
+        if not self._is_windows:
+            return {"changed": True, "waits": not restore.stage(only_kept=self._discards, is_relayed=is_relayed)}
+        waits = not (is_relayed or self._has_backup)
+        for node in () if waits else restore.nodes:
+            restore.run_on(node, "copied", fetch=restore.fetch)
+        return {"changed": not waits, "waits": waits}
+
+    def _relay(self) -> None:
+        restore = self._restore
+        if not self._is_windows:
+            restore.relay()
+        elif self.target == restore.decision["having"][0]:
+            any_node = next(node for host in self.plan["hosts"].values() for node in host["nodes"])
+            restore.run_on(any_node, "fetched", fetch=restore.fetch)
+
+    def _receive(self) -> Result:
+        return self._stage(is_relayed=True)
+
+    def _discard(self) -> Result:
+        show(f"{self.target}: deleting the old data, then copying the backup")
+        self._restore.stage(discard=True, is_relayed=True)
+        return {"changed": True}
+
+    def _replace(self) -> Result:
+        how: Result = {"outvote": bool(self._request.lost), "delta": None if self._is_windows else {"is_staged": True}}
+        results = [self._restore.run_on(node, "restored", **how) for node in self._restore.nodes]
+        return {"changed": any(result["changed"] for result in results)}
+
+    def _finish(self) -> Result:
+        """Record the end of the restore, and remove what only it has needed."""
+        restore = self._restore
+        results = [restore.run_on(node, "finished") for node in restore.nodes if not restore.others]
+        names = [backup["name"] for backup in restore.recall("store")[self.target]["backups"]]
+        # A clone derives a backup for its point, and so did the restores of 2.3.0.
+        if restore.asked["until"] is not None and (restore.asked["clone_of"] or any("-cut-" in name for name in names)):
+            source = restore.asked["clone_of"] or self._request.cluster
+            with notes.lock_note("restore cuts"):  # hosts may share the directory
+                restore.run(
+                    "es_cut", {**self._cut_options, "step": "remove", "cluster": source, "fetch": restore.fetch}
+                )
+        if self._is_first:
+            gate.remove_scratch(restore.relay_directory)
+            if self._request.again and not restore.decision["replaces"]:
+                raise TaskFailure(
+                    "restore_again was given, but this run has only finished the interrupted restore "
+                    f"{restore.decision['history']}. The cluster is healthy, and has all events written since. Run the "
+                    "playbook again only if you want to take these away."
+                )
+        return {"changed": any(result["changed"] for result in results)}

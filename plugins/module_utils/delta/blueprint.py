@@ -1,0 +1,140 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Describes the files that a node must have after a restore, and where one host can read them.
+
+A blueprint is made from a backup, or from a log that is cut at a point. Making one copies nothing.
+"""
+
+from __future__ import annotations
+
+import base64
+import json
+import os
+import typing as t
+import zlib
+from dataclasses import dataclass, field
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import database, identity
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import choice, copying, keys, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB, INDEX
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import deriving, joining
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.sources import BACKUP, Source, list_sources
+from ansible_collections.eventstore.cluster.plugins.module_utils.delta import checking, index
+from ansible_collections.eventstore.cluster.plugins.module_utils.delta.pieces import NO_CRC, Piece, sample
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import Chunk
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import read_checkpoint
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.surveying import Kept, Offer
+
+
+@dataclass
+class Blueprint:
+    """The target state. ``pieces`` are copied or kept, ``checkpoints`` are written.
+
+    ``kept`` describes a cut, and is None for a whole backup. ``indexed``: how far the index among the pieces goes.
+    ``keys``: the master keys that the log needs.
+    """
+
+    name: str
+    cluster: str
+    version: str
+    database: str
+    checkpoints: dict[str, int]
+    pieces: dict[str, Piece] = field(default_factory=dict)
+    kept: Kept | None = None
+    indexed: int = 0
+    keys: dict[str, str] = field(default_factory=dict)
+
+    @property
+    def position(self) -> int:
+        return self.checkpoints[database.WRITER]
+
+    @property
+    def size(self) -> int:
+        return sum(piece.used for piece in self.pieces.values()) + 8 * len(self.checkpoints)
+
+    def pack(self) -> str:
+        """Return one compressed string: Ansible would inspect each of 60,000 values for templates and secrets."""
+        return base64.b64encode(zlib.compress(json.dumps(vars(self)).encode())).decode()
+
+    @classmethod
+    def unpack(cls, text: str) -> Blueprint:
+        found = cls(**json.loads(zlib.decompress(base64.b64decode(text))))
+        found.pieces = {key: Piece(*piece) for key, piece in found.pieces.items()}
+        return found
+
+
+def describe(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
+    """Do the step describe of es_cut. An unusable source is no failure: another host may have a good one."""
+    backups, errors = store.Store(params["path"], params["cluster"]), []
+    for offer in params["offers"] or [None]:
+        try:
+            if offer is None:
+                found = describe_backup(choice.require_backup(backups, params["backup"]))
+            else:
+                new = deriving.plan_backup(offer, params["cluster"], params["target"], params["version"])
+                found = describe_cut(new, offer, list_sources(backups, params["data"], offer["name"]))
+        except (EventStoreError, OSError) as error:  # noqa: PERF203 -- a few sources
+            errors.append(str(error))
+        else:
+            return {"changed": False, "blueprint": found.pack(), "errors": errors}
+    return {"changed": False, "blueprint": "", "errors": errors}
+
+
+def describe_backup(backup: store.Backup) -> Blueprint:
+    """Describe a whole backup; raise ServiceError if it is incomplete."""
+    copying.require_whole(backup)
+    origin = backup.database or store.identify(backup.path, backup.position)
+    found = Blueprint(backup.name, backup.cluster, backup.version, origin, {}, keys=keys.find_needed(backup))
+    found.indexed = index.read_reach(backup.path / INDEX)
+    last_chunk = max(key for key in backup.files if database.CHUNK.search(key))
+    for key, file in backup.files.items():
+        if key.endswith(".chk") and file.size == 8:
+            if not copying.is_sound(backup.path / key, file):
+                raise copying.report_damage(key, backup.path)
+            name = os.path.basename(key)
+            found.checkpoints[name] = read_checkpoint(backup.path / DB, name) or 0
+        else:
+            found.pieces[key] = _take(backup, key, is_final=key != last_chunk)
+    return found
+
+
+def describe_cut(new: store.Backup, offer: Offer, sources: t.Iterable[Source]) -> Blueprint:
+    """Describe the log of an offer up to its cut. ``new``: what ``deriving.plan_backup`` gives for it."""
+    base, donor = deriving.find_sources(offer, sources)
+    cut, mark = new.position, last_data.read_mark(str(donor.directory))
+    backups = {it.directory: store.load(it.directory.parent) for it in (base, donor) if it and it.kind == BACKUP}
+    version = backups[donor.directory].version if donor.kind == BACKUP else mark.version if mark else new.version
+    checkpoints = deriving.list_checkpoints(donor.log, cut, offer["proposal"])
+    found = Blueprint(new.name, new.cluster, version, offer["kept"]["database"], checkpoints, kept=offer["kept"])
+    older = base.log if base and joining.needs_base(donor.log, cut) else None
+    for chunk in joining.list_chunks(older, donor.log, cut):
+        key, backup = f"{DB}/{chunk.path.name}", backups.get(chunk.path.parent)
+        is_active = chunk.path.parent == donor.directory and donor.log.is_active(chunk)
+        piece = _take(backup, key) if backup else sample(chunk.path)._replace(is_final=True)
+        found.pieces[key] = _shorten(piece, chunk, cut, is_active=is_active) if is_active or chunk.end > cut else piece
+    if base:
+        backup = backups[base.directory]
+        found.pieces |= {key: _take(backup, key) for key in backup.files if key.startswith(f"{INDEX}/")}
+        found.indexed = index.read_reach(backup.path / INDEX)
+    return found
+
+
+def _take(backup: store.Backup, key: str, *, is_final: bool = True) -> Piece:
+    file = deriving.find_file(backup, key)
+    is_final = is_final and file.used == file.size and not key.endswith(database.INDEX_MAP)
+    return sample(backup.path / key, file.used)._replace(crc32=file.crc32, is_final=is_final)
+
+
+def _shorten(whole: Piece, chunk: Chunk, cut: int, *, is_active: bool) -> Piece:
+    """Describe the chunk with the cut as an active one. It is verified now, because the cut removes its checksum."""
+    if (whole.crc32 != NO_CRC or not is_active) and not checking.is_intact(whole):
+        raise ServiceError("is corrupt: it does not match its checksum", where=whole.path)
+    piece = sample(chunk.path, identity.HEADER_BYTES + cut - chunk.start)
+    return piece if is_active else piece._replace(size=chunk.active_bytes)
+
+
+__all__ = ["Blueprint", "describe", "describe_backup", "describe_cut"]

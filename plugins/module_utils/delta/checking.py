@@ -1,0 +1,88 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Verifies the files of a restore, by the server's MD5 and by the backup's CRC, in the pass that reads them anyway."""
+
+from __future__ import annotations
+
+import errno
+import os
+import typing as t
+import zlib
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import meter
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import disk
+from ansible_collections.eventstore.cluster.plugins.module_utils.delta.pieces import END_BYTES, NO_CRC, Piece, sample
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import open_file
+
+
+class Check:
+    """Verifies the bytes of a piece as they pass."""
+
+    def __init__(self, piece: Piece) -> None:
+        self._piece, self._done, self._crc32, self._tail = piece, 0, 0, b""
+
+    def add(self, block: bytes) -> bool:
+        """Take the next block. Return False for the last block of a corrupt piece."""
+        piece = self._piece
+        self._done += len(block)
+        self._tail = (self._tail + block[-END_BYTES:])[-END_BYTES:]
+        if piece.crc32 != NO_CRC:
+            self._crc32 = zlib.crc32(block, self._crc32)
+        if self._done < piece.used:
+            return True
+        return piece.crc32 in (NO_CRC, self._crc32) and self._tail.hex() == piece.tail
+
+
+def is_intact(piece: Piece) -> bool:
+    """Read a piece on this host, and tell whether it has its checksums."""
+    check = Check(piece)
+    try:
+        return all(map(check.add, _read(piece)))
+    except OSError as error:
+        return _blame_file(error)
+
+
+def is_equal(own: Piece, wanted: Piece) -> bool:
+    """Read a file of the node, and tell whether it is intact and has the content of the wanted piece."""
+    if own.has_ends_of(wanted):
+        return is_intact(own._replace(crc32=wanted.crc32))
+    check, crc32, at = Check(own), zlib.crc32(bytes.fromhex(wanted.head)), 0
+    try:
+        for block in _read(own):
+            if not check.add(block):
+                return False
+            crc32 = zlib.crc32(block[max(0, END_BYTES - at) : max(0, own.used - END_BYTES - at)], crc32)
+            at += len(block)
+    except OSError as error:
+        return _blame_file(error)
+    return zlib.crc32(bytes.fromhex(wanted.tail), crc32) == wanted.crc32
+
+
+def copy(piece: Piece, target: Path) -> bool:
+    """Copy a piece on this host, and tell whether it was intact."""
+    try:
+        file = disk.copy_file(Path(piece.path), target, piece.used, like=target.parent)
+    except OSError as error:
+        return _blame_file(error)
+    if file.size != piece.size:
+        os.truncate(target, piece.size)
+    return piece.crc32 in (NO_CRC, file.crc32) and sample(target, piece.used).has_ends_of(piece)
+
+
+def _read(piece: Piece) -> t.Iterator[bytes]:
+    with open_file(Path(piece.path)) as descriptor:
+        for start in range(0, piece.used, disk.BLOCK_BYTES):
+            length = min(disk.BLOCK_BYTES, piece.used - start)
+            meter.advance(length)
+            yield os.pread(descriptor, length, start).ljust(length, b"\xff")
+
+
+def _blame_file(error: OSError) -> bool:
+    """Return False if the file is gone or unreadable; raise any other error, such as that of a full disk."""
+    if error.errno not in (errno.ENOENT, errno.EIO):
+        raise error
+    return False
+
+
+__all__ = ["Check", "copy", "is_equal", "is_intact"]

@@ -1,0 +1,172 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""The decisions of the playbooks restore and clone. A dry run makes the same ones. Does no I/O."""
+
+from __future__ import annotations
+
+import re
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import lineage, progress
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.sources import ASIDE, BACKUP, NODE
+from ansible_collections.eventstore.cluster.plugins.module_utils.delta import costs
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Again, Problem, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import SECOND, format_second
+from ansible_collections.eventstore.cluster.plugins.module_utils.restore_name import RestoreName
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.surveying import Offer, Survey
+    from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts
+
+Seen = t.Mapping[str, t.Mapping[str, t.Any]]
+_SOURCES = 4  # of one host that are tried
+
+
+class Request(t.NamedTuple):
+    """What the operator has asked for. ``others``: the hosts outside of --limit. ``clone_of``: empty for a restore.
+
+    ``confirmed``, ``again`` and ``discard`` are stop_cluster, restore_again and restore_discard as typed.
+    """
+
+    cluster: str
+    hosts: t.Sequence[str] = ()
+    others: t.Sequence[str] = ()
+    lost: t.Sequence[str] = ()
+    until: str | None = None
+    confirmed: str = ""
+    again: str = ""
+    discard: str = ""
+    clone_of: str = ""
+    is_dry_run: bool = False
+
+    @property
+    def refused(self) -> str:
+        return f"Nothing was {'cloned' if self.clone_of else 'restored'}."
+
+
+class Refusal(Exception):
+    """The restore must not go on."""
+
+    def __init__(self, heading: str, *remedies: Remedy, problems: t.Sequence[Problem] = ()) -> None:
+        super().__init__(heading)
+        self.heading, self.remedies, self.problems = heading, remedies, problems
+
+
+class Steps(t.TypedDict):
+    """What is left of the restore ``history``: whether it ``stages`` files, and ``replaces`` the data with them."""
+
+    history: str
+    stages: bool
+    replaces: bool
+
+
+def check_request(request: Request, gossip: ClusterFacts | None) -> None:
+    """Refuse what is wrong whichever backup is meant."""
+    if request.again not in ("", request.cluster):
+        text = f"restore_again is {request.again}, but the cluster is {request.cluster}"
+        raise Refusal("", problems=[Problem("restored-before", text, "Nothing was restored")])
+    if request.discard not in ("", request.cluster):
+        raise Refusal(f"{request.refused} restore_discard is {request.discard}, but the cluster is {request.cluster}.")
+    if not request.others:
+        return
+    everywhere, others = Again(without_limit=True), ", ".join(request.others)
+    if request.clone_of:
+        text = f"{request.refused} All machines of {request.cluster} must get the same data."
+        raise Refusal(text, Remedy("To clone to all of them", everywhere))
+    stopping = [it for it in gossip["members"] if it["in_sync"] and it["host"] in request.hosts] if gossip else []
+    if not gossip or not gossip["has_quorum"] or len(stopping) > gossip["can_lose"]:
+        lost = Again({"lost": ",".join([*request.others, *request.lost])}, without_limit=True)
+        raise Refusal(
+            f"{request.refused} Without these machines {request.cluster} is not known to have quorum, and the nodes "
+            f"of {others} could replace the backup with what they have.",
+            Remedy("To restore all machines at once", everywhere),
+            Remedy("If the others never return", lost, discards=f"the data on {others}"),
+        )
+    if request.until is not None:
+        text = f"{request.refused} The other nodes would give these machines all later events again."
+        raise Refusal(text, Remedy("To take all nodes back", everywhere))
+
+
+def decide(request: Request, backup: str, nodes: Seen, staged: Seen, now: str) -> Steps:
+    """Begin a restore or continue one. ``nodes``: as es_preflight has seen them. ``staged``: their sealed exchanges.
+
+    No node stops before all have staged their files. So a run that finds an exchange half done needs no source, which
+    may have been the very log that is now half moved.
+    """
+    if request.others:  # they keep all events, so the history stays
+        return Steps(history="", stages=True, replaces=True)
+    # Later than all former histories, even if the controller's clock has stepped back.
+    former = (lineage.read_beginning(str(node.get("history", ""))) + SECOND for node in nodes.values())
+    now = max(now, re.sub("[-:]", "", format_second(max(former, default=0))).zfill(len(now)))
+    point, again = progress.name_point(backup, request.until or ""), bool(request.again)
+    step = progress.decide(nodes, point, now, again=again, is_clone=bool(request.clone_of), cluster=request.cluster)
+    if isinstance(step, Problem):
+        raise Refusal("", problems=[step])
+    history = step["history"]
+    is_begun = any(node.get("restore") == history for node in nodes.values())
+    waiting = [name for name, node in nodes.items() if node.get("history") != history]
+    is_staged = is_begun and all(name in staged and is_staged_for(staged[name], history) for name in waiting)
+    return Steps(history=history, stages=not is_staged, replaces=not step["is_put"])
+
+
+def is_staged_for(journal: t.Mapping[str, t.Any], history: str) -> bool:
+    """Tell whether an exchange belongs to a restore. Up to 2.3.0, it named only its backup."""
+    if journal["history"]:
+        return bool(journal["history"] == history)
+    name = RestoreName.parse(history)
+    return bool("-cut-" in journal["purpose"] if name.until else journal["purpose"] == name.backup)
+
+
+def list_equal_offers(chosen: Offer, survey: Survey, unfinished: str) -> list[Offer]:
+    """List the logs of one host that give the same result as the chosen one, a node's own log first."""
+    equal: list[Offer] = []
+    for offer in survey["offers"]:
+        is_same = (offer["epoch"], offer["kept"]["end"]) == (chosen["epoch"], chosen["kept"]["end"])
+        is_exact = offer["is_whole"] and offer["may_revive"] <= chosen["may_revive"]
+        if is_same and is_exact and offer["history"] != unfinished:
+            equal.append({**offer, "proposal": chosen["proposal"], "time_before": chosen["time_before"]})
+    return sorted(equal, key=lambda offer: ((NODE, ASIDE, BACKUP).index(offer["kind"]), -offer["base_end"]))[:_SOURCES]
+
+
+def approve(request: Request, lines: t.Sequence[str], work: costs.Work, *, is_backed_up: bool) -> list[str]:
+    """Refuse a restore that does not fit or is not confirmed. Return the hosts that must delete their old data first.
+
+    ``lines``: the preview. ``is_backed_up``: no file has to come from the old data of a node.
+    """
+    full = {host: disks for host, of_nodes in work.items() if (disks := costs.list_full_disks(of_nodes.values()))}
+    may_discard = is_backed_up and all(map(costs.fits_alone, full.values()))
+    if full and not (may_discard and request.discard):
+        problems = [costs.report_space(host, use) for host, disks in full.items() for use in disks]
+        discard = Remedy(
+            "To delete the old data first, and keep the nodes down during the copy",
+            Again({"restore_discard": request.cluster}),
+            discards="the old data for good, so that this restore cannot be undone",
+        )
+        heading = f"{request.refused} The new files do not fit beside the old ones."
+        raise Refusal(heading, *([discard] if may_discard else []), problems=problems)
+    if not (request.others or request.is_dry_run or request.confirmed == request.cluster):
+        source = request.clone_of or ("a backup" if request.until is None else "an earlier point")
+        heading = f"{request.refused} This replaces all data of {request.cluster} with those of {source}."
+        discards = f"all events of {request.cluster}" if request.clone_of else "all events written after that"
+        purpose = "If you want that, type the cluster's name"
+        confirm = Remedy(purpose, Again({"stop_cluster": request.cluster}), discards=discards)
+        raise Refusal("\n".join([heading, *lines, *format_discards(full)]), confirm)
+    return list(full)
+
+
+def format_discards(hosts: t.Collection[str]) -> list[str]:
+    """Warn of the hosts that delete their old data."""
+    return [f"The old data on {', '.join(hosts)} are DELETED to make room. This cannot be undone"] if hosts else []
+
+
+__all__ = [
+    "Refusal",
+    "Request",
+    "Steps",
+    "approve",
+    "check_request",
+    "decide",
+    "format_discards",
+    "is_staged_for",
+    "list_equal_offers",
+]

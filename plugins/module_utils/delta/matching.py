@@ -1,0 +1,138 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Compares a node's files with a blueprint: what it keeps, what it copies, and what that costs. Changes nothing."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import database
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import move_aside
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB, INDEX, DataDirectories
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import losses
+from ansible_collections.eventstore.cluster.plugins.module_utils.delta import index
+from ansible_collections.eventstore.cluster.plugins.module_utils.delta.blueprint import Blueprint
+from ansible_collections.eventstore.cluster.plugins.module_utils.delta.pieces import END_BYTES, NO_CRC, Piece, sample
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import read_chunk
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
+
+
+class Match(t.NamedTuple):
+    """A file of the node that looks like a piece. ``needs_check``: it must be read before it is kept."""
+
+    own: Piece
+    needs_check: bool
+
+
+class Delta(t.NamedTuple):
+    """The work for one node. ``pieces``: the files that it needs. ``matches``: those of them that it seems to have.
+
+    ``rewind``: an index of its own, in place of the blueprint's. ``indexed``: how far the new index goes.
+    ``shared``: the position up to which its stream existence filter stays valid; 0 if that is rebuilt.
+    """
+
+    pieces: dict[str, Piece]
+    matches: dict[str, Match]
+    rewind: index.Rewind | None
+    indexed: int
+    shared: int
+
+
+class _Database(t.NamedTuple):
+    """Live or set-aside data, whose log equals the target up to ``shared``."""
+
+    directories: DataDirectories
+    shared: int = 0
+    log: Log | None = None
+    map: index.IndexMap | None = None
+
+
+def compare(data_dirs: DataDirectories, blueprint: Blueprint, *, verify: bool, keeps_index: bool = True) -> Delta:
+    """Plan the restore of a node. ``verify``: no chunk is kept unread. Files of backups are never matched."""
+    asides = [path.name for path in data_dirs[DB].glob(f"{database.ASIDE}*") if not path.is_symlink()]
+    places = [data_dirs, *(move_aside.locate_subdirectories(data_dirs, name) for name in sorted(asides, reverse=True))]
+    databases = [_open(place, blueprint) for place in places]
+    # Only a backup has checksums of Bloom filters.
+    rewind = _choose_index(databases, blueprint) if keeps_index and not (verify and blueprint.indexed) else None
+    pieces = {key: piece for key, piece in blueprint.pieces.items() if not (rewind and key.startswith(INDEX))}
+    matches: dict[str, Match] = {}
+    for found in databases:
+        wanted = {key: piece for key, piece in pieces.items() if piece.is_final and key not in matches}
+        matches |= _match(found, wanted, verify=verify) if wanted else {}
+    live, shared = databases[0], 0
+    with contextlib.suppress(FormatError, OSError):
+        shared = live.shared if live.log and not verify and index.is_unspoiled(live.log, live.shared) else 0
+    return Delta(pieces, matches, rewind, rewind.map.commit if rewind else blueprint.indexed, shared)
+
+
+def _open(directories: DataDirectories, blueprint: Blueprint) -> _Database:
+    if blueprint.kept is None:
+        return _Database(directories)
+    found = None
+    with contextlib.suppress(FormatError, OSError):
+        found = index.read_map(directories[INDEX])
+    try:
+        log = Log(directories[DB], salvage=True)
+        return _Database(directories, losses.find_shared_end(log, blueprint.kept) or 0, log, found)
+    except (FormatError, OSError):  # unreadable data are a reason to restore
+        return _Database(directories)
+
+
+def _choose_index(databases: t.Iterable[_Database], blueprint: Blueprint) -> index.Rewind | None:
+    """Choose the index that leaves the least to rebuild; None if that is the blueprint's."""
+
+    def reach(found: _Database) -> int:
+        return min(found.shared, found.map.commit) if found.map else 0
+
+    for found in sorted(databases, key=reach, reverse=True):
+        if found.map and found.log and reach(found) >= max(1, blueprint.indexed):
+            with contextlib.suppress(FormatError, OSError):
+                rewind = index.plan_rewind(found.directories[INDEX], found.map, found.log, found.shared)
+                if rewind and all(path.is_file() for path in rewind.list_kept().values()):
+                    return rewind
+    return None
+
+
+def _match(found: _Database, wanted: t.Mapping[str, Piece], *, verify: bool) -> dict[str, Match]:
+    """Match by content: nodes give the same table, or the same scavenged chunk, different names."""
+    own = {piece.likeness: piece for piece in _sample_files(found.directories, {it.size for it in wanted.values()})}
+    matches = {}
+    for key, piece in wanted.items():
+        alike = own.get(piece.likeness)
+        if alike is None:
+            continue
+        is_chunk = key.startswith(DB)
+        is_same = alike.has_ends_of(piece) and bool(piece.tail[-32:].strip("0"))  # which is the MD5
+        is_plain = not verify and key.endswith(".000000")  # neither scavenged nor redacted
+        if is_chunk and (
+            alike.path == piece.path or is_same or (is_plain and _is_shared(Path(alike.path), found.shared))
+        ):
+            matches[key] = Match(alike, verify)
+        elif piece.crc32 != NO_CRC and (is_chunk or alike.has_ends_of(piece)):
+            matches[key] = Match(alike, needs_check=True)
+    return matches
+
+
+def _sample_files(directories: DataDirectories, sizes: t.Container[int]) -> t.Iterator[Piece]:
+    for part, pattern in ((DB, database.CHUNK), (INDEX, database.INDEX_FILE)):
+        for name in filter(pattern.fullmatch, os.listdir(directories[part]) if directories[part].is_dir() else ()):
+            with contextlib.suppress(OSError):  # a running node has replaced it, or the disk cannot read it
+                size = (directories[part] / name).lstat().st_size
+                if size in sizes and size > 2 * END_BYTES:
+                    yield sample(directories[part] / name)
+
+
+def _is_shared(path: Path, shared: int) -> bool:
+    """Tell whether a chunk is complete and has every record of a range in which two logs are equal."""
+    try:
+        chunk = read_chunk(path)
+    except (FormatError, OSError):
+        return False
+    return chunk.end < shared and not chunk.is_scavenged
+
+
+__all__ = ["Delta", "Match", "compare"]

@@ -1,0 +1,327 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Builds the complete target database in a node's staging directories, while the node runs.
+
+Files that the node already has are hard-linked, so they take no time and no space, and the data that the exchange sets
+aside stay complete too. A staged file gets its name only when it is verified and on disk, so the next run resumes.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import errno
+import os
+import time
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import database, meter
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import (
+    contents,
+    copying,
+    disk,
+    exchange,
+    move_aside,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.disk import LOCAL
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB, INDEX, DataDirectories
+from ansible_collections.eventstore.cluster.plugins.module_utils.delta import checking, index, matching
+from ansible_collections.eventstore.cluster.plugins.module_utils.delta.blueprint import Blueprint
+from ansible_collections.eventstore.cluster.plugins.module_utils.delta.costs import Cost, DiskUse
+from ansible_collections.eventstore.cluster.plugins.module_utils.delta.pieces import NO_CRC, Piece, sample
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic, directories, gate
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import read_checkpoint
+
+FILTER, FILTER_CHECKPOINT = "stream-existence", "streamExistenceFilter.chk"
+PART = "incoming.part"
+FRESH_S = 24 * 3600  # for so long, a resumed restore trusts the check of a kept file
+
+
+class Staged(t.TypedDict):
+    """What is left to do: the files still ``missing`` in the ``staging`` directories, and the ``corrupt`` sources."""
+
+    staging: dict[str, str]
+    missing: list[str]
+    corrupt: list[str]
+
+
+class Stager:
+    """Stages a blueprint for one node. ``is_local``: its pieces are on this host. ``verify``: read all kept files."""
+
+    def __init__(self, data_dirs: DataDirectories, blueprint: Blueprint, *, is_local: bool, verify: bool) -> None:
+        self._data_dirs, self._blueprint, self._is_local, self._verify = data_dirs, blueprint, is_local, verify
+        self._earlier = self._find_earlier()
+
+    def _find_earlier(self) -> exchange.Exchange | None:
+        own = (found for found in exchange.find_all(self._data_dirs) if found.journal.purpose == self._blueprint.name)
+        return next((found for found in own if not found.has_arrived), None)
+
+    @property
+    def is_staged(self) -> bool:
+        """Whether an earlier run has done all the work."""
+        return bool(self._earlier and self._earlier.is_sealed and not _is_stale(self._earlier))
+
+    def measure(self) -> Cost:
+        """Work out the cost, assuming that kept files pass their check. Changes nothing."""
+        delta = matching.compare(self._data_dirs, self._blueprint, verify=self._verify)
+        return self._measure(delta, {} if self.is_staged else self._list_missing(delta))
+
+    def _measure(self, delta: matching.Delta, missing: t.Mapping[str, Piece]) -> Cost:
+        copies = {key: piece for key, piece in missing.items() if key not in delta.matches}
+        checks = [piece for key, piece in missing.items() if key in delta.matches and delta.matches[key].needs_check]
+        tables = list(delta.rewind.list_kept().values()) if delta.rewind else []
+        kept_paths = {*map(str, tables), *(match.own.path for match in delta.matches.values())}
+        trimmed, copied = self._measure_trim(delta.rewind), _sum_used(copies.values())
+        return Cost(
+            keep=_sum_used(delta.pieces.values()) - copied + sum(path.stat().st_size for path in tables),
+            read=_sum_used(checks) + trimmed + (copied if self._is_local else 0),
+            transfer=0 if self._is_local else copied,
+            position=self._blueprint.position,
+            indexed=delta.indexed,
+            chunks=sum(key.startswith(DB) for key in delta.pieces),
+            disks=[
+                self._measure_disk(DB, _sum_sizes(copies, DB), kept_paths),
+                self._measure_disk(INDEX, _sum_sizes(copies, INDEX) + trimmed, kept_paths),
+            ],
+        )
+
+    def _measure_trim(self, rewind: index.Rewind | None) -> int:
+        if not rewind or not rewind.trimmed or self.is_staged:
+            return 0
+        is_done = self._earlier and (self._earlier.staging[INDEX] / rewind.map.tables[-1].name).exists()
+        return 0 if is_done else (rewind.directory / rewind.trimmed).stat().st_size
+
+    def _measure_disk(self, part: str, needed: int, kept_paths: t.Container[str]) -> DiskUse:
+        directory, old = self._data_dirs[part], 0
+        half_discarded = self._earlier.aside[part].glob("*") if self._earlier else ()
+        for path in (*directory.glob("*"), *half_discarded):
+            with contextlib.suppress(FileNotFoundError):
+                status = path.lstat()
+                if database.is_known_file(path.name) and status.st_nlink == 1 and str(path) not in kept_paths:
+                    old += status.st_blocks * 512
+        device, free = LOCAL.measure_space(directory)
+        return DiskUse(path=str(directory), device=device, free=free, needed=needed, old=old)
+
+    def _list_missing(self, delta: matching.Delta) -> dict[str, Piece]:
+        staging = self._earlier.staging if self._earlier else None
+        return {key: it for key, it in delta.pieces.items() if not (staging and _is_there(_locate(staging, key), it))}
+
+    def stage(self, history: str, *, only_kept: bool = False) -> Staged:
+        """Stage what this host can, and seal the exchange if that is all.
+
+        ``only_kept``: the other files do not fit yet. Their sources are verified, and nothing is copied.
+        """
+        self._earlier = self._find_earlier()  # again, under the lock
+        is_staged = self.is_staged
+        found = self._earlier = self._earlier or exchange.begin(self._data_dirs, self._blueprint.name)
+        result = Staged(staging={part: str(path) for part, path in found.staging.items()}, missing=[], corrupt=[])
+        if is_staged:
+            found.record(found.journal._replace(history=history))
+            return result
+        with found.open() as staging:
+            LOCAL.remove_notes(staging[DB], [database.WRITER])
+            if _is_stale(found):
+                _remove_links(staging)
+            found.record(exchange.Journal(self._blueprint.name))
+            delta, coming = self._keep(staging)
+            missing = self._list_missing(delta)
+            if not only_kept:
+                self._require_space(missing)
+            if self._is_local:
+                result["corrupt"] = self._copy_all(missing, None if only_kept else staging)
+            result["missing"] = list(self._list_missing(delta))
+            if not result["missing"]:
+                self._seal(found, staging, delta, exchange.Journal(self._blueprint.name, coming, history=history))
+        return result
+
+    def discard_old(self) -> None:
+        """Delete the data of a stopped node to make room. The staged links keep the files that it still needs."""
+        found = self._earlier
+        if found is None:
+            raise ServiceError(
+                "the staged files are gone", where=str(self._data_dirs[DB]), hint="Run the playbook again"
+            )
+        if found.is_sealed:
+            return
+        move_aside.clear(found.data_dirs, found.aside[DB].name, lambda _part, _name: False, LOCAL)
+        with LOCAL.open_directories(found.aside) as aside:
+            for directory in aside.values():  # which stay, as the sign of an unfinished restore
+                # The next epoch may have to outrank the old proposal.
+                names = sorted(set(gate.survey(directory).known) - {database.PROPOSAL}, reverse=True)
+                for name in (name for name in names if "/" not in name):
+                    gate.remove_file(directory / name)
+
+    def _keep(self, staging: DataDirectories) -> tuple[matching.Delta, list[str]]:
+        """Stage the files that the node has. Return the plan, and the keys of its own index."""
+        coming: list[str] = []
+        # A merge can replace a table at any time. If that is not the reason, the index is rebuilt.
+        for keeps_index in (True, True, False):
+            delta = matching.compare(self._data_dirs, self._blueprint, verify=self._verify, keeps_index=keeps_index)
+            with contextlib.suppress(FormatError, FileNotFoundError):
+                coming = self._stage_index(delta.rewind, staging[INDEX]) if delta.rewind else []
+                break
+        alike = {key: delta.matches[key] for key in self._list_missing(delta) if key in delta.matches}
+        with meter.step("verifying the files to keep", _sum_used(it.own for it in alike.values() if it.needs_check)):
+            for key, match in alike.items():
+                if not match.needs_check or checking.is_equal(match.own, delta.pieces[key]):
+                    _link(Path(match.own.path), _locate(staging, key))
+        return delta, coming
+
+    def _stage_index(self, rewind: index.Rewind, target: Path) -> list[str]:
+        db, kept = self._data_dirs[DB], rewind.list_kept()
+        for name, path in kept.items():
+            if not _link(path, target / name):
+                self._require_bytes(self._data_dirs[INDEX], path.stat().st_size)
+                if not self._copy(sample(path), target / name):
+                    raise FormatError("is corrupt", where=str(path))
+        newest = rewind.map.tables[-1].name
+        if not (target / newest).exists():
+            size = (rewind.directory / rewind.trimmed).stat().st_size
+            self._require_bytes(self._data_dirs[INDEX], size)
+            with meter.step("rewinding the index", size), open(target / PART, "wb") as stream:
+                index.trim(rewind, stream)
+                stream.flush()
+                os.fsync(stream.fileno())
+            gate.move(target / PART, target / newest)
+        LOCAL.write(target / database.INDEX_MAP, rewind.map.encode(), like=db)
+        return [f"{INDEX}/{name}" for name in (*kept, newest, database.INDEX_MAP)]
+
+    def _require_space(self, missing: t.Mapping[str, Piece]) -> None:
+        """Check the space again, now that it is known which kept files are corrupt."""
+        devices = {part: LOCAL.measure_space(path).device for part, path in self._data_dirs.items()}
+        for part, path in self._data_dirs.items():
+            if needed := sum(_sum_sizes(missing, other) for other in devices if devices[other] == devices[part]):
+                self._require_bytes(path, needed)
+
+    def _require_bytes(self, directory: Path, needed: int) -> None:
+        try:
+            copying.require_space(directory, needed)
+        except ServiceError:
+            if self._earlier and not self._earlier.has_begun:
+                self._earlier.drop()
+            raise
+
+    def _copy_all(self, pieces: t.Mapping[str, Piece], staging: DataDirectories | None) -> list[str]:
+        """Copy pieces to the staging directories, or without these only verify them. Return the corrupt keys."""
+        corrupt = []
+        with meter.step("copying" if staging else "verifying the backup", _sum_used(pieces.values())):
+            for key, piece in pieces.items():
+                if not (self._copy(piece, _locate(staging, key)) if staging else checking.is_intact(piece)):
+                    _note_corrupt(key, piece)
+                    corrupt.append(key)
+        return corrupt
+
+    def _copy(self, piece: Piece, target: Path) -> bool:
+        """Copy a piece, and return whether it was intact."""
+        part = target.with_name(PART)
+        LOCAL.remove_notes(target.parent, [PART, target.name])
+        if not checking.copy(piece, part):
+            return False
+        gate.move(part, target)
+        return True
+
+    def _seal(
+        self, found: exchange.Exchange, staging: DataDirectories, delta: matching.Delta, journal: exchange.Journal
+    ) -> None:
+        db, blueprint = self._data_dirs[DB], self._blueprint
+        coming, owner = {*journal.coming, *delta.pieces}, disk.read_owner(db)
+        for part, directory in staging.items():
+            excess = {name for name in os.listdir(directory) if f"{part}/{name}" not in coming} - {database.JOURNAL}
+            LOCAL.remove_notes(directory, sorted(excess))
+        for key in coming:
+            _hand_over(_locate(staging, key), owner, delta.pieces.get(key))
+        for name, value in blueprint.checkpoints.items():
+            if name != database.WRITER:
+                LOCAL.write(staging[DB] / name, value.to_bytes(8, "little", signed=True), like=db)
+                coming.add(f"{DB}/{name}")
+        contents.log(staging[DB], blueprint.position)  # raises an error for a gap
+        for directory in staging.values():
+            atomic.sync(directory)
+        staying = exchange.list_staying_notes(db, blueprint.database)
+        found.seal(journal._replace(coming=sorted(coming), staying=staying, shared=delta.shared), blueprint.position)
+
+
+def keep_filter(found: exchange.Exchange) -> None:
+    """Let the stream existence filter of a stopped node stay, from the position at which the two logs part.
+
+    With a later checkpoint, streams of the new log would not be found. The earlier one is also right for the old log.
+    """
+    journal, directory = found.journal, found.data_dirs[INDEX] / FILTER
+    if found.has_begun or not journal.shared:
+        return
+    staying = set(journal.staying) - {f"{INDEX}/{FILTER}"}
+    with contextlib.suppress(FormatError, ServiceError), directories.opened(str(directory), directories.Others()) as fd:
+        opened = Path(f"/proc/self/fd/{fd}")
+        if fd is not None and (value := read_checkpoint(opened, FILTER_CHECKPOINT)) is not None:
+            content = min(value, journal.shared).to_bytes(8, "little", signed=True)
+            LOCAL.write(opened / FILTER_CHECKPOINT, content, like=found.data_dirs[DB])
+            staying.add(f"{INDEX}/{FILTER}")
+    found.record(journal._replace(staying=sorted(staying)))
+
+
+def _is_stale(found: exchange.Exchange) -> bool:
+    journal = found.staging[DB] / database.JOURNAL
+    return not found.has_begun and journal.exists() and time.time() - journal.stat().st_mtime > FRESH_S
+
+
+def _remove_links(staging: DataDirectories) -> None:
+    for directory in staging.values():
+        LOCAL.remove_notes(directory, [path.name for path in directory.iterdir() if path.lstat().st_nlink > 1])
+
+
+def _locate(data_dirs: DataDirectories, key: str) -> Path:
+    return data_dirs[os.path.dirname(key)] / os.path.basename(key)
+
+
+def _is_there(path: Path, piece: Piece) -> bool:
+    try:
+        there = sample(path, piece.used)
+    except FileNotFoundError:
+        return False
+    return there.likeness == piece.likeness and (piece.is_final or there.tail == piece.tail)
+
+
+def _link(source: Path, target: Path) -> bool:
+    """Make a hard link; return False if the file is gone, or the file system has no links."""
+    if target.exists() and source.exists() and target.samefile(source):
+        return True
+    LOCAL.remove_notes(target.parent, [target.name])
+    try:
+        os.link(source, target, follow_symlinks=False)
+    except OSError:
+        return False
+    return True
+
+
+def _hand_over(path: Path, owner: tuple[int, int], piece: Piece | None) -> None:
+    """Give a new file to the node. Allocate the active chunk, which the server does only when it creates one."""
+    with contents.open_without_links(path) as stream:
+        if os.fstat(stream.fileno()).st_nlink > 1:
+            return
+        os.fchown(stream.fileno(), *owner)
+        os.fchmod(stream.fileno(), disk.NODE_MODE)
+    if piece and piece.used < piece.size:
+        with open(path, "r+b") as active:
+            try:
+                os.posix_fallocate(active.fileno(), 0, piece.size)
+            except OSError as error:
+                if error.errno not in (errno.EOPNOTSUPP, errno.EINVAL):
+                    raise
+            os.fsync(active.fileno())
+
+
+def _note_corrupt(key: str, piece: Piece) -> None:
+    if piece.crc32 != NO_CRC:
+        copying.note_failure(Path(piece.path).parents[1], [key])
+
+
+def _sum_used(pieces: t.Iterable[Piece]) -> int:
+    return sum(piece.used for piece in pieces)
+
+
+def _sum_sizes(pieces: t.Mapping[str, Piece], part: str) -> int:
+    return sum(piece.size for key, piece in pieces.items() if key.startswith(part))
+
+
+__all__ = ["Staged", "Stager", "keep_filter"]

@@ -1,0 +1,59 @@
+#!/usr/bin/python
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Documentation of the action plugin es_restore_step, which runs other modules."""
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: es_restore_step
+short_description: Internal - Run one step of a restore
+version_added: 2.4.0
+description:
+  - Private to the playbooks C(eventstore.cluster.restore) and C(clone). It may change in any release.
+  - Reads the variables C(preflight_plan), C(preflight_look) and C(eventstore_backup_dir).
+extends_documentation_fragment:
+  - eventstore.cluster.attributes
+attributes:
+  platform: {platforms: "linux, windows"}
+  check_mode: {details: "A dry run ends after V(approve)."}
+  diff_mode: {support: none}
+options:
+  step:
+    description: The step. Each one must have ended on all hosts before the next begins.
+    type: str
+    required: true
+    choices:
+      look: Lists the backups of the host, and checks that its nodes would keep restored data.
+      decide: Finds the backup, and decides whether the restore begins or continues. Runs once.
+      survey: Finds the point in each log of the host.
+      describe: Chooses the target state, counts the dropped events, and lists the files of a source.
+      measure: Works out what each node keeps, reads and transfers.
+      approve: Shows the plan, or refuses it. Runs once.
+      stage: Prepares the new files while the nodes run.
+      relay: Copies files to the controller for hosts that have no OpenSSH stream.
+      receive: Stages the relayed files.
+      discard: Deletes the old data of stopped nodes, and then stages the files that did not fit.
+      replace: Exchanges the files of stopped nodes.
+      finish: Records the end of the restore.
+  request:
+    description: The options of the playbook, as in C(playbooks/vars/restore.yml).
+    type: dict
+    required: true
+"""
+
+EXAMPLES = r"""
+- name: Decide what is left to do
+  eventstore.cluster.es_restore_step:
+    step: decide
+    request: "{{ __restore_request }}"
+  run_once: true
+"""
+
+RETURN = r"""
+lines:
+  description: The preview of the restore.
+  returned: by the step V(approve)
+  type: list
+  elements: str
+"""

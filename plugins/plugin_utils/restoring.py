@@ -1,0 +1,215 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""The steps of a restore that move files: each node stages the target state from the nearest intact source."""
+
+from __future__ import annotations
+
+import collections
+import functools
+import os
+import typing as t
+import zlib
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import store
+from ansible_collections.eventstore.cluster.plugins.module_utils.delta.blueprint import Blueprint
+from ansible_collections.eventstore.cluster.plugins.module_utils.delta.pieces import NO_CRC, Piece
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Remedy, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate
+from ansible_collections.eventstore.cluster.plugins.module_utils.meter import Meter
+from ansible_collections.eventstore.cluster.plugins.plugin_utils import transfer
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import Action, Result
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import notes
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
+
+CONTROLLER = ""  # in place of the name of a host
+
+
+class StepFailed(Exception):
+    """A module has failed with this ``result``."""
+
+    def __init__(self, result: Result) -> None:
+        super().__init__(result.get("msg"))
+        self.result = result
+
+
+class Restore:
+    """One host's view of a restore. ``asked``: the option request of es_restore_step.
+
+    The steps of all hosts leave notes for each other: they are too large for registered variables.
+    """
+
+    def __init__(self, action: Action, asked: Result) -> None:
+        self.action, self.asked, self.plan, self.host = action, asked, action.plan, action.target
+        self.hosts: list[str] = [str(host) for host in action.variables["ansible_play_hosts_all"]]
+        # Lost hosts have no data any more.
+        self.others: list[str] = sorted({*self.plan["hosts"]} - {*self.hosts, *self.plan.get("lost", ())})
+        self.nodes: list[Result] = self.plan["hosts"][self.host]["nodes"]
+        self.fetch = os.path.abspath(os.path.expanduser(asked["fetch"]))
+        self.warnings: list[t.Any] = []
+
+    def note(self, what: str, value: object, host: str | None = None) -> None:
+        notes.write(f"restore {what} {self.host if host is None else host}", value)
+
+    def recall(self, what: str) -> dict[str, t.Any]:
+        """Return the notes of one kind by host: this one first, and the controller last."""
+        hosts = dict.fromkeys([self.host, *self.hosts, *self.others, CONTROLLER])
+        return {host: note for host in hosts if (note := notes.read(f"restore {what} {host}"))}
+
+    @functools.cached_property
+    def decision(self) -> Result:
+        """The result of the step decide."""
+        return t.cast("Result", self.recall("decision")[CONTROLLER])
+
+    @property
+    def is_fetched(self) -> bool:
+        """Whether the controller has the backup."""
+        return Path(self.fetch, self.asked["source"], self.decision["backup"], store.MANIFEST).exists()
+
+    @property
+    def store_option(self) -> Result:
+        """The option path for this host's backups. In a delegated task, the variables are those of another host."""
+        variables = self.action.variables
+        own = variables if self.host == self.action.host else variables["hostvars"][self.host]
+        path = self.action.resolve(own.get("eventstore_backup_dir"))
+        return {"path": path} if path else {}
+
+    def run(self, module: str, arguments: Result, *, check: bool = False) -> Result:
+        """Run a module on this host; raise StepFailed if it fails."""
+        given = {name: value for name, value in arguments.items() if value is not None}
+        result = self.action.run_step(module, given, check=check)
+        result.pop("invocation", None)
+        if result.get("failed") or result.get("unreachable"):
+            raise StepFailed(result)
+        self.warnings += result.pop("warnings", ())
+        return result
+
+    def run_on(self, node: Result, state: str, *, check: bool = False, **more: t.Any) -> Result:
+        """Run es_restore for one node."""
+        arguments = {
+            "name": self.name(node),
+            "state": state,
+            "backup": "",
+            "data": node["options"]["Db"],
+            "index": node["options"].get("Index"),
+            "config": node["config"],
+            "environment": node["environment"],
+            "home": self.plan["hosts"][self.host]["software"]["home"],
+            "version": self.plan["version"],
+            "cluster": self.plan["cluster"],
+            **self.store_option,
+        }
+        if state != "checked":
+            arguments |= {"backup": self.decision["backup"], "history": self.decision["history"] or None}
+        return self.run("es_restore", {**arguments, **more}, check=check)
+
+    def name(self, node: Result) -> str:
+        return f"{self.host}/{node['name']}"
+
+    def run_delta(self, node: Result, origin: str, packed: str, *, check: bool = False, **how: bool) -> Result:
+        """Let a node stage a blueprint, or in check mode work out the cost. A named backup may be meant as a repair."""
+        manager = self.plan["hosts"][self.host]["manager"]
+        delta = {"blueprint": packed, "is_local": origin == self.host, "verify": bool(self.decision["backup"])}
+        delta |= {"service": (manager or node)["service"], "only_kept": False, "discard": False, **how}
+        return self.run_on(node, "copied", check=check, delta=delta)
+
+    def stage(self, *, only_kept: bool = False, discard: bool = False, is_relayed: bool = False) -> bool:
+        """Stage the files of each node. Return False if some must first be relayed through the controller's disk."""
+        waiting: dict[str, list[str]] = {}
+        for node in self.nodes:
+            for origin, keys in self._stage_node(node, is_relayed, only_kept=only_kept, discard=discard).items():
+                waiting[origin] = [*waiting.get(origin, ()), *keys]
+        self.note("waiting", waiting)
+        return not waiting
+
+    def _stage_node(self, node: Result, is_relayed: bool, **how: bool) -> dict[str, list[str]]:
+        """Try one source after the other for the files that are still missing. Return those that wait for a relay."""
+        corrupt: list[str] = []
+        verified: set[str] = set()
+        waiting: dict[str, list[str]] = {}
+        for origin, packed in self.recall("blueprint").items():
+            progress = self.run_delta(node, origin, packed, **how).get("progress")
+            if not (progress and progress["missing"]):
+                return {}
+            pieces, bad = Blueprint.unpack(packed).pieces, progress["corrupt"]
+            missing = {key: pieces[key] for key in progress["missing"] if key not in verified}
+            if origin != self.host:
+                source = transfer.reach(self.action, origin) if origin else transfer.Controller()
+                if source is None and not is_relayed:
+                    waiting = waiting or {origin: list(missing)}
+                    continue
+                if source is None:
+                    source, missing = transfer.Controller(), self._locate_relayed(origin, missing)
+                bad = self._receive(node, source, missing, None if how["only_kept"] else progress["staging"])
+            for key in bad:
+                corrupt.append(f"{pieces[key].path} on {origin or 'the controller'}")
+                show(f"{self.name(node)}: {corrupt[-1]} is corrupt or missing")
+            verified |= missing.keys() - set(bad) if how["only_kept"] else set()
+            if not bad and (how["only_kept"] or not self.run_delta(node, origin, packed)["progress"]["missing"]):
+                return {}
+        if waiting:
+            return waiting
+        raise ServiceError(
+            f"no intact copy was found of {gate.list_names(corrupt) or 'a file that changed during the copy'}",
+            where=self.name(node),
+            hint="Nothing was restored. Use another backup, and check the disk",
+            codes=["restore-corrupt"],
+            remedies=[Remedy("To list the backups", Playbook("backups"))],
+        )
+
+    def _receive(
+        self, node: Result, source: transfer.End, pieces: dict[str, Piece], staging: t.Mapping[str, str] | None
+    ) -> list[str]:
+        """Copy pieces to the staging directories, or without these only verify them. Return the corrupt keys."""
+        if staging is None:
+            meter = Meter(f"{self.name(node)}: verifying the backup", sum(it.used for it in pieces.values()), show)
+            return [key for key, piece in pieces.items() if not _is_intact(source, piece, meter)]
+        keys = {f"{staging[os.path.dirname(key)]}/{os.path.basename(key)}": key for key in pieces}
+        return _copy(
+            source, transfer.Machine(self.action), pieces, keys, f"{self.name(node)}: copying from {source.name}"
+        )
+
+    @property
+    def relay_directory(self) -> Path:
+        return Path(self.fetch, self.asked["source"], f"{store.UNFINISHED}restore")
+
+    def _locate_relayed(self, origin: str, pieces: t.Mapping[str, Piece]) -> dict[str, Piece]:
+        folder = self.relay_directory / f"{origin}-{zlib.crc32(self.recall('blueprint')[origin].encode()):08x}"
+        return {key: piece._replace(path=str(folder / key)) for key, piece in pieces.items()}
+
+    def relay(self) -> None:
+        """Copy to the controller the files of this host that others wait for, as they have no OpenSSH stream."""
+        blueprints = {origin: Blueprint.unpack(packed).pieces for origin, packed in self.recall("blueprint").items()}
+        own = blueprints.get(self.host, {})
+        for waiting in self.recall("waiting").values():
+            for origin, wanted in waiting.items():
+                same = {key: own[key] for key in wanted if key in own and own[key][1:] == blueprints[origin][key][1:]}
+                relayed = self._locate_relayed(origin, same)
+                keys = {piece.path: key for key, piece in relayed.items() if not os.path.exists(piece.path)}
+                for path in keys:
+                    self.relay_directory.mkdir(0o700, parents=True, exist_ok=True)
+                    Path(path).parent.mkdir(parents=True, exist_ok=True)
+                title = f"{self.host}: copying to the controller"
+                _copy(transfer.Machine(self.action), transfer.Controller(), own, keys, title)
+
+
+def _copy(
+    source: transfer.End, target: transfer.End, pieces: t.Mapping[str, Piece], keys: t.Mapping[str, str], title: str
+) -> list[str]:
+    """Copy pieces to the paths in ``keys``. Return the keys of the corrupt ones, and mark their backups as failed."""
+    corrupt = [keys[path] for path in target.put(source, {path: pieces[key] for path, key in keys.items()}, title)]
+    for key in corrupt:
+        if pieces[key].crc32 != NO_CRC:
+            source.note_damage(pieces[key].path.removesuffix(f"/{key}"), key)
+    return corrupt
+
+
+def _is_intact(source: transfer.Source, piece: Piece, meter: Meter) -> bool:
+    try:
+        collections.deque(transfer.read_verified(source, [piece], meter), maxlen=0)
+    except transfer.Damaged:
+        return False
+    return True
+
+
+__all__ = ["CONTROLLER", "Restore", "StepFailed"]

@@ -1,0 +1,98 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The decisions of restore and clone."""
+
+from __future__ import annotations
+
+import typing as t
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.delta import costs, deciding, open_files
+from ansible_collections.eventstore.cluster.plugins.module_utils.delta.deciding import Refusal, Request
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+
+GIB, NOW, BEGUN = 1024**3, "20261219T000000Z", "b@20261218T000000Z"
+OLD, HALF, PUT = {"history": "original"}, {"restore": BEGUN}, {"history": BEGUN, "restore": BEGUN}
+CONFIRMED = Request("orders", confirmed="orders")
+
+
+def gossip(can_lose: int, *, has_quorum: bool = True) -> t.Any:
+    return {"members": [{"host": "es1", "in_sync": True}], "has_quorum": has_quorum, "can_lose": can_lose}
+
+
+def work(free: float, old: float = 0, nodes: str = "a") -> t.Any:
+    disk = costs.DiskUse(path="/data", device="1", free=int(free * GIB), needed=GIB, old=int(old * GIB))
+    return {"es1": {node: {"disks": [disk]} for node in nodes}}
+
+
+@pytest.mark.parametrize(
+    ("asked", "cluster", "reason"),
+    [
+        ({}, gossip(0), "not known to have quorum"),
+        ({}, gossip(1, has_quorum=False), "not known to have quorum"),
+        ({}, None, "not known to have quorum"),
+        ({"until": "5"}, gossip(1), "all later events again"),
+        ({"clone_of": "shop"}, gossip(1), "must get the same data"),
+        ({"discard": "true"}, gossip(1), "restore_discard is true"),
+    ],
+)
+def test_a_restore_of_some_hosts_is_refused(asked: t.Any, cluster: t.Any, reason: str) -> None:
+    request = Request("orders", ["es1"], ["es2", "es3"])
+    deciding.check_request(request, gossip(1))
+    with pytest.raises(Refusal, match=reason):
+        deciding.check_request(request._replace(**asked), cluster)
+
+
+@pytest.mark.parametrize(
+    ("nodes", "staged", "steps"),
+    [
+        ((OLD, OLD), {"history": BEGUN}, (f"b@{NOW}", True, True)),
+        ((PUT, OLD), None, (BEGUN, True, True)),
+        ((PUT, HALF), {"history": BEGUN}, (BEGUN, False, True)),
+        ((PUT, OLD), {"history": "other@1"}, (BEGUN, True, True)),
+        ((PUT, HALF), {"history": "", "purpose": "b"}, (BEGUN, False, True)),  # staged by 2.3.0
+        ((PUT, HALF), {"history": "", "purpose": "c"}, (BEGUN, True, True)),
+        ((PUT, PUT), None, (BEGUN, False, False)),
+        (({"history": "c@20300101T000000Z"}, OLD), None, ("b@20300101T000001Z", True, True)),
+    ],
+)
+def test_what_is_left_of_a_restore(nodes: t.Any, staged: t.Any, steps: tuple[str, bool, bool]) -> None:
+    found = deciding.decide(CONFIRMED, "b", dict(zip("12", nodes)), {"2": staged} if staged else {}, NOW)
+    assert (found["history"], found["stages"], found["replaces"]) == steps
+
+
+@pytest.mark.parametrize("typed", ["", "true", "order"])
+def test_only_a_dry_run_needs_no_confirmation(typed: str) -> None:
+    assert deciding.approve(Request("orders", is_dry_run=True), [], work(2), is_backed_up=True) == []
+    with pytest.raises(Refusal, match=r"replaces all data of orders.*\nDropped: 3"):
+        deciding.approve(Request("orders", confirmed=typed), ["Dropped: 3"], work(2), is_backed_up=True)
+
+
+@pytest.mark.parametrize("is_dry_run", [False, True])
+@pytest.mark.parametrize(
+    ("needs", "discard", "is_backed_up", "remedies"),
+    [
+        (work(1.4, 1), "", True, 1),
+        (work(2, 0, "ab"), "", True, 0),
+        (work(1, 0.2), "orders", True, 0),
+        (work(1, 1), "orders", False, 0),
+    ],
+)
+def test_what_does_not_fit_is_refused(needs, discard: str, is_backed_up: bool, remedies: int, is_dry_run: bool) -> None:
+    with pytest.raises(Refusal) as raised:
+        deciding.approve(
+            CONFIRMED._replace(discard=discard, is_dry_run=is_dry_run), [], needs, is_backed_up=is_backed_up
+        )
+    assert ([it.code for it in raised.value.problems], len(raised.value.remedies)) == (["restore-space"], remedies)
+
+
+@pytest.mark.parametrize(("free", "hosts"), [(1, ["es1"]), (2, [])])
+def test_old_data_are_discarded_only_where_necessary(free: int, hosts: list[str]) -> None:
+    assert deciding.approve(CONFIRMED._replace(discard="orders"), [], work(free, 1), is_backed_up=True) == hosts
+
+
+def test_old_servers_open_each_chunk_five_times(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(open_files, "read_limit", lambda _service: 32768)
+    open_files.require_enough(7500, "24.10.14", "es-orders")
+    with pytest.raises(ServiceError, match="needs 37,600 open files"):
+        open_files.require_enough(7500, "23.10.6", "es-orders")

@@ -1,0 +1,243 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Restores in place, on the files of real servers. Index files are read here without the code under test."""
+# ruff: noqa: S324 -- the server's checksum is MD5
+
+from __future__ import annotations
+
+import hashlib
+import os
+import shutil
+import struct
+import typing as t
+import zlib
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import disk
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import task
+from ansible_collections.eventstore.cluster.plugins.module_utils.delta import blueprint, deciding
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import format_time
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations import restore
+from ansible_collections.eventstore.cluster.plugins.modules.es_restore import ARGUMENTS
+from tests.doubles import logs
+from tests.kills import each_kill
+from tests.unit.module_utils.cuts.test_cuts import BEFORE_DELETIONS, Machine, read_checkpoint, real
+
+FIRST, FILTER = "chunk-000000.000000", "index/stream-existence"
+
+
+class Host(Machine):
+    """A host that runs the steps of the playbook."""
+
+    history = "log~1@20270101T000000Z"
+
+    def describe(self, until: object = None, backup: str = "") -> dict[str, t.Any]:
+        asked, offers = self.params | {"backup": backup, "until": str(until)}, []
+        if until is not None:
+            offers = deciding.list_equal_offers(self.choose(until)["offer"], task.survey(asked)["survey"], self.history)
+        return blueprint.describe(asked | {"offers": offers})
+
+    def run(self, state: str, *, check: bool = False, **delta: object) -> dict[str, t.Any]:
+        params = {name: option.get("default") for name, option in ARGUMENTS.items()}
+        params |= {"state": state, "data": str(self.db), "history": self.history, "version": "26.1.0"}
+        how = {"is_local": True, "verify": False, "only_kept": False, "discard": False, "service": "", **delta}
+        return restore.run(restore.open_target(params | {"cluster": {"name": "orders"}, "delta": how}), check=check)
+
+    def restore(self, until: object = None, backup: str = "") -> Path:
+        self.run("copied", blueprint=self.describe(until, backup)["blueprint"], verify=bool(backup))
+        aside = Path(self.run("restored")["previous"])
+        self.history = self.history.replace("@2027", "@2028")
+        return aside
+
+
+@pytest.fixture
+def host(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Host:
+    for name in ("fsync", "fdatasync"):
+        monkeypatch.setattr(os, name, lambda _descriptor: None)
+    monkeypatch.setattr(procfs, "all_pids", lambda: iter(()))
+    monkeypatch.setattr(restore, "require_stopped", lambda *_any: None)
+    return Host(tmp_path)
+
+
+def read_log(db: Path) -> dict[str, bytes]:
+    return {path.name: path.read_bytes() for path in (*db.glob("chunk-*"), *db.glob("*.chk")) if path.stem != "tag"}
+
+
+def read_index(db: Path) -> tuple[int, list[bytes]]:
+    """Return the commit checkpoint and all entries, after checking each MD5."""
+    if not (db / "index/indexmap").exists():
+        return -1, []
+    text, entries = (db / "index/indexmap").read_bytes(), []
+    assert hashlib.md5(text[32:]).hexdigest().upper().encode() == text[:32]
+    for line in (line for line in text.decode().split() if "," in line):
+        table = (db / "index" / line.split(",")[2]).read_bytes()
+        assert hashlib.md5(table[:-16]).digest() == table[-16:]
+        size, body = {1: 16, 2: 20}.get(table[1], 24), table[128:-16]
+        if table[1] == 4:
+            body = body[: -128 - 24 * struct.unpack_from("<I", body, len(body) - 126)[0]]
+        entries += [body[start : start + size] for start in range(0, len(body), size)]
+    return int(text.split()[2].split(b"/")[1]), entries
+
+
+def locate(entry: bytes) -> int:
+    return int.from_bytes(entry[-8:], "little")
+
+
+def flip(path: Path, at: int = 1000) -> None:
+    content = bytearray(path.read_bytes())
+    content[at] ^= 1
+    path.write_bytes(content)
+
+
+@pytest.mark.parametrize(("server", "cut"), logs.list_cuts(), ids=lambda it: it if isinstance(it, str) else it["name"])
+def test_each_cut_gives_the_log_of_a_derived_backup_and_an_exact_index(host: Host, server: str, cut: t.Any) -> None:
+    if cut["base"]:
+        host.back_up(real(server, cut["base"]))
+    host.give(real(server, cut["donor"]))
+    before, (reach, entries) = read_log(host.db), read_index(host.db)
+    derived = host.derive(cut["point"])
+    aside = host.restore(cut["point"])
+    assert read_log(host.db) == read_log(derived.path / "db")
+    assert read_log(aside) == before
+    assert not {it.stat().st_ino for it in host.db.rglob("*")} & {
+        it.stat().st_ino for it in host.backups.path.rglob("*")
+    }
+    log, (new_reach, new_entries) = Log(host.db), read_index(host.db)
+    events = {event.position for event in log.read_events()}
+    assert log.end == cut["cut"]
+    assert new_reach < log.end
+    if cut["donor"] == "after":  # not scavenged, so that the index has each event, and no prepare without its commit
+        events |= {record.position for record in log.walk() if record.stream == b"$epoch-information"}
+        assert sorted(new_entries) == sorted(entry for entry in entries if locate(entry) in events)
+        assert new_reach == reach or not list(log.read_events(new_reach + 1))
+
+
+def test_going_back_needs_one_chunk_and_the_index_that_changes(host: Host) -> None:
+    host.give(real("26.1.0", "after"))
+    names, inode = sorted(host.db.rglob("*")), (host.db / FIRST).stat().st_ino
+    cost = host.run("copied", check=True, blueprint=host.describe(BEFORE_DELETIONS["26.1.0"])["blueprint"])["cost"]
+    assert sorted(host.db.rglob("*")) == names
+    assert (cost["disks"][0]["needed"], cost["transfer"]) == (max(host.db.glob("chunk-*")).stat().st_size, 0)
+    host.restore(BEFORE_DELETIONS["26.1.0"])
+    assert (host.db / FIRST).stat().st_ino == inode
+
+
+def test_no_table_is_kept_after_a_later_scavenge(host: Host) -> None:
+    host.give(real("26.1.0", "scavenged"))
+    after = Log(real("26.1.0", "after"))
+    host.back_up(after.directory)
+    host.restore(BEFORE_DELETIONS["26.1.0"])
+    assert [path.name for path in (host.db / "index").iterdir() if "before-restore" not in path.name] == []
+
+
+def test_a_scavenge_point_alone_spoils_the_index(tmp_path: Path) -> None:
+    writer = logs.Writer(tmp_path)
+    writer.elect()
+    cut = writer.write(b"orders")
+    assert blueprint.index.is_unspoiled(Log(writer.close()), cut)
+    writer.write(b"$scavengePoints")
+    assert not blueprint.index.is_unspoiled(Log(writer.close()), cut)
+
+
+def test_going_forward_takes_the_old_index_and_sets_the_filter_back_to_the_fork(host: Host) -> None:
+    host.give(real("26.1.0", "after"))
+    events, entries = list(Log(host.db).read_events()), read_index(host.db)
+    (host.db / FILTER).mkdir(exist_ok=True)
+    checkpoint = host.db / FILTER / "streamExistenceFilter.chk"
+    checkpoint.write_bytes(struct.pack("<q", events[-1].position))
+    host.restore(events[100].position)
+    fork = read_checkpoint(host.db, "writer")
+    assert checkpoint.read_bytes() == struct.pack("<q", fork)
+    checkpoint.write_bytes(struct.pack("<q", fork + 500))  # as after new writes
+    host.restore(format_time(events[-1].time))
+    assert checkpoint.read_bytes() == struct.pack("<q", fork)
+    assert [event.id for event in Log(host.db).read_events()] == [event.id for event in events[:-1]]
+    assert read_index(host.db) == entries
+
+
+def test_a_corrupt_table_is_not_given_a_new_checksum(host: Host) -> None:
+    host.give(real("3.4.0", "after"))
+    for table in (host.db / "index").glob("*-*"):
+        flip(table, 130)
+    host.restore(175961)
+    assert read_index(host.db) == (-1, [])
+
+
+def test_a_corrupt_chunk_is_not_cut(host: Host) -> None:
+    host.give(real("26.1.0", "after"))
+    intact, events = host.back_up(host.db), list(Log(host.db).read_events())
+    flip(host.db / FIRST, (host.db / FIRST).read_bytes().index(events[3].data))
+    (error,) = host.describe(events[5].position)["errors"]
+    assert f"{host.db / FIRST}: is corrupt" in error
+    host.restore(events[5].position)
+    assert (intact.path / "db" / FIRST).read_bytes().startswith((host.db / FIRST).read_bytes().rstrip(b"\0"))
+
+
+@pytest.mark.parametrize("has_own_headers", [False, True])
+def test_a_named_backup_replaces_only_the_corrupt_chunk(host: Host, has_own_headers: bool) -> None:
+    host.give(real("4.1.4", "after"))
+    backup, chunks = host.back_up(host.db), sorted(host.db.glob("chunk-*"))[:-1]
+    for chunk in chunks if has_own_headers else ():
+        flip(chunk, 20)
+        chunk.write_bytes(chunk.read_bytes()[:-16] + hashlib.md5(chunk.read_bytes()[:-16]).digest())
+    flip(chunks[0])
+    inodes = [chunk.stat().st_ino for chunk in chunks]
+    host.restore(backup=backup.name)
+    assert [chunk.name for chunk, inode in zip(chunks, inodes) if chunk.stat().st_ino != inode] == [FIRST]
+    assert chunks[0].read_bytes() == (backup.path / "db" / FIRST).read_bytes()
+    active = max(host.db.glob("chunk-*")).stat()
+    assert active.st_blocks * 512 >= active.st_size
+
+
+def test_corruption_that_the_backup_has_copied_is_found_by_the_servers_checksum(host: Host) -> None:
+    host.give(real("26.1.0", "after"))
+    backup = host.back_up(host.db)
+    for db in (host.db, backup.path / "db"):
+        flip(db / FIRST)
+    key = f"db/{FIRST}"
+    backup.files[key] = backup.files[key]._replace(crc32=zlib.crc32((backup.path / key).read_bytes()))
+    (backup.path / "backup.json").write_text(backup.to_text())
+    progress = host.run("copied", blueprint=host.describe(backup=backup.name)["blueprint"], verify=True)["progress"]
+    assert progress["corrupt"] == progress["missing"] == host.backups.damaged_files(backup.name) == [key]
+    with pytest.raises(ServiceError, match="staged files"):
+        host.run("restored")
+
+
+def test_a_refusal_for_space_leaves_nothing(host: Host, monkeypatch: pytest.MonkeyPatch) -> None:
+    host.give(real("26.1.0", "after"))
+    names = sorted(host.db.rglob("*"))
+    monkeypatch.setattr(disk.LOCAL, "measure_space", lambda _path: disk.Space("", 0))
+    with pytest.raises(ServiceError, match="free"):
+        host.restore(list(Log(host.db).read_events())[100].position)
+    assert sorted(host.db.rglob("*")) == names
+
+
+@pytest.mark.parametrize("discards", [False, True])
+def test_a_run_killed_before_any_change_is_finished_by_the_next(host: Host, discards: bool) -> None:
+    source = real("3.4.0", "before")
+    host.give(source)
+    point = list(Log(source).read_events())[-30].position
+    expected = host.derive(point)
+    packed = host.describe(None if discards else point, expected.name if discards else "")["blueprint"]
+
+    def work() -> None:
+        if "staged" not in host.run("checked"):
+            host.run("copied", blueprint=packed, only_kept=discards)
+            if discards:
+                host.run("copied", blueprint=packed, discard=True)
+        host.run("restored")
+
+    for kills in each_kill(work):
+        assert not (host.db / "writer.chk").exists() or read_log(host.db) in map(
+            read_log, (source, expected.path / "db")
+        )
+        work()
+        assert read_log(host.db) == read_log(expected.path / "db"), kills
+        assert host.history in (host.db / "log-history").read_text(), kills
+        assert [read_log(aside) for aside in host.db.glob("before-*")] == [{} if discards else read_log(source)], kills
+        shutil.rmtree(host.db)
+        host.give(source)
