@@ -12,7 +12,9 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import disk
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import INDEX_MAP
 from ansible_collections.eventstore.cluster.plugins.module_utils.delta.pieces import END_BYTES, NO_CRC, Piece, sample
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import checksums
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import open_file
 
 
@@ -21,6 +23,8 @@ class Check:
 
     def __init__(self, piece: Piece) -> None:
         self._piece, self._done, self._crc32, self._tail = piece, 0, 0, b""
+        self._map = bytearray() if piece.has_md5 and piece.path.endswith(INDEX_MAP) else None
+        self._md5 = checksums.Md5Check(piece.used) if piece.has_md5 and self._map is None else None
 
     def add(self, block: bytes) -> bool:
         """Take the next block. Return False for the last block of a corrupt piece."""
@@ -29,8 +33,14 @@ class Check:
         self._tail = (self._tail + block[-END_BYTES:])[-END_BYTES:]
         if piece.crc32 != NO_CRC:
             self._crc32 = zlib.crc32(block, self._crc32)
+        if self._md5:
+            self._md5.add(block)
+        if self._map is not None:
+            self._map += block
         if self._done < piece.used:
             return True
+        if (self._md5 and not self._md5.is_valid) or (self._map and not checksums.is_valid_map(bytes(self._map))):
+            return False
         return piece.crc32 in (NO_CRC, self._crc32) and self._tail.hex() == piece.tail
 
 
@@ -63,6 +73,8 @@ def copy(piece: Piece, target: Path) -> bool:
     """Copy a piece on this host, and tell whether it was intact."""
     try:
         file = disk.copy_file(Path(piece.path), target, piece.used, like=target.parent)
+    except disk.Corrupt:
+        return False
     except OSError as error:
         return _blame_file(error)
     if file.size != piece.size:

@@ -9,6 +9,7 @@ import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import contents
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import open_file
 
 END_BYTES, MIDDLE_BYTES = identity.HEADER_BYTES, 48
@@ -20,6 +21,7 @@ class Piece(t.NamedTuple):
     """A file of ``size`` bytes, of which the first ``used`` come from ``path`` and the rest are zeros.
 
     ``head``, ``middle`` and ``tail`` are samples of those bytes, in hex. ``is_final``: a node never changes this file.
+    ``has_md5``: they include a checksum that the server wrote.
     """
 
     path: str
@@ -28,6 +30,7 @@ class Piece(t.NamedTuple):
     head: str
     middle: str
     tail: str
+    has_md5: bool
     crc32: int = NO_CRC
     is_final: bool = False
 
@@ -48,7 +51,8 @@ def sample(path: Path, used: int | None = None) -> Piece:
         end = size if used is None else used
         places = ((0, END_BYTES), (end // 2, MIDDLE_BYTES), (max(0, end - END_BYTES), END_BYTES))
         head, middle, tail = (os.pread(descriptor, min(length, end - start), start).hex() for start, length in places)
-    return Piece(str(path), size, end, head, middle, tail)
+        has_md5 = end == size and contents.has_checksum(path, descriptor)
+    return Piece(str(path), size, end, head, middle, tail, has_md5)
 
 
 __all__ = ["END_BYTES", "NO_CRC", "Piece", "sample"]
