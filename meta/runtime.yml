@@ -37,6 +37,7 @@ action_groups:
     - es_replay
     - es_report
     - es_restore
+    - es_restore_step
     - es_scavenge
     - es_servers
     - es_service
