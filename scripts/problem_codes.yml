@@ -1804,6 +1804,18 @@ codes:
     remedy: >-
       Restore a single node with --limit. To take the cluster back, turn the archive off on all machines first, and
       later use a new bucket.
+  restore-corrupt:
+    severity: [refusal]
+    meaning: >-
+      A file that the restore needs is corrupt or missing, on every host that should have it.
+    remedy: >-
+      Restore another backup or another point, and check the disk that has the file.
+  restore-open-files:
+    severity: [refusal]
+    meaning: >-
+      The restored log has more chunks than the node may open. Up to 24.2, a node opens each chunk five times.
+    remedy: >-
+      Raise LimitNOFILE in a drop-in of the unit, and run systemctl daemon-reload.
   restore-running:
     severity: [refusal]
     meaning: >-
@@ -1813,6 +1825,12 @@ codes:
       To restore one node, stop its machine's services, and make sure that the others have quorum without it. To restore
       the cluster, stop all servers with playbook `stop`.
 
+  restore-space:
+    severity: [refusal]
+    meaning: >-
+      The files that a node needs for the restore do not fit beside its old data.
+    remedy: >-
+      Add space, or remove old before-restore directories. With backup_name, restore_discard deletes the old data first.
   restore-undone:
     severity: [refusal]
     meaning: >-
