@@ -80,7 +80,8 @@
           vars:
             quorum_until: healthy # with quorum alone, the last node can still copy data
             quorum_done: "{{ 'restored' if __restore_steps.replaces else 'restored by the interrupted run, and started with all events written since,' }}"
-            quorum_outcome: "{{ __restore_plan.outcome }}"
+            quorum_outcome: "{{ __restore_plan.outcome.to_do }}"
+            __report_outcome: "{{ __restore_plan.outcome }}"
       rescue:
         - name: Say that the restore has not finished
           ansible.builtin.fail:

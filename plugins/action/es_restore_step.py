@@ -213,7 +213,10 @@ class ActionModule(Action):
         lines += deciding.format_discards(discards)
         self._show(lines)
         advice = [] if restore.others else losses.advise_clients(told["shared"])
-        offer, outcome = choice.get("offer"), [*told["lines"], *advice]
+        offer = choice.get("offer")
+        if offer and offer["may_revive"]:
+            advice.append(losses.format_revival(offer["base"]))
+        outcome = {"title": "Clone" if request.clone_of else "Restore", "facts": told["lines"], "to_do": advice}
         worker = self._choose_worker(offer)
         return {"lines": lines, "outcome": outcome, "offer": offer, "discards": discards, "worker": worker}
 
