@@ -25,6 +25,8 @@ WRONG_CHECKSUM = "does not match its checksum"
 BLOCK_BYTES = 256 * 1024
 _FILTER_HEADER_BYTES = 64
 
+Read = t.Callable[[Path, int, int], t.Iterator[t.Union[bytes, memoryview]]]
+
 
 def read_blocks(path: Path, start: int, end: int) -> t.Iterator[bytes]:
     """Yield what a file has of a range of bytes."""
@@ -43,27 +45,29 @@ def digest_records(path: Path, length: int) -> int:
     return digest
 
 
-def verify_chunk(db: Path, file: ChunkFile) -> ChunkFile:
+def verify_chunk(db: Path, file: ChunkFile, read: Read = read_blocks) -> ChunkFile:
     """Return the chunk with its digest, and with a fault if it has one. An encrypted one cannot be verified."""
     if file.fault or not file.is_complete:
         return file
-    fault, digest = _verify(db / file.name, file.size, HEADER_BYTES, HEADER_BYTES + file.used)
+    fault, digest = _verify(db / file.name, file.size, HEADER_BYTES, HEADER_BYTES + file.used, read)
     return file._replace(fault=fault, digest=digest)
 
 
-def verify_index_file(index: Path, file: IndexFile) -> IndexFile:
+def verify_index_file(index: Path, file: IndexFile, read: Read = read_blocks) -> IndexFile:
     """Return the table or filter with its digest, and with a fault if it has one."""
     if file.fault:
         return file
     path = index / file.name
-    fault, digest = _verify_filter(path, file.size) if file.is_filter else _verify(path, file.size, 0, file.size)
+    fault, digest = (
+        _verify_filter(path, file.size, read) if file.is_filter else _verify(path, file.size, 0, file.size, read)
+    )
     return file._replace(fault=fault, digest=digest)
 
 
-def _verify(path: Path, size: int, start: int, end: int) -> tuple[str, int]:
+def _verify(path: Path, size: int, start: int, end: int, read: Read) -> tuple[str, int]:
     check, digest, at = Md5Check(size), 0, 0
     try:
-        for block in read_blocks(path, 0, size):
+        for block in read(path, 0, size):
             check.add(block)
             digest = zlib.crc32(memoryview(block)[max(0, start - at) : max(0, end - at)], digest)
             at += len(block)
@@ -72,15 +76,15 @@ def _verify(path: Path, size: int, start: int, end: int) -> tuple[str, int]:
     return "" if check.is_valid else WRONG_CHECKSUM, digest
 
 
-def _verify_filter(path: Path, size: int) -> tuple[str, int]:
+def _verify_filter(path: Path, size: int, read: Read) -> tuple[str, int]:
     """Detect a filter of zeros: the server accepts it, and then does not find the streams (measured)."""
     digest, is_blank = 0, True
     try:
         # Read first: the filter of all streams is blank until its first flush.
         has_streams = path.suffix == BLOOM or _is_flushed(path.with_suffix(".chk"))
-        for block in read_blocks(path, _FILTER_HEADER_BYTES, size):
+        for block in read(path, _FILTER_HEADER_BYTES, size):
             digest = zlib.crc32(block, digest)
-            is_blank = is_blank and block.count(0) == len(block)
+            is_blank = is_blank and bytes(block).count(0) == len(block)
     except OSError as error:
         return _explain(error)
     return "contains only zeros" if is_blank and has_streams else "", digest

@@ -49,6 +49,10 @@ def main(arguments: t.Sequence[str] | None = None) -> int:
         from es_manager import inspection  # nor of this
 
         return inspection.main(arguments[1:])
+    if arguments and arguments[0] == "verify":
+        from es_manager import verification
+
+        return verification.main(arguments[1:])
     if not document.HAS_YAML:
         print(f"es-manager: PyYAML is missing for {sys.executable}. Install it there", file=sys.stderr)
         return 2
@@ -171,6 +175,7 @@ def _format_usage() -> str:
         "       es-manager check --help",
         "       es-manager job --help",
         "       es-manager inspect --help",
+        "       es-manager verify --help",
         "",
         "Options, also as YAML in FILE and in the environment:",
     ]

@@ -1,0 +1,161 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Compares the verified files of the nodes, to find corruption that no checksum shows. Does no I/O.
+
+Nodes are compared in pairs, as far as their logs share a history. A first comparison lists the samples that it lacks;
+the second one has them.
+"""
+
+from __future__ import annotations
+
+import collections
+import itertools
+import typing as t
+from dataclasses import dataclass, field
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.chunk_files import UNKNOWN, ChunkFile
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.sampling import (
+    LAYOUT,
+    History,
+    find_common_end,
+    name_sample,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.survey import BLOOM, Survey
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import join_names
+
+_LISTED_CHUNKS = 3
+
+
+@dataclass
+class Node:
+    """A verified node. A comparison adds the samples that it needs to ``wanted``."""
+
+    name: str
+    found: Survey
+    history: History
+    samples: t.Mapping[str, int] = field(default_factory=dict)
+    wanted: set[str] = field(default_factory=set)
+
+    @property
+    def chunks(self) -> list[ChunkFile]:
+        return [*self.found.chunks, *filter(None, [self.found.active])]
+
+    def sample(self, file: ChunkFile, length: int) -> int:
+        self.wanted.add(name_sample(file, length))
+        return self.samples.get(name_sample(file, length), UNKNOWN)
+
+
+class _Copy(t.NamedTuple):
+    node: str
+    file: str
+
+
+class Comparison:
+    """Which copies of each file agree, and which of the others are to blame."""
+
+    def __init__(self, nodes: t.Sequence[Node]) -> None:
+        self._nodes = nodes
+        self._equal: dict[_Copy, list[_Copy]] = collections.defaultdict(list)
+        self._unequal: dict[_Copy, list[_Copy]] = collections.defaultdict(list)
+        self._tainted: dict[_Copy, str] = {}  # has the records of a chunk that fails its checksum on that node
+        for one, other in itertools.combinations(nodes, 2):
+            self._compare_logs(one, other)
+            self._compare_filters(one, other)
+
+    def _compare_logs(self, one: Node, other: Node) -> None:
+        end = find_common_end(one.history, other.history)
+        theirs = {(file.first, file.last, file.is_scavenged): file for file in other.chunks}
+        for left in one.chunks:
+            right = theirs.get((left.first, left.last, left.is_scavenged))
+            if not right or left.start >= end or left.is_encrypted or right.is_encrypted:
+                continue
+            copies = _Copy(one.name, left.name), _Copy(other.name, right.name)
+            if left.fault or right.fault:
+                # A valid file with the checksum that the corrupt one states is the original.
+                if left.digest == right.digest != UNKNOWN and left.md5 != right.md5:
+                    bad, suspect = copies if left.fault else copies[::-1]
+                    self._tainted[suspect] = bad.node
+            elif left.end <= end and UNKNOWN not in (left.digest, right.digest):
+                may_match = left.used == right.used or not left.is_scavenged
+                if left.digest == right.digest or (
+                    may_match and one.sample(left, LAYOUT) == other.sample(right, LAYOUT) != UNKNOWN
+                ):
+                    self._note(*copies, left.digest, right.digest)
+            elif not (left.is_scavenged or left.is_rewritten or right.is_rewritten):
+                length = min(
+                    [min(end, left.end) - left.start, *(file.used for file in (left, right) if file.is_complete)]
+                )
+                self._note(*copies, one.sample(left, length), other.sample(right, length))
+
+    def _compare_filters(self, one: Node, other: Node) -> None:
+        """Equal tables have equal Bloom filters. Tables themselves differ between healthy nodes."""
+        for left, right in itertools.product(one.found.index_files, other.found.index_files):
+            are_filters = all(file.name.endswith(BLOOM) and file.md5 and not file.fault for file in (left, right))
+            if are_filters and (left.md5, left.size) == (right.md5, right.size):
+                self._note(
+                    _Copy(one.name, f"index/{left.name}"),
+                    _Copy(other.name, f"index/{right.name}"),
+                    left.digest,
+                    right.digest,
+                )
+
+    def _note(self, one: _Copy, other: _Copy, *digests: int) -> None:
+        if UNKNOWN not in digests:
+            relation = self._equal if len(set(digests)) == 1 else self._unequal
+            relation[one].append(other)
+            relation[other].append(one)
+
+    def _weigh(self, copy: _Copy) -> tuple[bool, int]:
+        """Replication gives corruption a valid checksum and a majority, so numbers come second."""
+        return copy not in self._tainted, len(self._equal.get(copy, ()))
+
+    def find_faults(self, node: Node) -> dict[str, str]:
+        """Return the files of a node that differ from a copy that is at least as credible."""
+        faults = {}
+        for copy, others in self._unequal.items():
+            best = max(map(self._weigh, others))
+            if copy.node == node.name and best >= self._weigh(copy):
+                text = f"differs from the copy on {join_names(other.node for other in others)}"
+                if copy in self._tainted:
+                    text += f", and has the same records as the corrupt one on {self._tainted[copy]}"
+                elif best == self._weigh(copy):
+                    text += ", and nothing shows which is right"
+                faults[copy.file] = text
+        return faults
+
+    def was_compared(self, node: Node, name: str) -> bool:
+        return (node.name, name) in self._equal or (node.name, name) in self._unequal
+
+    def list_limits(self, node: Node) -> t.Iterator[str]:
+        """Say what could not be compared or decided."""
+        ends = [find_common_end(node.history, other.history) for other in self._nodes if other is not node]
+        if not any(ends):
+            yield f"not compared: {'no epoch in common with another node' if ends else 'no other node was read'}"
+            return
+        alone = [
+            file.name
+            for file in node.chunks
+            if file.start < max(ends) and not file.fault and not self.was_compared(node, file.name)
+        ]
+        if alone:
+            yield f"not compared: {_abridge(alone)} (no other node has a readable copy in the same scavenge state)"
+        if max(ends) < node.history.end:
+            yield f"not compared: the log from position {max(ends)} on, which no other node had yet"
+        filters = [file.name for file in node.found.index_files if file.is_filter and not file.fault]
+        if count := sum(not self.was_compared(node, f"index/{name}") for name in filters):
+            yield f"not compared: {count} of {len(filters)} Bloom filters, which differ between healthy nodes"
+        faults = node.found.faults
+        for copy, source in self._tainted.items():
+            if copy.node == node.name and copy not in self._unequal and copy.file not in faults:
+                yield (
+                    f"{copy.file} has the same records as the corrupt copy on {source}: either that one is corrupt "
+                    "outside its records, or the corruption was replicated"
+                )
+
+
+def _abridge(names: t.Sequence[str]) -> str:
+    more = f" and {len(names) - _LISTED_CHUNKS} more" if len(names) > _LISTED_CHUNKS else ""
+    return ", ".join(names[:_LISTED_CHUNKS]) + more
+
+
+__all__ = ["Comparison", "Node"]

@@ -1,0 +1,148 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Stores the result of a node's last verification next to its data, for status, the metrics and the safety checks."""
+
+from __future__ import annotations
+
+import json
+import os
+import time
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import contents, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import CHUNK, LAST_VERIFICATION
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, Playbook, Problem, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable, parse_json
+
+CORRUPT = "data-corrupt"
+FORMAT = 1
+MAX_NOTE_BYTES = 16 * 1024 * 1024
+LISTED_FILES = 10
+
+
+class Fault(t.NamedTuple):
+    """What is wrong with the file at ``path``. It no longer counts once another file has taken its place.
+
+    ``inode``: 0 for a missing file. ``is_difference``: only a comparison with other nodes shows it.
+    """
+
+    text: str
+    path: str
+    inode: int
+    is_difference: bool = False
+
+
+class Record(t.NamedTuple):
+    """``time``: since when every file has been verified; 0 if no run has finished. ``faults``: by file name."""
+
+    time: float
+    faults: dict[str, Fault]
+
+
+def read_note(db: Path, name: str) -> bytes:
+    """Read a note of the verification; empty if there is none."""
+    try:
+        with contents.open_without_links(db / name) as stream:
+            return stream.read(min(MAX_NOTE_BYTES, os.fstat(stream.fileno()).st_size))
+    except (FileNotFoundError, NotADirectoryError):
+        return b""
+
+
+def parse(content: bytes) -> Record:
+    """Parse a stored result. An invalid one means that the node has not been verified."""
+    try:
+        stored = parse_json(content)
+        faults = {
+            make_printable(name): Fault(make_printable(text, 500), str(path), int(inode), bool(is_difference))
+            for name, (text, path, inode, is_difference) in stored["faults"].items()
+        }
+        return Record(int(stored["time"]) + 0.0, faults)
+    except (FormatError, AttributeError, KeyError, OverflowError, TypeError, ValueError):
+        return Record(0, {})
+
+
+def read(db: Path) -> Record:
+    """Read the result, without the faults of files that have been replaced since."""
+    stored = parse(read_note(db, LAST_VERIFICATION))
+    return stored._replace(faults={name: fault for name, fault in stored.faults.items() if _applies(db, fault)})
+
+
+def _applies(db: Path, fault: Fault) -> bool:
+    try:
+        return _read_inode(db / fault.path) == fault.inode
+    except (OSError, ValueError):  # unreadable is not repaired
+        return True
+
+
+def _read_inode(path: Path) -> int:
+    try:
+        return path.lstat().st_ino
+    except FileNotFoundError:
+        return 0
+
+
+def make_fault(db: Path, index: Path, name: str, text: str, *, is_difference: bool = False) -> Fault:
+    """Tie a finding to the file that has this name now. The names of index files begin with ``index/``."""
+    is_elsewhere = name.startswith("index/") and index != db / "index"
+    path = str(index / name.removeprefix("index/")) if is_elsewhere else name
+    return Fault(text, path, _read_inode(db / path), is_difference)
+
+
+def write(db: Path, record: Record) -> None:
+    store.note(str(db), LAST_VERIFICATION, json.dumps({"format": FORMAT, **record._asdict()}) + "\n", time.time())
+
+
+def read_faults(db: Path) -> dict[str, str]:
+    """Return what is known to be wrong, by file name."""
+    return {name: fault.text for name, fault in read(db).faults.items()}
+
+
+def forget(db: Path) -> None:
+    """Clear the faults of a node that has been repaired."""
+    stored = read(db)
+    if stored.faults:
+        write(db, stored._replace(faults={}))
+
+
+def describe(db: Path) -> dict[str, t.Any]:
+    """Return the key ``verification`` of a node's facts, with the age in seconds; nothing if there is no result."""
+    try:
+        stored = read(db)
+    except OSError:
+        return {}
+    faults = {name: fault.text for name, fault in stored.faults.items()}
+    age = time.time() - stored.time if stored.time else None
+    return {"verification": {"age": age, "faults": faults}} if stored.time or faults else {}
+
+
+def has_corrupt_log(node: t.Mapping[str, t.Any]) -> bool:
+    """Tell from a node's facts whether replication would copy corruption. The index is not replicated."""
+    return any(map(CHUNK.fullmatch, node.get("verification", {}).get("faults", ())))
+
+
+def report(node: str, faults: t.Mapping[str, str]) -> Problem:
+    """Return the problem of the node HOST/NAME."""
+    listed = [f"{name} {text}" for name, text in sorted(faults.items())[:LISTED_FILES]]
+    if len(faults) > LISTED_FILES:
+        listed.append(f"and {len(faults) - LISTED_FILES} more")
+    repair = Remedy("To repair the node", Playbook("repair", limit=[node.partition("/")[0]]))
+    return Problem(CORRUPT, "; ".join(listed), "", node, [repair])
+
+
+__all__ = [
+    "CORRUPT",
+    "FORMAT",
+    "Fault",
+    "Record",
+    "describe",
+    "forget",
+    "has_corrupt_log",
+    "make_fault",
+    "parse",
+    "read",
+    "read_faults",
+    "read_note",
+    "report",
+    "write",
+]

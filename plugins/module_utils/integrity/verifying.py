@@ -1,0 +1,188 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Verifies all files of one node, continues an interrupted run, and stores the result."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import time
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import database, meter
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import store
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import (
+    background,
+    chunk_files,
+    record,
+    scanning,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.chunk_files import UNKNOWN, ChunkFile
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.survey import IndexFile, Survey, survey
+from ansible_collections.eventstore.cluster.plugins.module_utils.space import format_byte_size
+
+RECENT_S = 7 * 86400  # how long a verified file is trusted, by a scavenge and by a resumed run
+SAVE_S = 30.0
+
+_File = t.TypeVar("_File", ChunkFile, IndexFile)
+
+
+class Verified(t.NamedTuple):
+    """A file that was intact at ``time``. ``stamp`` changes when the file is written or replaced."""
+
+    stamp: str
+    time: float
+    digest: int
+
+
+class Progress(t.NamedTuple):
+    """``began``: when the unfinished run began; 0 if the last run has finished."""
+
+    began: float
+    files: dict[str, Verified]
+
+
+def parse_progress(content: bytes) -> Progress:
+    """Parse the stored progress. If it is invalid, all files are read again."""
+    try:
+        stored = json.loads(content)
+        files = {
+            name: Verified(str(stamp), float(when), int(digest))
+            for name, (stamp, when, digest) in stored["files"].items()
+        }
+        return Progress(float(stored["began"]), files)
+    except (AttributeError, KeyError, OverflowError, RecursionError, TypeError, ValueError):
+        return Progress(0, {})
+
+
+class Verification:
+    """One run over a node's files. Without ``keeps_notes`` it neither uses nor stores earlier results.
+
+    ``notes``: what the operator should know besides the faults, such as what could not be verified.
+    """
+
+    def __init__(
+        self, db: Path, index: Path | None = None, *, has_archive: bool = False, rate: int = 0, keeps_notes: bool = True
+    ) -> None:
+        self._reader, self._keeps_notes = background.Reader(rate), keeps_notes
+        if not db.exists() or not database.is_database(os.listdir(db)):
+            raise ServiceError("expected a database, found neither chunks nor writer.chk", where=str(db))
+        self.found = survey(db, index or db / "index", has_archive=has_archive)
+        self.notes = list(_list_limits(self.found))
+        self._faults = {name: self._make_fault(name, text) for name, text in self.found.faults.items()}
+        self._progress = parse_progress(record.read_note(db, database.VERIFIED_FILES) if keeps_notes else b"")
+        self._saved = time.monotonic()
+
+    def run(self, *, skips_recent: bool = False) -> dict[str, str]:
+        """Read the files, and return the faults by file name, with those of the last comparison of nodes."""
+        found, now = self.found, time.time()
+        began = self._progress.began if now - RECENT_S < self._progress.began <= now else now
+        sizes = {found.db / file.name: file.size for file in found.chunks if file.is_complete}
+        sizes.update({found.index / file.name: file.size for file in found.index_files})
+        done = dict(self._find_verified(sizes, now - RECENT_S if skips_recent else began))
+        self._progress = Progress(began, done)
+        if done and not skips_recent:
+            self.notes.append(f"resumed an interrupted run, which had verified {len(done)} of {len(sizes)} files")
+        try:
+            total = sum(size for path, size in sizes.items() if path.name not in done)
+            with meter.step("verifying checksums", total, read_only=True):
+                found.chunks = [self._visit(found.db, "", file, self._verify_chunk) for file in found.chunks]
+                found.index_files = [
+                    self._visit(found.index, "index/", file, self._verify_index_file) for file in found.index_files
+                ]
+        except BaseException:
+            self._save()
+            raise
+        self._progress = Progress(0, done)
+        self._save(min([now, *(file.time for file in done.values())]))
+        return {name: fault.text for name, fault in self._faults.items()}
+
+    def _find_verified(self, paths: t.Iterable[Path], since: float) -> t.Iterator[tuple[str, Verified]]:
+        for path in paths:
+            known = self._progress.files.get(path.name)
+            if known and since <= known.time <= time.time() and known.stamp == _read_stamp(path):
+                yield path.name, known
+
+    def _visit(self, directory: Path, prefix: str, file: _File, verify: t.Callable[[_File], _File]) -> _File:
+        path, name = directory / file.name, prefix + file.name
+        if file.fault or (isinstance(file, ChunkFile) and file.is_encrypted):
+            return file
+        if known := self._progress.files.get(path.name):
+            return file._replace(digest=known.digest)
+        stamp, file = _read_stamp(path), verify(file)
+        if file.fault:
+            self._faults[name] = self._make_fault(name, file.fault)
+        elif file.digest == UNKNOWN:
+            self._note("not verified: files that the server replaced during the run")
+        else:
+            self._progress.files[path.name] = Verified(stamp, time.time(), file.digest)
+        if time.monotonic() - self._saved >= SAVE_S:
+            self._save()
+        return file
+
+    def _verify_chunk(self, file: ChunkFile) -> ChunkFile:
+        verified = scanning.verify_chunk(self.found.db, file, self._reader.read)
+        # Hours can have passed since the survey, and a truncation reuses the name of a chunk.
+        current = chunk_files.describe(self.found.db / file.name)
+        return verified if current == file or current.fault else file
+
+    def _verify_index_file(self, file: IndexFile) -> IndexFile:
+        return scanning.verify_index_file(self.found.index, file, self._reader.read)
+
+    def _make_fault(self, name: str, text: str) -> record.Fault:
+        return record.make_fault(self.found.db, self.found.index, name, text)
+
+    def _note(self, text: str) -> None:
+        if text not in self.notes:
+            self.notes.append(text)
+
+    def _save(self, verified: float = 0) -> None:
+        """Store the progress and the faults. Only a finished run, which gives ``verified``, clears earlier faults."""
+        db, self._saved = self.found.db, time.monotonic()
+        if not self._keeps_notes:
+            return
+        try:
+            before = record.read(db)
+            kept = {name: fault for name, fault in before.faults.items() if fault.is_difference or not verified}
+            faults = {**kept, **self._faults}
+            if verified:
+                self._faults = faults
+            record.write(db, record.Record(verified or before.time, faults))
+            text = json.dumps({"format": record.FORMAT, **self._progress._asdict()})
+            store.note(str(db), database.VERIFIED_FILES, text, time.time())
+        except OSError as error:  # a full or read-only disk is worth verifying too
+            self._note(f"the result could not be stored in {db}: {error.strerror}")
+
+
+def _read_stamp(path: Path) -> str:
+    with contextlib.suppress(OSError):
+        status = path.lstat()
+        return f"{status.st_ino}:{status.st_size}:{status.st_mtime_ns}"
+    return ""
+
+
+def _list_limits(found: Survey) -> t.Iterator[str]:
+    files = [*found.chunks, *filter(None, [found.active])]
+    if files and files[0].first:
+        yield f"not verified: the chunks before {files[0].name}, which are expected in the archive"
+    if encrypted := sum(file.is_encrypted for file in files):
+        yield f"not verified: the content of encrypted chunks ({encrypted} of {len(files)})"
+
+
+def summarize(found: Survey, faults: t.Sized) -> str:
+    """Return the verdict and the amount of data in one line."""
+    files: list[ChunkFile | IndexFile] = [*found.chunks, *found.index_files]
+    size = format_byte_size(sum(file.size for file in files if file.digest != UNKNOWN))
+    verdict = _count(len(faults), "corrupt file") if len(faults) else "no corruption found"
+    chunks = _count(len(found.chunks) + bool(found.active), "chunk")
+    return f"{verdict} ({chunks}, {_count(len(found.index_files), 'index file')}, {size} checksummed)"
+
+
+def _count(number: int, noun: str) -> str:
+    return f"{number} {noun}{'' if number == 1 else 's'}"
+
+
+__all__ = ["Verification", "parse_progress", "summarize"]

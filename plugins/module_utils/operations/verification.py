@@ -1,0 +1,67 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Runs the steps of verify_data for one node, on its machine."""
+
+from __future__ import annotations
+
+import json
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import record, sampling
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.survey import survey
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.verifying import Verification
+
+Params = t.Mapping[str, t.Any]
+
+
+def _locate(node: Params) -> tuple[Path, Path]:
+    return Path(node["data"]), Path(node.get("index") or Path(node["data"], "index"))
+
+
+def scan(node: Params, rate: int, *, check: bool) -> dict[str, t.Any]:
+    """Verify the files. ``differences``: what earlier comparisons have found."""
+    db, index = _locate(node)
+    work = Verification(db, index, has_archive=node["archive"], rate=rate, keeps_notes=not check)
+    history = sampling.read_history(work.found)
+    work.run()
+    differences = {name: fault.text for name, fault in record.read(db).faults.items() if fault.is_difference}
+    return {
+        "survey": work.found.encode(),
+        "history": json.dumps(history),
+        "notes": work.notes,
+        "differences": differences,
+    }
+
+
+def sample(node: Params) -> dict[str, t.Any]:
+    """Take the samples that the comparison wants. The history shows whether the log was truncated since the scan."""
+    db, index = _locate(node)
+    samples = sampling.take_samples(db, node["wanted"])
+    return {"samples": samples, "history": json.dumps(sampling.read_history(survey(db, index, has_archive=True)))}
+
+
+def store(node: Params) -> dict[str, t.Any]:
+    """Replace the stored result of the last comparison."""
+    db, index = _locate(node)
+    before = record.read(db)
+    found = {
+        name: record.make_fault(db, index, name, text, is_difference=True) for name, text in node["differences"].items()
+    }
+    faults = {name: fault for name, fault in found.items() if fault.inode}
+    faults.update({name: fault for name, fault in before.faults.items() if not fault.is_difference})
+    record.write(db, before._replace(faults=faults))
+    return {}
+
+
+def run(params: Params, *, check: bool) -> dict[str, t.Any]:
+    """Return the result of the module es_verify."""
+    steps: dict[str, t.Callable[[Params], dict[str, t.Any]]] = {
+        "scan": lambda node: scan(node, params["rate"], check=check),
+        "sample": sample,
+        "store": lambda node: {} if check else store(node),
+    }
+    return {"changed": False, "nodes": {name: steps[params["step"]](node) for name, node in params["nodes"].items()}}
+
+
+__all__ = ["run"]
