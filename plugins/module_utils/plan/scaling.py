@@ -14,7 +14,7 @@ import typing as t
 from dataclasses import dataclass, replace
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Again, Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.lost import LOST, list_lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.promote_advice import FINISH_MOVE
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.sizes import ON_ALL_MACHINES, Nodes, SeenNode
@@ -212,7 +212,7 @@ def check_scaling(
     if away or not gossip["agreed"] or not gossip["master"]:
         what = f"{', '.join(sorted(away))} not in sync" if away else "the nodes do not agree on one leader"
         text = f"the size of a cluster changes only while all its nodes follow one leader: {what}"
-        status = Remedy("To see what to correct first", Playbook("status"))
+        status = Remedy("To see what to correct, and then continue", Playbook("status"), Again())
         return [Problem("not-healthy", text, "", remedies=[status])]
     way = list(_plan_voter_steps(plan, voters))
     names = parse_hosts(lost)

@@ -6,6 +6,7 @@ from __future__ import annotations
 import contextlib
 import typing as t
 from pathlib import Path
+from unittest.mock import MagicMock
 
 import pytest
 
@@ -148,3 +149,17 @@ def test_a_skipped_backup_is_not_reported_as_made(tmp_path: Path, settings, monk
     nodes = [{"name": "es4/database", "data": str(make_log(tmp_path / "data"))}]
     assert jobs.back_up({**settings, "nodes": nodes, "peers": ["es1", "es4"]}).startswith("no backup was made")
     assert settings["done"] == []
+
+
+@pytest.mark.parametrize(("maker", "attempts"), [("es2", [True]), ("", [True, None])])
+def test_a_corrupt_node_is_copied_only_if_no_other_host_takes_over(
+    tmp_path: Path, settings, monkeypatch, maker, attempts
+):
+    skipped = {"corrupt_file": "chunk", "warnings": ["chunk is damaged"]}
+    run = MagicMock(side_effect=[skipped, {"directory": "made", "position": 1, "seconds": 1}])
+    make_log(tmp_path / "data", b"order-1")
+    monkeypatch.setattr(jobs.backup, "run", run)
+    monkeypatch.setattr(jobs, "signals", MagicMock(await_backup=lambda *_arguments: maker))
+    monkeypatch.setattr(jobs, "_split_addresses", lambda *_arguments: ([], ["es2"]))
+    assert ("chunk is damaged" in jobs.back_up(settings)) == bool(maker)
+    assert [call.args[0].get("skip_corrupt") for call in run.call_args_list] == attempts

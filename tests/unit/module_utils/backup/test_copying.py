@@ -4,8 +4,10 @@
 from __future__ import annotations
 
 import errno
+import itertools
 import os
 import random
+import resource
 import shutil
 import subprocess
 import sys
@@ -299,3 +301,26 @@ def test_files_of_others_among_the_data_are_no_part_of_a_backup(tmp_path: Path, 
     made = back_up(source.path, tmp_path / "backups", "1")
     assert "db/writer.chk" in made.files
     assert not {"db/disk.chk", "db/chunk-sizes.csv"} & made.files.keys()
+
+
+def test_the_verifying_node_gets_time_open_files_and_index_options(
+    source: Database, store: Store, tmp_path, monkeypatch
+):
+    made, _copied = take(source, store, "1")
+    node = tmp_path / "node"
+    node.write_text(
+        '#!/bin/sh\nsleep 0.5; ulimit -n >"$0.limit"; cp "$2" "$0.yaml"; echo Too many open files; exit 1\n'
+    )
+    node.chmod(0o755)
+    steps = itertools.count()
+    monkeypatch.setattr(verify.activity, "count_steps", lambda _pids: next(steps))
+    limits = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (1000, limits[1]))
+    try:
+        with pytest.raises(ServiceError, match="lacks the resources"):
+            verify.verify_backup(made, verify.Software(str(node), "5.0.11", {"MaxAutoMergeIndexLevel": 3}), 0.1)
+    finally:
+        resource.setrlimit(resource.RLIMIT_NOFILE, limits)
+    assert int(node.with_suffix(".limit").read_text()) > 1000
+    assert "MaxAutoMergeIndexLevel: 3" in node.with_suffix(".yaml").read_text()
+    assert not copying.has_failed(made)

@@ -13,7 +13,7 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, receiving, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import backup
 from tests.doubles import logs
@@ -162,3 +162,15 @@ def test_real_files_pass_and_fail_with_any_flipped_bit(tmp_path: Path, server: s
         with pytest.raises(copying.Corrupt):
             copying.copy_file(path, tmp_path / path.name, size)
         assert (tmp_path / path.name).stat().st_size < size
+
+
+def test_a_corrupt_copy_is_replaced_only_by_an_intact_one(node: Node, tmp_path: Path) -> None:
+    made = Path(node.back_up()["directory"])
+    sent = shutil.copytree(made, tmp_path / "sent")
+    flip(made / CHUNK)
+    copying.note_failure(made, [CHUNK])
+    with pytest.raises(ServiceError, match="is damaged"):
+        receiving.receive(node.backups, made.name, f'cp -aT {made} "$BACKUP"')
+    assert node.list_damage() == [[CHUNK]]
+    receiving.receive(node.backups, made.name, f'cp -aT {sent} "$BACKUP"')
+    assert (node.list_damage(), (made / CHUNK).read_bytes()) == ([[]], node.locate(CHUNK).read_bytes())
