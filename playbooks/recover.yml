@@ -91,7 +91,8 @@
   gather_facts: false
   vars:
     <<: *recover
-    start_empty: "{{ inventory_hostname }}"
+    # A replica that has data keeps them, unless the operator names it.
+    start_empty: "{{ inventory_hostname if preflight_look.nodes | rejectattr('has_data') | length > 0 else '' }}"
   tasks:
     - name: Start stopped services
       ansible.builtin.import_role: *start

@@ -149,7 +149,7 @@ def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.types import follow_configs
     from ansible_collections.eventstore.cluster.plugins.module_utils.log.lacking import date_replicas
     from ansible_collections.eventstore.cluster.plugins.module_utils.operations import results
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service import lost_log
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service import diagnosis, lost_log
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.planned import find_second_services
     from ansible_collections.eventstore.cluster.plugins.module_utils.take_over.find_servers import (
         report_stopped_services,
@@ -169,6 +169,7 @@ def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     voters = {
         node["name"]: node["options"]["Db"] for node in nodes if params.get("replicas") and node["role"] == "voting"
     }
+    diagnosis.add_corruption(inspected, record)
     for node in inspected:
         if node["name"] in voters:
             node["replicated_until"] = date_replicas(voters[node["name"]], params["replicas"])

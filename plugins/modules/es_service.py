@@ -312,8 +312,10 @@ options:
       - With V(true), the module removes this file, and the node starts empty and replicates from scratch. First, the
         module queries the endpoints of O(cluster), and refuses the start unless the other nodes have quorum. If the
         node does not start, the file is there again.
-      - If the node does not start because its database is damaged or incomplete, the module moves its remaining files
-        to the directory C(before-restore-TIME), under the same condition, and starts the node again.
+      - If the node still has data, the module verifies them first, which on Linux reads the whole log. If they are
+        corrupt, or if the node exits after its start, the module moves them to the directory C(before-restore-TIME),
+        under the same condition, and starts the node again.
+      - The module fails unless the node then joins the cluster, or is seen to copy its log.
     type: bool
     default: false
     version_added: 2.0.0

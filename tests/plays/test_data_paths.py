@@ -151,7 +151,7 @@ def test_a_damaged_database_goes_aside_when_its_machine_is_named(cluster: Site, 
     alone = " ".join(cluster.play(*named, "--limit", "node2").stdout.split())
     assert "of 3 nodes are in sync and 2 are needed" in alone, alone
     failed = " ".join(cluster.play("playbooks/start.yml").stdout.split())
-    assert "A part of its database is missing or damaged" in failed, failed
+    assert "chunk-000000.000000 is missing" in failed, failed
     assert "-e start_empty=node2" in failed
     assert (data / "writer.chk").exists()
     done = cluster.play(*named)

@@ -16,7 +16,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.rules_qu
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.lost import LOST
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan, list_voting_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports.sites import OLD_SITE, ONLY_REPLICAS
-from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import advise_refill
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import (
+    advise_refill,
+    report_corruption,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.unfinished import RESTORE_UNFINISHED
 
 Facts = t.Mapping[str, t.Any]
@@ -35,6 +38,7 @@ def add_ways_back(gossip: Facts, plan: Plan, looks: Looks) -> list[ProblemFacts]
     silent = [member["name"] for member in gossip["members"] if not member["answers"]]
     found = [
         *_report_silent_leavers(plan, looks),
+        *_report_corrupt_nodes(looks),
         *_report_down_nodes(gossip, plan, looks, silent),
         *_report_silent_machines(gossip, plan, looks, silent),
     ]
@@ -58,6 +62,13 @@ def _drop_guess(problem: ProblemFacts, found: t.Iterable[Problem]) -> ProblemFac
     return {**problem, "hint": ""} if is_explained else problem
 
 
+def _report_corrupt_nodes(looks: Looks) -> t.Iterator[Problem]:
+    """Report each node with corrupt files, even if it answers: it serves for a while after each start."""
+    for name, node in identity.index_seen_nodes(looks).items():
+        if node.get("corruption"):
+            yield report_corruption(node["corruption"], name.rpartition("/")[0], name)
+
+
 def _report_down_nodes(gossip: Facts, plan: Plan, looks: Looks, silent: t.Sequence[str]) -> t.Iterator[Problem]:
     deployed = index_own_nodes(looks)
     gone = _list_silent_machines(gossip, looks, silent)
@@ -77,7 +88,7 @@ def _report_down_nodes(gossip: Facts, plan: Plan, looks: Looks, silent: t.Sequen
             mounted = Remedy("If their disk is not mounted, mount it, and then", start)
             lost = advise_refill(host) if _has_majority_of_data(gossip, plan, looks) else _RECOVER
             yield Problem("data-missing", "it had data, and they are not there now", "", name, [mounted, lost])
-        elif not node.get("reason"):  # else start_failures has said why
+        elif not node.get("reason") and not node.get("corruption"):  # else start_failures has said why
             yield Problem("not-running", "no process runs", "", name, [Remedy("To start the stopped nodes", start)])
 
 

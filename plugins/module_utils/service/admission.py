@@ -13,14 +13,23 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils import database, identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ServiceError, end_sentence
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election, view
-from ansible_collections.eventstore.cluster.plugins.module_utils.starting import conditions, last_data, unfinished
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import (
+    conditions,
+    joining,
+    last_data,
+    truncation,
+    unfinished,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import Case, Node, Occasion
+from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import conditions as stopping
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
     from ansible_collections.eventstore.cluster.plugins.module_utils.starting.place import Place
     from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.peers import Peers
+
+REPAIR = "repair"
 
 
 class NodeFiles(t.Protocol):
@@ -93,9 +102,9 @@ class Admission:
         """True with start_empty, which can stop a running service."""
         return self._case.start_empty
 
-    def advise(self, problem: Problem) -> Problem:
-        """Name this machine in the advice to start empty."""
-        return conditions.advise_to_empty(problem, self._case.machine)
+    def report_corruption(self, findings: t.Sequence[str]) -> Problem:
+        """Report corrupt files, with the commands for this machine."""
+        return conditions.report_corruption(findings, self._case.machine, self._case.service)
 
     # -- the decision --------------------------------------------------------------------------------------------------
 
@@ -206,12 +215,39 @@ class Admission:
         ]
 
     def list_damaged(self) -> list[Place]:
-        """After a start has failed on damaged data, list the nodes that may start empty: none without start_empty."""
-        if not self._case.start_empty:
+        """After a node has exited, list the nodes that may start empty: none without start_empty."""
+        case = self._case
+        places = [node.place for node in case.nodes if node.data and node.place.config not in self._given_up]
+        if not case.start_empty or not places:
             return []
-        problem = conditions.check_refill(self._case, self._sweep(awaits_election=True).view)
+        cluster = self._sweep(awaits_election=True).view
+        problem = conditions.check_refill(case, cluster)
         self._refuse([problem] if problem else [])
-        return self._case.places
+        if len(case.nodes) == 1:
+            return places
+        # The other nodes of a manager keep their data.
+        working = [node for node in cluster.nodes if node.answers and node.state != "Initializing"]
+        return [place for place in places if not any(place.addresses & node.addresses for node in working)]
+
+    def counts_for_quorum(self) -> bool:
+        """Tell whether a node of the service is in sync, as one with a corrupt chunk can be."""
+        in_sync = self._sweep(awaits_election=True).view.in_sync
+        return any(place.addresses & node.addresses for place in self._case.places for node in in_sync)
+
+    def wait_until_joined(self, find_exit: t.Callable[[], str], measure_work: t.Callable[[], float]) -> None:
+        """After start_empty or a repair, raise ServiceError unless the nodes join the cluster or copy its log."""
+        case, peers = self._case, self._peers
+        is_wanted = case.start_empty or case.operation == REPAIR
+        if not is_wanted or case.is_check or not peers or not peers.targets:
+            return
+
+        def sweep() -> view.ClusterView:
+            return self._sweep(awaits_election=False).view
+
+        # A node that keeps its data can be the first of a stopped cluster to start.
+        if self._given_up or wait_until(lambda: sweep().master, bool, timeout_s=peers.wait_s).ok:
+            own = stopping.Stop(case.service, tuple(place.addresses for place in case.places))
+            joining.Joining(own, sweep, peers.stall_s).wait(find_exit, measure_work)
 
     def put_aside(self, result: Outcome, places: t.Iterable[Place]) -> None:
         for place in places:
@@ -346,6 +382,8 @@ def read_node(place: Place, **facts: t.Any) -> Node:
     found, last = database.find(place.db), last_data.read(place.config, place.db)
     # A node that never had a leader has files, and nothing in them.
     is_new = not found.writer if found else not last_data.locate_directory_note(place.config).exists()
+    if found and truncation.is_incomplete(place.db):
+        facts["corruption"] = [f"{database.TRUNCATE} {truncation.INCOMPLETE}"]
     is_half_restored = _is_half_restored(Path(place.db))
     return Node(place, hold=hold, data=found, last=last, is_new=is_new, is_half_restored=is_half_restored, **facts)
 

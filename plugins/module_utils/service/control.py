@@ -7,13 +7,12 @@ from __future__ import annotations
 import contextlib
 import functools
 import os
-import re
 import signal
 import typing as t
 from dataclasses import replace
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret import mask_command
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import (
     activity,
@@ -31,6 +30,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.admissi
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.node_files import LinuxNodeFiles
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import Occasion
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.joining import NodeExited
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import permission
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import is_release
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
@@ -49,8 +49,6 @@ DATABASE_TIMEOUT_S = 5.0
 # By then, a node that cannot start has exited several times; one with a large database is still opening it.
 NODES_TIMEOUT_S = 20.0
 OUTPUT_LINES = 10  # of a service that failed, for the operator
-# A chunk or a checkpoint is missing or does not fit. Of a missing chunk, 3.4.0 says only the second (measured).
-CORRUPT = re.compile("Corrupt database detected|Could not find any chunk")
 
 
 class Control:
@@ -89,7 +87,7 @@ class Control:
     @functools.cached_property
     def admission(self) -> Admission:
         return Admission(
-            LinuxNodeFiles(self.running),
+            LinuxNodeFiles(self.running, verifies=self._start_empty),
             self._cluster,
             service=self.name,
             version=self.running.options.version,
@@ -137,10 +135,23 @@ class Control:
 
     def take_down(self, result: Outcome, permitted: permission.Permission) -> None:
         self.stop(result, permitted.confirm)
+        self._starts.clear()
 
     def begin(self, result: Outcome, permitted: permission.Permission) -> None:
         self.start(result)
-        result.seen = permitted.wait_until_back(self.check_crash_loop, self.measure_work)
+        result.seen = permitted.wait_until_back(self._check_exits, self.measure_work)
+
+    def wait_until_joined(self) -> None:
+        self.admission.wait_until_joined(self._check_exits, self.measure_work)
+
+    def _check_exits(self) -> str:
+        """Do as ``check_crash_loop``, but raise an error if the files explain the exit, or cannot be its cause."""
+        problem = self.check_crash_loop()
+        if problem and (corrupt := self._diagnose(problem, "not-back")):
+            raise corrupt
+        if problem and self._start_empty and exit_reasons.read(self._provider.output()).final:
+            raise ServiceError(problem, where=self.name, codes=["not-back"])
+        return problem
 
     def settle(self, result: Outcome, state: str) -> None:
         if state == "started":
@@ -269,7 +280,7 @@ class Control:
                 again = wait_until(lambda: provider.pid() if provider.is_active() else None, bool, timeout_s=timeout_s)
                 self._wait_until_ready(result, again.last, fresh=True)
                 return
-            raise self._explain_failure(f"it exited within {waited.elapsed_s:.1f} s")
+            raise self._explain_failure(f"it exited within {waited.elapsed_s:.1f} s", has_exited=True)
         if waited.last.problem:
             raise self._explain_failure(
                 f"pid {pid} runs, but within {timeout_s:g} s {name} did not answer as a {self._definition.kind} "
@@ -299,9 +310,9 @@ class Control:
         if len(problems) < len(commands):  # the others may be what the quorum needs
             result.warnings += problems
             return
-        if all(map(CORRUPT.search, problems)):
-            raise self._explain_damage("; ".join(problems))
-        raise ServiceError("; ".join(problems), where=self._definition.name, hint="Fix this; the manager starts them")
+        text = "; ".join(problems)
+        error = ServiceError if "is not started" in text else NodeExited
+        raise self._diagnose(text) or error(text, where=self.name, hint="Fix this; the manager starts them")
 
     def refuse_other_version(self, answer: t.Mapping[str, t.Any]) -> None:
         """Raise ServiceError if the node answers in another version, which has other options and behaviour."""
@@ -318,22 +329,30 @@ class Control:
         is_old = self._definition.kind == "database" and not self.running.options.traits.orderly_sigterm
         return is_old and readiness.SAYS_IT_EXITS in self._provider.output()
 
-    def _explain_failure(self, problem: str) -> ServiceError:
+    def _explain_failure(self, problem: str, *, has_exited: bool = False) -> ServiceError:
         output = self._provider.output()
         end = exit_reasons.read(output)
         problem = f"{problem}: {end.reason}" if end.reason else problem
         last = "\n".join(exit_reasons.select_last_lines(output, OUTPUT_LINES))
         hint = f"Its last output:\n{last}" if last else "It printed nothing"
-        if CORRUPT.search(output):
-            return self._explain_damage(problem, f". {hint}")
         hint = f"{end.hint}. {hint}" if end.hint else hint
-        return ServiceError(problem, where=self._definition.name, hint=hint)
+        if has_exited and not end.final:
+            return self._diagnose(problem) or NodeExited(problem, where=self.name, hint=hint)
+        return ServiceError(problem, where=self.name, hint=hint)
 
-    def _explain_damage(self, problem: str, output: str = "") -> ServiceError:
-        text = f"{problem}. A part of its database is missing or damaged"
-        hint = f"With start_empty, what is left of the data is moved aside. {data.EMPTY_HINT}"
-        advised = self.admission.advise(Problem(order.DAMAGED, text, hint, self.name))
-        return ServiceError.of(replace(advised, hint=f"{advised.hint}{output}"))
+    def _diagnose(self, problem: str, *codes: str) -> NodeExited | None:
+        """Return the error for a node that has exited, if its files are corrupt."""
+        from ansible_collections.eventstore.cluster.plugins.module_utils.service import diagnosis  # rarely used
+
+        said = "\n".join([*exit_reasons.select_last_lines(self._provider.output(), OUTPUT_LINES), problem])
+        findings = [
+            text for place in self.running.places() for text in diagnosis.diagnose_service(self.running, place, said)
+        ]
+        if not findings:
+            return None
+        found = self.admission.report_corruption(findings)
+        text = f"{found.text}. After its start, {problem}"
+        return NodeExited(text, where=self.name, hint=found.hint, codes=[found.code, *codes], remedies=found.remedies)
 
     def _check_running(self, result: Outcome, pid: int) -> None:
         with self._let_in(result, runs=True) as is_let_in:

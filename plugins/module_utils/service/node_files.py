@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import typing as t
+from dataclasses import replace
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.files.index_directory import check_index
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import admission, data, packaged
@@ -20,13 +21,25 @@ if t.TYPE_CHECKING:
 class LinuxNodeFiles:
     """Implements ``admission.NodeFiles``."""
 
-    def __init__(self, running: ServiceProcesses) -> None:
-        self._running = running
+    def __init__(self, running: ServiceProcesses, *, verifies: bool = False) -> None:
+        """``verifies``: the first look reads all chunks. A node joins before it finds a wrong checksum."""
+        self._running, self._verifies = running, verifies
         self.keeps_down = running.definition.kind == "manager"
 
     def look(self, occasion: Occasion) -> list[Node]:
         pids = self._running.pids()
-        return [self._describe(place, pids, occasion) for place in self._running.places()]
+        nodes = [self._describe(place, pids, occasion) for place in self._running.places()]
+        if self._verifies and occasion is not Occasion.HOLD:
+            self._verifies = False
+            return [self._verify(node) for node in nodes]
+        return nodes
+
+    def _verify(self, node: Node) -> Node:
+        from ansible_collections.eventstore.cluster.plugins.module_utils.service import diagnosis  # rarely used
+
+        if not node.data or node.corruption or node.losses or node.is_half_restored:
+            return node
+        return replace(node, corruption=diagnosis.diagnose_service(self._running, node.place, seconds=float("inf")))
 
     @staticmethod
     def _describe(place: Place, pids: t.Sequence[int], occasion: Occasion) -> Node:

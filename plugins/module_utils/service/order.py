@@ -9,6 +9,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import Occasion
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.joining import NodeExited
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.permission import Permission
 
 if t.TYPE_CHECKING:
@@ -17,7 +18,8 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.starting.place import Place
     from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.conditions import Stop
 
-DAMAGED = "data-damaged"
+
+_UNASKED = contextlib.nullcontext(Permission())
 
 
 class Service(t.Protocol):
@@ -52,6 +54,9 @@ class Service(t.Protocol):
     def begin(self, result: Outcome, permitted: Permission, /) -> None:
         """Start the service inside ``admission.let_in``, and wait until its nodes are back."""
 
+    def wait_until_joined(self) -> None:
+        """Call ``admission.wait_until_joined`` with the platform's view of the processes."""
+
     def settle(self, result: Outcome, state: str, /) -> None:
         """Do what a state needs that starts nothing: verify, reload, disable or remove the service."""
 
@@ -67,7 +72,7 @@ def bring_to(service: Service, state: str, result: Outcome) -> None:
         result.warnings += admission.decide(occasion, obstacles, (running.cluster_size or 0) if running else 0)
     if not steps.ends:
         service.prepare(result, present=None if state == "reloaded" else True)
-    with service.permit(result, stop) if stop else contextlib.nullcontext(Permission()) as permitted:
+    with service.permit(result, stop) if stop else _UNASKED as permitted:
         # Before the stop, so that no kill leaves a node stopped and free.
         newly_held = admission.hold() if occasion is Occasion.HOLD else []
         if stop:
@@ -100,6 +105,9 @@ def _bring_up(service: Service, result: Outcome, permitted: Permission, *, runs:
     """Start the service, or verify one that ``runs``. With start_empty, data that are in the way go aside."""
     unfit = service.admission.list_unfit()
     if unfit:
+        needs_permission = runs and service.admission.counts_for_quorum()
+        with service.permit(result, service.find_running_nodes()) if needs_permission else _UNASKED as permission:
+            service.take_down(result, permission)
         _begin_empty(service, result, permitted, unfit)
         return
     try:
@@ -107,17 +115,19 @@ def _bring_up(service: Service, result: Outcome, permitted: Permission, *, runs:
             service.settle(result, "started")
         else:
             service.begin(result, permitted)
-    except ServiceError as failure:
-        damaged = service.admission.list_damaged() if DAMAGED in failure.codes else []
+        service.wait_until_joined()
+    except NodeExited:
+        damaged = service.admission.list_damaged()
         if not damaged:
             raise
+        service.take_down(result, Permission())  # the others have quorum without it
         _begin_empty(service, result, permitted, damaged)
 
 
 def _begin_empty(service: Service, result: Outcome, permitted: Permission, places: t.Sequence[Place]) -> None:
-    service.take_down(result, Permission())  # the others have quorum without it
     service.admission.put_aside(result, places)
     service.begin(result, permitted)
+    service.wait_until_joined()
 
 
-__all__ = ["DAMAGED", "Service", "bring_to"]
+__all__ = ["Service", "bring_to"]

@@ -28,7 +28,7 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
     from ansible_collections.eventstore.cluster.plugins.module_utils.starting.place import Place
 
-EMPTY = "start-empty"
+EMPTY, DAMAGED = "start-empty", "data-damaged"
 EMPTY_HINT = (
     "To start a machine without its data and replicate from scratch, if the other nodes have quorum: -e "
     "start_empty=<host>"
@@ -53,7 +53,7 @@ class Node:
     """The facts of one node of the service. ``runs``: it has a database open. ``data``: those in its directory.
 
     ``is_new``: it has no data, and never had any. ``losses``, ``index_faults``: what preflight reports too, as
-    ``service/data.py`` and ``files/index_directory.py`` find it.
+    ``service/data.py`` and ``files/index_directory.py`` find it. ``corruption``: what is wrong with its files.
     """
 
     place: Place
@@ -65,6 +65,7 @@ class Node:
     is_half_restored: bool = False
     losses: t.Sequence[Problem] = ()
     index_faults: t.Sequence[Problem] = ()
+    corruption: t.Sequence[str] = ()
 
 
 class Member(t.NamedTuple):
@@ -210,6 +211,14 @@ def advise_refill(machine: str) -> Remedy:
     )
 
 
+def report_corruption(findings: t.Sequence[str], machine: str, where: str = "") -> Problem:
+    """Name the corrupt files of a node, and the two ways to fix them."""
+    more = f"; and {len(findings) - 3} more" if len(findings) > 3 else ""
+    repair = Remedy("To repair only these files", Playbook("repair", limit=[machine] if machine else ()))
+    text = f"its database is corrupt: {'; '.join(findings[:3])}{more}"
+    return advise_to_empty(Problem(DAMAGED, text, EMPTY_HINT, where, [repair]), machine)
+
+
 def advise_to_empty(problem: Problem, machine: str) -> Problem:
     """Put the command for this machine in the place of the general advice to start empty."""
     if not machine or EMPTY_HINT not in problem.hint:
@@ -265,7 +274,7 @@ def _joins(case: Case, node: Node) -> bool:
 
 def _is_not_half_restored(case: Case, node: Node) -> Problems:
     if node.is_half_restored and _joins(case, node):
-        text = f"a restore was interrupted, and has replaced only a part of the data in {node.place.db}"
+        text = f"a restore or repair was interrupted, and has replaced only a part of the data in {node.place.db}"
         see = Remedy("To see the commands that finish or abandon it", Playbook("status"))
         yield Problem(unfinished.RESTORE_UNFINISHED, text, EMPTY_HINT, remedies=[see])
 
@@ -273,6 +282,11 @@ def _is_not_half_restored(case: Case, node: Node) -> Problems:
 def _has_its_data(case: Case, node: Node) -> Problems:
     if case.occasion is not Occasion.RUNNING or case.start_empty:  # else the manager says why it keeps the node down
         yield from node.losses
+
+
+def _is_not_corrupt(case: Case, node: Node) -> Problems:
+    if node.corruption and (case.occasion is not Occasion.RUNNING or _joins(case, node)):
+        yield report_corruption(node.corruption, case.machine)
 
 
 def _is_not_older_than_its_data(case: Case, node: Node) -> Problems:
@@ -339,6 +353,7 @@ def _is_a_replica_of_the_voters(case: Case, node: Node) -> Problems:
 DATA_CONDITIONS: tuple[t.Callable[[Case, Node], Problems], ...] = (
     _is_not_half_restored,
     _has_its_data,
+    _is_not_corrupt,
     _is_not_older_than_its_data,
     _has_the_database_of_the_others,
     _is_compared_after_an_exchange,
@@ -493,6 +508,7 @@ def _name_members(case: Case, nodes: t.Iterable[Node]) -> str:
 __all__ = [
     "CLUSTER_CONDITIONS",
     "CONDITIONS",
+    "DAMAGED",
     "DATA_CONDITIONS",
     "EMPTY",
     "EMPTY_HINT",
@@ -518,4 +534,5 @@ __all__ = [
     "list_kept_down",
     "list_new_voters",
     "needs_sweep",
+    "report_corruption",
 ]

@@ -29,6 +29,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import order, readiness, states, upgrade
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.activity import wait_while_working
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import Occasion
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.joining import NodeExited
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import permission
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.conditions import Stop
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.peers import Peers
@@ -201,6 +202,10 @@ class WindowsService:
             self._start_or_roll_back(self._files.planned, self._files.in_use, permitted, self._staged, stall_s)
         if not self._host.check_mode:
             self._node_files.note_running()
+
+    def wait_until_joined(self) -> None:
+        if self.admission.may_discard:
+            self.admission.wait_until_joined(self._explain_exit, self._watch_work())
 
     def settle(self, result: states.Outcome, state: str) -> None:
         self._grant_rights()
@@ -589,7 +594,9 @@ class WindowsService:
             work=self._watch_work(),
         )
         if ended:
-            raise self._make_error(f"{ended}: it exited after its start", f"Read {_name_log(effective)}")
+            raise NodeExited(
+                f"{ended}: it exited after its start", where=self._name, hint=f"Read {_name_log(effective)}"
+            )
         if isinstance(waited.last, GossipError):
             reserved = "" if self._is_node else " that the URL is reserved (es_urlacl), and"
             slow = f" {readiness.SLOW}." if self._is_node else ""

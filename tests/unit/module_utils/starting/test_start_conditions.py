@@ -107,6 +107,11 @@ REFUSED_STARTS = {
     "Index is Db": ("unsafe-index", Start(BAD_INDEX, start_empty=True)),
     "Index has become Db": ("unsafe-index", Start(replace(BAD_INDEX, runs=True), occasion=Occasion.RESTART)),
     "half restored": ("restore-unfinished", Start(replace(SOUND, is_half_restored=True))),
+    "corrupt": ("data-damaged", Start(replace(SOUND, corruption=["truncate.chk is empty"]))),
+    "corrupt, and running": (
+        "data-damaged",
+        Start(replace(SOUND, runs=True, corruption=["truncate.chk is empty"]), occasion=Occasion.RESTART),
+    ),
     "data gone": ("data-missing", Start(LOST)),
     "newer data after a reinstall": ("data-newer", Start(replace(SOUND, last=LastData(mark=NEWER)))),
     "newer data of another node": ("data-newer", Start(replace(SOUND, last=LastData("/db", (MARK,), NEWER)))),
