@@ -11,3 +11,4 @@ minor_changes:
   - The new playbook ``replay_parked`` replays parked messages in batches, and parks a batch again after an election.
   - New alerts and dashboard panels cover stalled consumers, subscription lag, memory and garbage collection pauses. The dashboard also shows standby lag.
   - "``status`` reports out-of-memory kills, the memory leak of 26.2.0 and 26.2.1, and versions in which persistent subscriptions are known to stall."
+  - "A planned stop resets the node's client connections, so clients reconnect at once. ``eventstore_reset_connections: false`` turns this off."

@@ -286,6 +286,13 @@ options:
             type: float
             default: 0.0
             version_added: 2.0.0
+  reset_connections:
+    description: Whether a stop resets the connections to the HTTP port of a node of 20.6 or later, once the node has
+      closed that port. Clients then reconnect at once instead of after 5 to 7 seconds. Ignored on Windows, and without
+      root privileges, the program C(ss) or the kernel option C(CONFIG_INET_DIAG_DESTROY).
+    type: bool
+    default: true
+    version_added: 2.4.0
   replaces:
     description:
       - The name of another service that has run this node so far, and that this collection did not write, such as

@@ -27,6 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service import 
     states,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.admission import Admission
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.clients import Clients
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.node_files import LinuxNodeFiles
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import Occasion
@@ -417,12 +418,16 @@ class Control:
             return pids
 
         def observe() -> list[int]:
-            return end(alive())
+            pids = end(alive())
+            clients.release(pids)
+            return pids
 
         def is_over(alive: list[int]) -> bool:
             return not alive and not self._provider.is_active()
 
         found = alive()
+        resets = self._definition.reset_connections and not self._definition.traits.managers
+        clients = Clients(found, self.running.effective if resets else None)
         lost_log.refuse(found, self._definition.name)
         try:
             confirm()

@@ -47,6 +47,7 @@ class Definition:
     writable: tuple[str, ...] = ()
     timeout_s: float = 60.0
     traits: server_traits.Traits = field(default_factory=server_traits.Traits)
+    reset_connections: bool = False  # of its clients, when it is stopped
 
     def __post_init__(self) -> None:
         if not _NAME.fullmatch(self.name):

@@ -53,6 +53,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "run_dir": {"type": "path", "default": "/run/eventstore"},
     "writable": {"type": "list", "elements": "path", "default": []},
     "timeout": {"type": "int", "default": 60},
+    "reset_connections": {"type": "bool", "default": True},
     "replaces": {"type": "str"},
     "start_empty": {"type": "bool", "default": False},
     "cluster": {
@@ -125,6 +126,7 @@ def _make_definition(params: t.Mapping[str, t.Any]) -> Definition:
         run_dir=Path(params["run_dir"]),
         writable=tuple(params["writable"]),
         timeout_s=params["timeout"],
+        reset_connections=params.get("reset_connections", True),
         traits=server_traits.traits(params["version"]),
     )
 

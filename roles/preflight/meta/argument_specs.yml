@@ -272,6 +272,11 @@ argument_specs:
       eventstore_certificates_schedule:
         description: When the nodes load certificates that a program such as certbot has written on their machine, as in C(OnCalendar) of systemd.time(7), for
           example V(hourly). A certificate that the other nodes would refuse is not loaded. If this is empty, the playbook C(site) removes the timers.
+      eventstore_reset_connections:
+        description: Whether a planned stop resets the node's client connections, so that clients reconnect at once. From 20.6 on, on Linux.
+        type: bool
+        default: true
+        version_added: 2.4.0
       eventstore_turn:
         description: What restarts and upgrades do before and after each machine. C(before) and C(after) are lists of task files, with paths relative to the
           inventory. C(patch) is a list of task files that the playbook C(patch) runs instead of the distribution's updates. With C(canary=true), an event is

@@ -1,0 +1,49 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The playbooks with a filtered subscription on $all that has a backlog, and a group with parked messages."""
+
+from __future__ import annotations
+
+import json
+import typing as t
+from pathlib import Path
+
+import pytest
+
+from tests.integration.lab.modern_nodes import ask
+from tests.lab_site import Site
+
+pytestmark = pytest.mark.slow  # without playbooks: integration/admin/test_subscriptions_in_elections.py
+NET = "127.0.162"
+
+
+def group(path: str, **state: object) -> t.Any:
+    return ask(f"{NET}.11", f"/lab/subscriptions/{path}", "PUT", body=json.dumps(state).encode()).json()
+
+
+def test_status_replay_and_refused_elections(tmp_path: Path) -> None:
+    site = Site(tmp_path, NET, eventstore_version="26.1.0", eventstore_discovery="seeds", eventstore_tls="insecure")
+
+    def run(playbook: str, variables: str, *more: str, code: int = 0) -> str:
+        done = site.play(f"playbooks/{playbook}.yml", "-e", variables, *more)
+        print(done.stdout, done.stderr)
+        assert done.returncode == code
+        return " ".join((done.stdout + done.stderr).split())
+
+    try:
+        site.deploy()
+        group("$all/billing", filtered=True, waiting=50)
+        group("$ce-order/mail", end_parked=5, connected=True)
+        said = run("status", "status_watch=5")
+        assert "$all::billing has waiting events and no consumer (backlog 50" in said
+        assert "-e 'replay_stream=$ce-order' -e replay_group=mail" in said
+        named = "replay_stream=$ce-order replay_group=mail"
+        assert "would replay 5 of 5" in run("replay_parked", named, "--check")
+        run("replay_parked", f"{named} replay_limit=3")
+        assert group("$ce-order/mail")["processed"] == [0, 1, 2]
+        assert "subscription-would-skip" in run("move_leader", "stop_wait=1", code=2)
+        assert "subscription-would-skip" in run("stop", "stop_cluster=cluster1 stop_wait=1", code=2)
+        assert "subscription-would-skip" in run("rolling_restart", "rolling_all=cluster1", code=2)
+        assert group("$all/billing")["skipped"] == 0
+        assert "will skip events" in run("move_leader", "stop_wait=1 allow_skipped_events=billing")
+    finally:
+        site.remove()
