@@ -115,7 +115,9 @@ class ActionModule(HostAction):
             is_kept = found["is_usable"] and (
                 arguments["part"] == sets.AUTHORITIES or folder.is_current(host, present, days)
             )
-            own, key = (next(iter(parse_pem_blocks(present.bundle))), None) if is_kept else folder.sign(host)
+            own, key = (
+                (next(iter(parse_pem_blocks(present.bundle))), None) if is_kept else folder.sign(host, present.bundle)
+            )
             wanted = folder.certificates(host, own)
             if is_kept and sets.compute_next_set(present, wanted, arguments["part"]) == present:
                 return found

@@ -63,6 +63,7 @@ class ActionModule(HostAction):
             kind=params["kind"] or "",
             can_sign=bool(plan["tls"]) and has_authority_key(find_folder(plan, self._find_needle)),
             valid=params["valid"],
+            other_addresses={host: self._list_other_addresses(host) for host in plan["hosts"]},
         )
         chosen = choosing.choose_fence(plan, looks, request)
         fences.refuse(chosen if isinstance(chosen, list) else ())
@@ -73,7 +74,14 @@ class ActionModule(HostAction):
             "is_new": bool(fence) and not owners,
             "outside": record.list_outside(looks, fence),
             "msg": report.summarize_fence(fence) if fence else "",
+            "warnings": report.warn_of_other_addresses(fence) if params["lost"] else [],
         }
+
+    def _list_other_addresses(self, host: str) -> list[str]:
+        """List the address that Ansible connects to, and that of the default route if facts are cached."""
+        own = self.variables["hostvars"].get(host) or {}
+        route = own.get("ansible_facts", {}).get("default_ipv4", {})
+        return [str(own.get("ansible_host", host)), str(route.get("address", ""))]
 
     def _check(self) -> Result:
         """Fail unless this machine can get the fence: nothing must be found wanting after its nodes have stopped."""
@@ -100,9 +108,9 @@ class ActionModule(HostAction):
             )
             fences.refuse([Problem(keeping.LOST, text, hint, self.host)])
 
-    def _count_rules(self, addresses: list[str]) -> dict[str, int]:
+    def _count_rules(self, addresses: list[str], *, partly: bool = False) -> dict[str, int]:
         """Map each address to the number of directions in which this machine drops its packets."""
-        return fences.require_success(self._ask(addresses=addresses))["blocked"] if addresses else {}
+        return fences.require_success(self._ask(addresses=addresses, partly=partly))["blocked"] if addresses else {}
 
     def _require_rules(self, fence: Fence | None) -> None:
         if not fence or fence["kind"] != record.FIREWALL:
@@ -114,7 +122,11 @@ class ActionModule(HostAction):
         if (fences.get_decision(self) or {}).get("is_new"):
             remedies.append(Remedy("If another firewall drops these packets", Again({"fence": record.NETWORK})))
         text = f"iptables and nft show no rules that drop all packets from and to {', '.join(missing)}"
-        fences.refuse([Problem(choosing.NO_FENCE, text, "Only root sees the rules", self.host, remedies)])
+        hint = (
+            "A rule counts only if its chain is reached and no earlier rule can accept the connection, so insert it "
+            "at the top. Reading the rules requires root"
+        )
+        fences.refuse([Problem(choosing.NO_FENCE, text, hint, self.host, remedies)])
 
     def _write(self) -> Result:
         fence = fences.require_fence(self, check_mode=bool(self._task.check_mode))
@@ -133,7 +145,9 @@ class ActionModule(HostAction):
         if not all(map(find_hold_owner, record.list_outside(looks, fence))) or self._task.check_mode:
             return
         others = [choosing.list_machine_addresses(self.plan, host) for host in looks if host != self.host]
-        counts = self._count_rules([address for addresses in others for address in addresses])
+        former = record.get_own_fence(looks.get(self.host, {}))
+        others += [found for host, found in former["against"].items() if host in looks] if former else []
+        counts = self._count_rules([address for addresses in others for address in addresses], partly=True)
         blocked = [address for address, count in counts.items() if count]
         if blocked:
             remove = Shell(self.host, firewall.build_commands(blocked, add=False))

@@ -85,7 +85,7 @@ import typing as t
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.certificates import installed
-from ansible_collections.eventstore.cluster.plugins.module_utils.fence import firewall, record
+from ansible_collections.eventstore.cluster.plugins.module_utils.fence import firewall, record, rules
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
@@ -103,8 +103,8 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
 def run(work: dict[str, t.Any], *, check_mode: bool) -> dict[str, t.Any]:
     """Do what the keys of ``work`` ask for: look at rules, peers or a certificate, or read or replace the record."""
     if "addresses" in work:
-        rules = firewall.read_rules()
-        return {"blocked": {address: firewall.count_directions(rules, address) for address in work["addresses"]}}
+        listing, partly = firewall.read_rules(), work["partly"]
+        return {"blocked": {each: rules.count_directions(listing, each, partly=partly) for each in work["addresses"]}}
     if "peers" in work:
         return {"closed": [address for address in work["peers"] if not firewall.is_reached(address)]}
     if "certificate" in work:

@@ -69,6 +69,7 @@ class Folder:
         self._authorities = {path: read(path) for name, path in files.items() if name.endswith(certificates.ENDINGS)}
         self._nodes = {host: given for host in self._machines for given in self._read_node_files(host)}
         self._unfenced = [host for host, given in self._nodes.items() if not self._fits_fence(given)]
+        self._replaced = {host: self._nodes[host].certificate for host in self._unfenced}
         if self._authority_key:
             self._nodes = {host: given for host, given in self._nodes.items() if host not in self._unfenced}
 
@@ -164,14 +165,19 @@ class Folder:
         name, reserved = read_leaf_name(present.bundle), self._describe_node(host, host).reserved_name
         if leaf is None or (name.startswith(NAME_PREFIX) and name != reserved):  # that of a fence which is given up
             return False
+        if not set(_list_names(self._replaced.get(host, b""))) <= set(leaf.names):
+            return False
         cluster = self._describe_cluster(host, present.bundle)
         authority = certificates.parse_certificate(self._signer)
         is_long = leaf.ends - time.time() > days * 86400 or leaf.ends >= authority.ends
         found = {problem.code for problem in checks.find_certificate_problems(cluster) if problem.where in ("", host)}
         return is_long and authority.thumbprint in cluster.nodes[-1].leaf.signers and found <= {checks.ENDS_SOON}
 
-    def sign(self, host: str) -> Pair:
-        """Sign a new certificate for a machine; raise ConfigError if the nodes would not accept it."""
+    def sign(self, host: str, present: str = "") -> Pair:
+        """Sign a new certificate for a machine; raise ConfigError if the nodes would not accept it.
+
+        Behind a fence it keeps the names of those that it replaces: the folder's, and the machine's ``present`` one.
+        """
         key = certificates.load_private_key(self._read(self._authority_key), self._authority_key)
         if key.public_key() != self._signer.public_key():
             raise ConfigError(
@@ -185,7 +191,8 @@ class Folder:
         )
         # People ask by the name in the inventory. The nodes do not need it, so no certificate is replaced for it.
         is_named = is_name(host) and not certificates.limits_names(self._signer)
-        names = [*dict.fromkeys([*node.names, *node.client_names, *([host] if is_named else [])])]
+        kept = _list_names(self._replaced.get(host, b""), present.encode()) if self._fence_name else []
+        names = [*dict.fromkeys([*node.names, *node.client_names, *kept, *([host] if is_named else [])])]
         pair = certificates.sign(self._signer, key, names, node.reserved_name or shared)
         for problem in checks.find_certificate_problems(self._describe_cluster(host, pair.certificate)):
             if problem.code not in checks.ADVICE:
@@ -211,6 +218,12 @@ class Folder:
             where=self._authority_key,
             hint="Put it there, or remove the key",
         )
+
+
+def _list_names(*bundles: bytes) -> list[str]:
+    """List the DNS names and addresses of the first certificate of each bundle."""
+    leaves = (Certificates({}, certificates.format_pem(certificates.certificates(raw))).leaf for raw in bundles)
+    return [name for leaf in leaves if leaf for name in leaf.names]
 
 
 def find_folder(plan: Plan, find_needle: t.Callable[[str, str], str]) -> str:

@@ -8,9 +8,10 @@ Seeds are no fence. Another common name, another port and a firewall are (measur
 from __future__ import annotations
 
 import hashlib
+import ipaddress
 import json
 import typing as t
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.certificates.checks import COMMON_NAME
@@ -33,6 +34,7 @@ class Request:
 
     ``kind``: firewall or network if the operator has set one up. ``can_sign``: the controller has the key of the CA.
     ``valid``: the machines whose fence counts; None for all.
+    ``other_addresses``: by machine, addresses that the plan lacks, such as the one that Ansible connects to.
     """
 
     lost: t.Sequence[str]
@@ -40,6 +42,7 @@ class Request:
     kind: str = ""
     can_sign: bool = False
     valid: t.Collection[str] | None = None
+    other_addresses: t.Mapping[str, t.Sequence[str]] = field(default_factory=dict)
 
 
 def choose_fence(plan: Plan, looks: Looks, request: Request) -> Fence | list[Problem] | None:
@@ -84,7 +87,7 @@ def _has_fence(node: t.Mapping[str, t.Any], fence: Fence) -> bool:
 
 
 def _make_fence(plan: Plan, looks: Looks, request: Request, earlier: Fence | None) -> Fence | Problem:
-    lost = {host: list_machine_addresses(plan, host) for host in sorted(request.lost)}
+    lost = {host: _list_source_addresses(plan, request, host) for host in sorted(request.lost)}
     fence: Fence = {
         "number": earlier["number"] + 1 if earlier else 1,
         "kind": request.kind,
@@ -121,6 +124,21 @@ def list_machine_addresses(plan: Plan, host: str) -> list[str]:
             addresses.find_advertised_address(options, port).host for port in addresses.list_internal_ports(options)
         )
     return [address for address in dict.fromkeys(map(str, found)) if is_ip(address) and not is_any(address)]
+
+
+def _list_source_addresses(plan: Plan, request: Request, host: str) -> list[str]:
+    """List the addresses from which a lost machine may connect: a node binds no source address."""
+    shared = {
+        address
+        for other in plan["hosts"].keys() - set(request.lost)
+        for address in (*list_machine_addresses(plan, other), *request.other_addresses.get(other, ()))
+    }
+    more = [
+        address
+        for address in request.other_addresses.get(host, ())
+        if is_ip(address) and address not in shared and not ipaddress.ip_address(address).is_loopback
+    ]
+    return list(dict.fromkeys([*list_machine_addresses(plan, host), *more]))
 
 
 def _list_planned_nodes(plan: Plan, hosts: t.Iterable[str]) -> list[NodePlan]:
@@ -197,7 +215,10 @@ def _refuse(plan: Plan, looks: Looks, fence: Fence, names: set[str], ports: set[
     if all(fence["against"].values()):
         rules = firewall.build_commands(record.list_blocked(fence), add=True)
         commands: list[Shell | Again] = [*(Shell(host, rules) for host in looks), Again({"fence": record.FIREWALL})]
-        purpose = "For rules on the machines, which must survive a boot (the same rules in nft count too)"
+        purpose = (
+            "For rules on the machines, which must survive a reboot and also cover any other address or NAT gateway "
+            "of the lost machines (the same rules in nft count too)"
+        )
         remedies.append(Remedy(purpose, *commands))
     lost = ", ".join(fence["against"])
     purpose = f"If a firewall in the network drops all packets from and to {lost}, and will go on doing so"

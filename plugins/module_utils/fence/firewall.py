@@ -1,13 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""The firewall rules of a fence: the commands that make them, and whether a machine has them."""
+"""The firewall rules of a fence: the commands that make them, and the listing of those that a machine has."""
 
 from __future__ import annotations
 
 import contextlib
-import ipaddress
 import os
-import re
 import shutil
 import socket
 import typing as t
@@ -19,10 +17,6 @@ CONNECT_S = 2.5  # a lost packet is sent again after 1 s
 # Both directions: a node that finds an old one by DNS calls it, and most firewalls let the answers in.
 _FLAGS = {"INPUT": "-s", "OUTPUT": "-d"}
 _LISTINGS = (("iptables-save",), ("ip6tables-save",), ("nft", "list", "ruleset"))
-# Only rules without further conditions count. Chains can have names such as ufw-user-input and filter_IN_public.
-_IPTABLES = re.compile(r'-A (\S+) -([sd]) (\S+) (?:-m comment --comment (?:"[^"]*"|\S+) )?-j (?:DROP|REJECT)\b.*')
-_NFT = re.compile(r"ip6? ([sd])addr (\{[^}]*\}|\S+) (?:counter packets \d+ bytes \d+ )?(?:drop|reject)\b.*")
-_CHAINS = {"s": re.compile(r"(?i)input|_in_"), "d": re.compile(r"(?i)output|_out_")}
 
 
 def build_commands(addresses: t.Collection[str], *, add: bool) -> str:
@@ -49,27 +43,4 @@ def is_reached(address: str) -> bool:
     return False
 
 
-def count_directions(rules: str, address: str) -> int:
-    """Return in how many of the two directions the rules drop all packets of an address."""
-    return len({side for side, networks in _parse_rules(rules) if any(_covers(each, address) for each in networks)})
-
-
-def _parse_rules(rules: str) -> t.Iterator[tuple[str, list[str]]]:
-    """Yield s or d, for source or destination, and the networks of each rule that drops this machine's packets."""
-    chain = ""
-    for line in map(str.strip, rules.splitlines()):
-        if line.startswith("chain "):
-            chain = line.split()[1]
-        elif (found := _IPTABLES.fullmatch(line)) and _CHAINS[found[2]].search(found[1]):
-            yield found[2], [found[3]]
-        elif (found := _NFT.fullmatch(line)) and _CHAINS[found[1]].search(chain):
-            yield found[1], found[2].strip("{} ").split(", ")
-
-
-def _covers(network: str, address: str) -> bool:
-    with contextlib.suppress(ValueError):  # a named set or a range, whose addresses are not known here
-        return ipaddress.ip_address(address) in ipaddress.ip_network(network, strict=False)
-    return False
-
-
-__all__ = ["build_commands", "count_directions", "is_reached", "read_rules"]
+__all__ = ["build_commands", "is_reached", "read_rules"]

@@ -24,13 +24,25 @@ def summarize_fence(fence: Fence) -> str:
     return f"The fence{against}: {record.describe_fence(fence)}."
 
 
+def warn_of_other_addresses(fence: Fence | None) -> list[str]:
+    """Say what a firewall must block besides the known addresses."""
+    if not fence or not fence["against"] or fence["kind"] not in (record.FIREWALL, record.NETWORK):
+        return []
+    warning = (
+        f"The old site is only known by the addresses {', '.join(record.list_blocked(fence)) or 'in your firewall'}. "
+        "A node can connect from another source address, such as a second address of its host or a NAT gateway. Block "
+        "those too, or the whole network of the old site. Otherwise the sites can join, and one loses its events."
+    )
+    return [warning]
+
+
 def advise_on_fence(fence: Fence) -> str:
     """Describe a fence, and say what the operator must do to keep it."""
     advice = {
         record.NAME: "Later runs keep the name. Never give such a certificate to one of those machines by hand.",
         record.PORT: "The inventory must have this port, or later runs refuse. Clients need it too.",
         record.FIREWALL: "Whether the rules survive a boot was NOT checked: save them now, as with "
-        "`netfilter-persistent save`. Nor was it checked that no earlier rule lets these machines in.",
+        "`netfilter-persistent save`.",
     }.get(fence["kind"], _OF_NETWORK)
     return f"{summarize_fence(fence)} {advice}"
 
@@ -64,4 +76,4 @@ def report_old_records(fence: Fence, resolved: t.Mapping[str, t.Sequence[str] | 
     return lines
 
 
-__all__ = ["advise_on_fence", "list_dns_names", "report_old_records", "summarize_fence"]
+__all__ = ["advise_on_fence", "list_dns_names", "report_old_records", "summarize_fence", "warn_of_other_addresses"]

@@ -38,7 +38,6 @@ class Node:
     leader: str = ""
     is_held: bool = False
     uses_archive: bool = False
-    is_archiver: bool = False
 
     @property
     def is_leader(self) -> bool:
@@ -83,7 +82,6 @@ def describe_nodes(plan: Plan, looks: Looks, logs: t.Mapping[str, LogFacts], clu
                 leader=_find_leader(server, cluster) if server else "",
                 is_held=bool(hold and hold.operation == PLAYBOOK and "stop_cluster" in hold.arguments),
                 uses_archive=any(node["archive"] is not False for node in own),
-                is_archiver=any(node["role"] == "archiver" for node in own),
             )
         )
     return nodes

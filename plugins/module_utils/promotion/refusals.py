@@ -135,6 +135,21 @@ def _no_member_is_given_up(sites: Sites, request: Request) -> Problems:
         yield Problem("promote-leader-alive", text, UNCHANGED, remedies=[again])
 
 
+def _no_archived_history_is_abandoned(sites: Sites, request: Request) -> Problems:
+    kept = read_beginning(sites.best.log["history"]) if sites.best else 0
+    newer = [
+        node for node in sites.returning if read_beginning(node.log["history"]) > kept and not is_only_marked(node)
+    ]
+    if newer and any(node.uses_archive for node in (*sites.current, *newer)):
+        yield Problem(
+            "promote-archive",
+            f"the failover to {join_hosts(newer)} cannot be abandoned, because the archive may contain their log. It "
+            "would replace the log that you want to keep",
+            f"{UNCHANGED}. Keep the roles of the failover in the inventory",
+            remedies=[Remedy("To take the old site back and export its events", repeat(request, start_empty=""))],
+        )
+
+
 def _list_voters_without_a_place(sites: Sites, request: Request) -> list[Node]:
     """List the planned voters that lack the log, if they cannot start beside those that have it."""
     old = [node for node in sites.returning if node.is_to_vote]
@@ -163,7 +178,11 @@ def _the_old_site_gets_no_vote(sites: Sites, request: Request) -> Problems:
         "eventstore_role: read_only for all others. When these have copied the log, exchange the roles to move there",
         remedies=[
             Remedy("Each time that the roles have changed", repeat(request)),
-            *([advise_to_give_up(request, [node for node in sites.current if node.log["end"]])] if is_fork else []),
+            *(
+                [advise_to_give_up(request, [node for node in sites.current if node.log["end"]])]
+                if is_fork and not best.uses_archive
+                else []
+            ),
         ],
     )
 
@@ -200,6 +219,7 @@ CONDITIONS: tuple[t.Callable[[Sites, Request], Problems], ...] = (
     _there_is_a_log,
     _there_is_one_database,
     _no_member_is_given_up,
+    _no_archived_history_is_abandoned,
     _the_old_site_gets_no_vote,
     _no_old_node_replaces_an_absent_voter,
     _no_node_sees_another_leader,
@@ -252,18 +272,17 @@ def _the_lost_have_no_vote(sites: Sites, request: Request) -> Problems:
         )
 
 
-def _no_lost_archiver_writes(sites: Sites, request: Request) -> Problems:
-    """Refuse an archive to which the old site may write: at each start a node takes from it what its log lacks."""
+def _the_old_site_has_no_archive(sites: Sites, request: Request) -> Problems:
+    """Refuse an archive that both sites use: at each start a node takes from it what its log lacks, unchecked."""
     using = [node for node in sites.current if node.uses_archive]
-    is_safe = request.typed.get("archive_closed") == request.cluster or any(node.is_archiver for node in sites.current)
-    if using and request.lost and list_promoted(sites) and not is_safe:
+    if using and request.lost and list_promoted(sites) and request.typed.get("archive_closed") != request.cluster:
         yield Problem(
             "promote-archive",
-            "the nodes have an archive, and the archiver is not among them. If it is only cut off, it goes on to "
-            "archive the old site's log, which then replaces the end of the new one",
-            f"{UNCHANGED}. Take the right to write to the archive from the lost machines",
+            "both sites use one archive, which no fence covers. A node that starts replaces the end of its log with "
+            "newer chunks from the archive, so either site could overwrite the other's events",
+            f"{UNCHANGED}. Revoke the lost machines' permission to read and to write the archive",
             join_hosts(using),
-            [Remedy("When they cannot write there", repeat(request, archive_closed=request.cluster))],
+            [Remedy("When they can neither read nor write it", repeat(request, archive_closed=request.cluster))],
         )
 
 
@@ -288,7 +307,7 @@ WITHOUT_A_LEADER: tuple[t.Callable[[Sites, Request], Problems], ...] = (
     _each_running_node_answers,
     _the_voters_cannot_go_on,
     _the_lost_have_no_vote,
-    _no_lost_archiver_writes,
+    _the_old_site_has_no_archive,
     _the_best_log_votes,
 )
 

@@ -9,6 +9,7 @@ from pathlib import Path
 from unittest.mock import MagicMock
 
 import pytest
+from cryptography import x509
 
 from ansible_collections.eventstore.cluster.plugins.action import es_certificates, es_fence, es_machine
 from ansible_collections.eventstore.cluster.plugins.module_utils.certificates.sets import read_leaf_name
@@ -126,6 +127,21 @@ def test_an_older_folder_is_refused_or_signed_anew(folder):
         (folder / host / "node.crt").unlink()
     again = run(es_certificates, {}, "es4", plan, look_at(plan, FIRST + SECOND), there)[-1][1]
     assert read_leaf_name(again["certificate"]) == "eventstoredb-node"
+
+
+@pytest.mark.parametrize("is_in_folder", [True, False])
+def test_the_certificate_of_a_fence_keeps_the_names_that_clients_use(folder: Path, is_in_folder: bool) -> None:
+    names = ("10.0.0.4", "orders.example.org", "*.db.example.org", "10.9.9.9")
+    own = leaf(*names, key=rsa_key(1)).certificate_pem
+    (folder / "ca/ca.key").write_bytes(authority().key_pem())
+    if is_in_folder:
+        (folder / "es4/node.crt").write_bytes(own)
+    there = {"present": {"authorities": {}, "bundle": "" if is_in_folder else own.decode()}, "is_usable": True}
+    plan, _fence, looks = promote({"certificates": str(folder)}, {"certificates": str(folder)})
+    signed = run(es_certificates, {}, "es4", plan, looks, there)[-1][1]["certificate"]
+    extensions = x509.load_pem_x509_certificate(signed.encode()).extensions
+    found = extensions.get_extension_for_class(x509.SubjectAlternativeName).value
+    assert {str(name.value) for name in found} == {*names, "es4"}
 
 
 def test_no_common_name_changes_while_a_second_site_is_not_seen(folder):

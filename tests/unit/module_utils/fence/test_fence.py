@@ -15,8 +15,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.checks.peers im
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed import changes
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.checks import check_record
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.fence import firewall, keeping, record, report
+from ansible_collections.eventstore.cluster.plugins.module_utils.fence import keeping, record, report
 from ansible_collections.eventstore.cluster.plugins.module_utils.fence.record import OPTION
+from ansible_collections.eventstore.cluster.plugins.module_utils.fence.rules import count_directions
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.starts import compute_effective_options
 from tests.doubles.sites import FIRST, SECOND, choose, look_at, plan_sites, promote
 
@@ -243,14 +244,14 @@ def test_a_record_that_cannot_be_read_is_not_taken_for_none(tmp_path):
     assert codes(keeping.check_fence("site", after, looks)) == codes(choose(after, looks)) == ["fence-unreadable"]
 
 
-NFT = "table inet filter {{\n chain {} {{\n  {}\n }}\n}}"
+NFT = "table inet filter {{\n\tchain c {{\n\t\ttype filter hook {} priority 0;\n\t\t{}\n\t}}\n}}"
 
 
 @pytest.mark.parametrize(
     ("rules", "directions"),
     [
         ("-A INPUT -s 10.0.0.1/32 -j DROP\n-A OUTPUT -d 10.0.0.1/32 -j DROP", 2),
-        ('-A ufw-user-input -s 10.0.0.0/29 -m comment --comment "old site" -j REJECT --reject-with x', 1),
+        ('-A INPUT -s 10.0.0.0/29 -m comment --comment "old site" -j REJECT --reject-with x', 1),
         ("-A INPUT -s 10.0.0.11/32 -j DROP", 0),
         ("-A INPUT -s 10.0.0.1/32 -j ACCEPT", 0),
         ("-A INPUT -s 10.0.0.1/32 -p tcp -m tcp --dport 22 -j DROP", 0),
@@ -263,7 +264,7 @@ NFT = "table inet filter {{\n chain {} {{\n  {}\n }}\n}}"
     ],
 )
 def test_only_a_rule_that_drops_all_packets_of_the_machine_counts(rules, directions):
-    assert firewall.count_directions(rules, "10.0.0.1") == directions
+    assert count_directions(rules, "10.0.0.1") == directions
 
 
 def test_names_that_lead_to_the_old_site_are_named():
@@ -276,3 +277,10 @@ def test_names_that_lead_to_the_old_site_are_named():
     machine, left = {**after["hosts"]["es4"], "dns": after["dns"]}, ["10.0.0.4", "10.0.0.5"]
     (missing,) = check_cluster_dns(machine, lambda *_name, **_how: left, fence)
     assert "10.0.0.6" in missing.text
+
+
+def test_a_firewall_also_blocks_the_other_addresses_of_lost_machines():
+    others = {"es1": ["10.9.0.1", "es1.test"], "es2": ["127.0.0.1"], "es3": ["10.8.0.1"], "es4": ["10.8.0.1"]}
+    fence = choose(plan_sites(SECOND), look_at(plan_sites(FIRST), SECOND), kind="firewall", other_addresses=others)
+    assert record.list_blocked(fence) == ["10.0.0.1", "10.9.0.1", "10.0.0.2", "10.0.0.3"]
+    assert "another source address" in report.warn_of_other_addresses(fence)[0]

@@ -251,7 +251,16 @@ REFUSED: dict[str, tuple[list[Node], steps.Request, str]] = {
     "_each_running_node_answers": ([*ORPHANS[:2], orphan("es6", state="")], AFTER_A_LOSS, "not-healthy"),
     "_the_voters_cannot_go_on": (STOPPED, ask(), "promote-no-leader"),
     "_the_lost_have_no_vote": (ORPHANS, replace(AFTER_A_LOSS, size=5), "cluster-size-changes"),
-    "_no_lost_archiver_writes": ([orphan(host, uses_archive=True) for host in NEW], AFTER_A_LOSS, "promote-archive"),
+    "_no_archived_history_is_abandoned": (
+        [replace(node, uses_archive=True) for node in OLDER_INVENTORY],
+        ask(given_up=NEW),
+        "promote-archive",
+    ),
+    "_the_old_site_has_no_archive": (
+        [orphan(host, uses_archive=True) for host in NEW],
+        AFTER_A_LOSS,
+        "promote-archive",
+    ),
     "_the_best_log_votes": ([*ORPHANS, stop(make("es3", end=501))], ask(lost=OLD[:2]), "promote-better-log"),
     "_there_is_a_leader": ([orphan(host, is_to_vote=False) for host in NEW], ask(), "promote-no-leader"),
     "_the_size_stays": (HEALTHY[:4], ask(size=1), "cluster-size-changes"),
@@ -274,9 +283,8 @@ def test_each_condition_has_a_case_that_no_other_refuses(monkeypatch: pytest.Mon
         assert refusals.find_refusal(sites, request) is None
 
 
-def test_an_archive_is_safe_with_its_archiver_in_the_new_site_or_by_the_word_of_the_operator() -> None:
+def test_an_archive_is_safe_only_by_the_word_of_the_operator() -> None:
     nodes = [orphan(host, uses_archive=True) for host in NEW]
-    assert decide([*nodes, orphan("es7", is_archiver=True)], AFTER_A_LOSS)
     assert decide(nodes, replace(AFTER_A_LOSS, typed={"archive_closed": "orders"}))
 
 
