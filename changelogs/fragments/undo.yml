@@ -16,7 +16,7 @@ bugfixes:
     ``inspect`` shows the events that a pending truncation will delete, says when the start of the log is archived, is not misled by a wrong timestamp, and
     no longer reads a date or a Unix time as a position. It lists truncations of link streams, metadata that are not strict JSON, and long names in full.
   - >-
-    ``restore_until`` accepts a time between the last write and a later backup.
+    ``restore_until`` accepts a time between the last write and a later backup. If no local log has the time, it gets a backup from off-site storage.
 minor_changes:
   - >-
     All time options share one grammar. ``inspect`` accepts durations such as ``90m``, dates, and times without a zone, which are in UTC. Positions can be

@@ -12,7 +12,8 @@
     preflight_only_version: true
 
 - name: Find what to restore
-  ansible.builtin.include_tasks: "{{ 'restore_find_limited.yml' if __restore_others else 'restore_find.yml' }}"
+  ansible.builtin.include_tasks: "{{ 'restore_find_limited.yml' if __restore_others
+    else 'restore_find_offsite.yml' if __restore_request.list else 'restore_find.yml' }}"
 
 - name: Choose the files to restore
   eventstore.cluster.es_restore_step: {step: describe, request: "{{ __restore_request }}"}

@@ -8,7 +8,7 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import collect_preflight_results
-from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import losses, task
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import choosing, losses, task
 from ansible_collections.eventstore.cluster.plugins.module_utils.delta import blueprint, costs, deciding
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     EventStoreError,
@@ -22,7 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import n
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.restoring import CONTROLLER, Restore, StepFailed
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
 
-PLANNING = ("look", "decide", "survey", "describe", "measure", "approve")
+PLANNING = ("look", "decide", "survey", "download", "describe", "measure", "approve")
 STEPS = (*PLANNING, "stage", "relay", "receive", "discard", "replace", "finish")
 _TEXTS = ("source", "backup", "copy", "confirmed", "again", "discard", "clone_of", "list", "receive", "fetch", "report")
 _REQUEST: Spec = {"until": {"type": "str"}, **{name: {"type": "str", "default": ""} for name in _TEXTS}}
@@ -94,8 +94,7 @@ class ActionModule(Action):
             raise TaskFailure.of(found["problems"])
         having, receives = found["machines"], steps["stages"] and found["is_away"]
         if receives and not request.is_dry_run:
-            wanted = {"cluster": asked["source"], "backup": found["name"], "command": asked["receive"]}
-            restore.run("es_backup_receive", {**wanted, **restore.store_option})
+            self._receive_backup(found["name"])
             having = [self.target]
         previews = steps["stages"] and not (receives and request.is_dry_run)
         decision = {**steps, "backup": found["name"], "named": named, "having": having, "previews": previews}
@@ -142,6 +141,42 @@ class ActionModule(Action):
                 restore.note("survey", {name: found[name] for name in ("survey", "nodes")})
                 if self._is_first:
                     restore.note("survey", task.survey(self._controller_options), CONTROLLER)
+
+    def _download(self) -> Result:
+        """Get backups from off-site storage if no log on a host or the controller has the point."""
+        restore, asked = self._restore, self._restore.asked
+        point, received = task.read_point(asked), list[str]()
+        local = [backup["name"] for found in restore.recall("store").values() for backup in found["backups"]]
+        while point and not restore.decision["backup"] and (refusal := self._try_choice()):
+            offsite = restore.run("es_backup_info", {"cluster": asked["source"], "command": asked["list"]})["away"]
+            name = choosing.pick_download(refusal.codes, point, offsite, [*local, *received])
+            if not name:
+                break
+            if not asked["receive"]:
+                hint = f"{self._request.refused} Off-site backup {name} may help: set eventstore_backup_receive"
+                raise ServiceError(refusal.problem, hint=hint, codes=refusal.codes)
+            show(f"No local log can be restored to {point}, so backup {name} is needed from off-site storage")
+            if self._request.is_dry_run:
+                restore.note("decision", {**restore.decision, "previews": False}, CONTROLLER)
+                break
+            self._receive_backup(name)
+            received.append(name)
+            self._survey()
+        return {"changed": bool(received)}
+
+    def _try_choice(self) -> ServiceError | None:
+        """Return the reason why no surveyed log has the point, if there is one."""
+        try:
+            if surveys := self._restore.recall("survey"):
+                task.choose(self._cut_options, surveys)
+        except ServiceError as refusal:
+            return refusal
+        return None
+
+    def _receive_backup(self, name: str) -> None:
+        restore = self._restore
+        wanted = {"cluster": restore.asked["source"], "backup": name, "command": restore.asked["receive"]}
+        restore.run("es_backup_receive", {**wanted, **restore.store_option})
 
     def _describe(self) -> None:
         """Choose the target state, count what it drops, and list the files from which this host could build it."""

@@ -27,6 +27,7 @@ options:
       look: Lists the backups of the host, and checks that its nodes would keep restored data.
       decide: Finds the backup, and decides whether the restore begins or continues. Runs once.
       survey: Finds the point in each log of the host.
+      download: Gets backups from off-site storage if no local log has the point. Runs once.
       describe: Chooses the target state, counts the dropped events, and lists the files of a source.
       measure: Works out what each node keeps, reads and transfers.
       approve: Shows the plan, or refuses it. Runs once.

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The export of a stream over OpenSSH with sudo: ``python tests/bench/export.py [EVENTS]``, as root.
 
-Each event has 400 bytes of JSON, half of them random hex digits. The time is that of the task. For comparison, the same
-export runs as a local process, without Ansible and ssh.
+Each event has 400 bytes of JSON: first with a random ID, then half random, which compresses badly. The time is that of
+the task. For comparison, the same export runs as a local process.
 """
 
 from __future__ import annotations
@@ -27,13 +27,13 @@ from tests.doubles.hosts.transfers import DATA, Transfers
 TARGET_MB_S = 26
 
 
-def measure(count: int) -> int:
-    hosts, chance = Transfers(4096, 65536), random.Random(1)
-    hosts.leave_out_the_jump_host()
+def measure(hosts: Transfers, count: int, digits: int) -> int:
+    chance = random.Random(1)
     writer = logs.Writer(Path("/run/lab-hosts/es1/data"), chunk_size=256 * 2**20, step=1000)
     writer.elect()
     for number in range(count):
-        writer.write(b"order-1", number, b'{"id": "%0200x", "note": "%b"}' % (chance.getrandbits(800), b"text " * 36))
+        values = digits, chance.getrandbits(4 * digits), b"text " * ((380 - digits) // 5)
+        writer.write(b"order-1", number, b'{"id": "%0*x", "note": "%b"}' % values)
     db, program, file = writer.close(), Path("/run/es-manager.pyz"), network.HOME / "events.jsonl"
     task = {
         "eventstore.cluster.es_inspect": {"cluster": "orders", "data": [DATA], "stream": "order-1", "export": str(file)}
@@ -56,7 +56,9 @@ def measure(count: int) -> int:
     )
     local_s, speed = time.monotonic() - started, len(local) / 1e6 / (ended - began)
     assert (file.read_bytes(), local.count(b"\n")) == (local, count)
+    file.unlink()
     ratio = (ended - began) / local_s
+    print(f"{digits} random digits:", end=" ")
     print(f"{len(local) / 1e6:.0f} MB at {speed:.0f} MB/s (target {TARGET_MB_S}), {ratio:.1f} x the local time")
     return int(speed < TARGET_MB_S)
 
@@ -64,7 +66,9 @@ def measure(count: int) -> int:
 def main() -> int:
     count = sys.argv[1] if sys.argv[1:] else "200000"
     if "LAB_HOSTS_IMAGE" in os.environ:
-        return measure(int(count))
+        hosts = Transfers(4096, 65536)
+        hosts.leave_out_the_jump_host()
+        return max(measure(hosts, int(count), digits) for digits in (32, 200))
     status = network.in_a_box(__file__, count)
     return 0 if status == 77 else status
 

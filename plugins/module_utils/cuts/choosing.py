@@ -22,7 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     ServiceError,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.finding import AMBIGUOUS
-from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import Point, format_time
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import Point, format_time, read_time
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.surveying import Offer, Survey
@@ -67,7 +67,7 @@ def choose(surveys: t.Mapping[str, Survey], point: Point, *, named: str = "", un
     if chosen["around"]:  # as a date, a Unix time, or a position that lacks a digit
         raise ServiceError(
             f"no record begins or ends at {point}. The nearest begin at {chosen['around']}",
-            hint=f"{REFUSED}. Take a position of a record, or write a time as 2026-12-18T14:05:00Z",
+            hint=f"{REFUSED}. Give the position of a record, or a time as 2026-12-18T14:05:00Z or @1797602700",
             remedies=[Remedy("To see what the log holds", Playbook("inspect"))],
             codes=[NOT_IN_LOG],
         )
@@ -207,9 +207,22 @@ def _choose_whole(best: Offer, witnesses: t.Iterable[Offer], point: Point) -> Of
     )
 
 
+def pick_download(codes: t.Collection[str], point: Point, offsite: t.Iterable[str], local: t.Container[str]) -> str:
+    """Return the off-site backup that may resolve a refusal with these codes; empty if none is left to try.
+
+    That is the first backup after the time. If a scavenge is in the way, the last one before it is needed too.
+    """
+    if not point.is_time or not {NOT_IN_LOG, SCAVENGED}.intersection(codes):
+        return ""
+    dated = sorted((read_time(name.partition("-")[0]) or 0, name) for name in offsite)
+    after = [name for time, name in dated if time >= point.value][:1]
+    before = [name for time, name in dated if time < point.value and SCAVENGED in codes][-1:]
+    return next((name for name in (*after, *before) if name not in local), "")
+
+
 def describe_source(offer: Offer) -> str:
     """Name the log of an offer, and where it is."""
     return f"{'backup ' if offer['kind'] == BACKUP else ''}{offer['name']} on {offer['machine'] or 'the controller'}"
 
 
-__all__ = ["REFUSED", "choose", "collect_offers", "describe_source"]
+__all__ = ["REFUSED", "choose", "collect_offers", "describe_source", "pick_download"]

@@ -10,6 +10,7 @@ import contextlib
 import itertools
 import typing as t
 import zlib
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import database, meter
@@ -38,6 +39,7 @@ if t.TYPE_CHECKING:
 Params = t.Mapping[str, t.Any]
 LAG_BYTES = 64 * 1024 * 1024  # running nodes are looked at at different moments, so their logs differ by this much
 CHECKED_BYTES = 256 * 1024 * 1024  # each host checks this much of the span before one is chosen
+BATCH_BYTES = 4 * 1024 * 1024
 PAGE_BYTES = 8 * 1024 * 1024  # of an export, compressed; a module's result is held in memory several times
 
 
@@ -195,15 +197,29 @@ class _Page:
 
     def fill(self, events: t.Iterator[Record]) -> t.Iterator[Record]:
         """Add events and pass them on, until the page is full."""
-        for event in events:
-            yield event
-            if self._stream in (None, event.stream):
-                for piece in exporting.format_pieces(event, with_data=True):
-                    self._packed += self._packer.compress(piece.encode())
+        pieces: list[str] = []
+        size, batch_size = 0, min(BATCH_BYTES, PAGE_BYTES)
+        with ThreadPoolExecutor(1) as thread:  # zlib takes as long as the formatting, and can run beside it
+            packing = thread.submit(self._pack, [])
+            for event in events:
+                yield event
+                for piece in (
+                    exporting.format_pieces(event, with_data=True) if self._stream in (None, event.stream) else ()
+                ):
+                    pieces.append(piece)
+                    size += len(piece)
+                    if size >= batch_size:
+                        packing.result()
+                        packing, pieces, size = thread.submit(self._pack, pieces), [], 0
                 # The events of an explicit transaction lie before its commit, so no page can end at one.
                 if len(self._packed) >= PAGE_BYTES and event.flags & COMMITTED:
                     self._next = event.end
-                    return
+                    break
+            packing.result()
+        self._pack(pieces)
+
+    def _pack(self, pieces: list[str]) -> None:
+        self._packed += self._packer.compress("".join(pieces).encode())
 
     def describe(self) -> dict[str, t.Any]:
         return {"page": base64.b64encode(self._packed + self._packer.flush()).decode(), "next": self._next}

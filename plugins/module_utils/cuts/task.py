@@ -50,6 +50,7 @@ def choose(params: Params, results: t.Mapping[str, Result]) -> Result:
         lines = [
             f"{params['target']} gets the log before {point}, which ends at position {offer['kept']['end']}",
             f"It comes from {choosing.describe_source(offer)}{base}",
+            *([f"Warning: {point.value} was read as a position, not as a time"] if point.looks_like_time else []),
             *([losses.format_revival(offer["base"])] if offer["may_revive"] else []),
         ]
     elif offers := choosing.collect_offers(surveys):

@@ -12,10 +12,10 @@ from unittest import mock
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, store
-from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import inspecting, spans, task
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import choosing, inspecting, spans, task
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.sources import Source
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import format_time
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import Point, format_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import open_log
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data
 from tests.doubles import logs
@@ -460,3 +460,10 @@ def test_a_chunk_with_a_wrong_checksum_is_neither_cut_nor_inspected(tmp_path: Pa
     )
     (warning,) = inspecting.inspect(hosts["es1"].params | asked)["summary"]["warnings"]
     assert f"{chunk}: wrong checksum" in warning
+
+
+def test_only_the_offsite_backups_around_the_time_are_downloaded() -> None:
+    names, point = [f"202612{day}T000000Z-es1-database" for day in (17, 18, 19, 20)], Point(NOON, is_time=True)
+    assert choosing.pick_download(["point-not-in-log"], point, names, []) == names[2]
+    assert choosing.pick_download(["point-not-in-log"], point, names, names[2:3]) == ""
+    assert choosing.pick_download(["point-scavenged"], point, names, names[2:3]) == names[1]
