@@ -64,6 +64,7 @@ class Copier:
     """One attempt at a backup.
 
     Set ``partial`` to resume an interrupted one, and ``keeps_corrupt`` to record corrupt files and continue.
+    ``suspects``: files in which a verification has found corruption that their own checksum cannot show.
     """
 
     def __init__(
@@ -75,6 +76,7 @@ class Copier:
         self._copied_bytes = self._unlinked_bytes = 0
         self.partial: Partial | None = None
         self.keeps_corrupt = False
+        self.suspects: t.Collection[str] = ()
 
     def fill(self) -> Copied:
         """Do as the function ``fill``."""
@@ -83,6 +85,7 @@ class Copier:
             look_at(self._last, self._disk)
         with self.partial.open(self._new) if self.partial else self._backups.begun(self._new):
             self._run()
+            self._new.corrupt = sorted({*self._new.corrupt, *(self._new.files.keys() & set(self.suspects))})
             if self.partial:
                 self.partial.seal(self._new.files)
             require_whole(self._new)

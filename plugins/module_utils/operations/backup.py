@@ -26,7 +26,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_asi
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import keyed
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import read_settings
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import LAST_BACKUP
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import CHUNK, LAST_BACKUP
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     ConfigError,
     Playbook,
@@ -35,6 +35,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import locations
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import record
 from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import join_names
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data
@@ -174,6 +175,7 @@ def run(
         except copying.Corrupt as error:
             if not params.get("skip_corrupt"):
                 raise
+            _record_faults(source, [error.path])
             warning = f"{node.name} was not backed up: {error.where}/{error.problem}. Repair that node"
             return {"changed": False, "corrupt_file": str(error.path), "warnings": [warning]}
         if params.get("is_extra"):
@@ -181,6 +183,7 @@ def run(
         warnings = [] if new.corrupt else machine.note(new, db, began)
         outcome = retention.apply(backups, params["keep"], new.name)
     if new.corrupt:
+        _record_faults(source, [data_dirs[part] / name for part, name in map(os.path.split, new.corrupt)])
         raise _explain_corruption(new)
     warnings += [*stops.warnings, *_warn(backups, new, copied, outcome)]
     return {
@@ -210,13 +213,32 @@ def _blame_storage(backups: store.Store) -> t.Iterator[None]:
         ) from None
 
 
+def _list_suspects(source: Source) -> list[str]:
+    """List the known corrupt chunks that a copy would accept: those that differ from the peers, and the active one."""
+    db = source.data_dirs[DB]
+    faults = record.read(db).faults if source.backups.disk.is_local else {}
+    chunks = sorted(filter(CHUNK.fullmatch, os.listdir(db))) if faults else []
+    return [name for name in chunks if name in faults and (faults[name].is_difference or name == chunks[-1])]
+
+
+def _record_faults(source: Source, paths: t.Iterable[Path]) -> None:
+    """Store the corrupt files with the result of the last verification, so that status and the alerts report them."""
+    db, index = source.data_dirs[DB], source.data_dirs[INDEX]
+    names = [path.name if path.parent == db else f"{INDEX}/{path.name}" for path in paths if path != db]
+    if names:
+        with contextlib.suppress(OSError):  # the data disk may be full or failing
+            known = record.read(db)
+            found = {name: record.make_fault(db, index, name, "does not match its checksum") for name in names}
+            record.write(db, known._replace(faults={**found, **known.faults}))
+
+
 def _explain_corruption(new: store.Backup) -> ServiceError:
     return ServiceError(
-        f"the node's data is corrupt: wrong checksum in {join_names(new.corrupt)}",
+        f"the node's data is corrupt in {join_names(new.corrupt)}",
         where=new.node,
         hint=f"The backup was kept as {new.path} and marked as failed. It replaces no intact backup",
         codes=["data-damaged"],
-        remedies=[Remedy("To see the intact backups", Playbook("backups"))],
+        remedies=[Remedy("To list the backups", Playbook("backups"))],
     )
 
 
@@ -269,10 +291,14 @@ def make(
     keeps_corrupt: bool = False,
 ) -> copying.Copied:
     """Fill and finish the new backup."""
+    suspects = _list_suspects(source)
+    if suspects and not keeps_corrupt:
+        raise copying.Corrupt(source.data_dirs[DB] / suspects[0], "it has failed the last verification")
     for attempt in range(1, ATTEMPTS + 1):
         require_quiet(new.node, source)
         copier = copying.Copier(source.backups, new, source.data_dirs, last, keep)
         copier.partial, copier.keeps_corrupt = partial, keeps_corrupt
+        copier.suspects = [f"{DB}/{name}" for name in suspects]
         try:
             return copier.fill()
         except copying.Moved as moved:

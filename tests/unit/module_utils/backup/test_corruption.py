@@ -15,6 +15,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, receiving, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import record
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import backup
 from tests.doubles import logs
 from tests.doubles.database import TABLE, Database, back_up
@@ -68,6 +69,7 @@ def test_a_corrupt_file_is_named_and_is_copied_again_after_its_repair(node: Node
     flip(node.locate(name), at)
     assert node.back_up(skip_corrupt=True)["corrupt_file"] == str(node.locate(name))
     assert node.list_damage() == []
+    assert list(record.read_faults(node.database.path)) == [name.removeprefix("db/")]
     with pytest.raises(ServiceError, match=f"es1/database: .* {name}.*data-damaged"):
         node.back_up()
     assert node.list_damage() == [[name]]
@@ -174,3 +176,12 @@ def test_a_corrupt_copy_is_replaced_only_by_an_intact_one(node: Node, tmp_path: 
     assert node.list_damage() == [[CHUNK]]
     receiving.receive(node.backups, made.name, f'cp -aT {sent} "$BACKUP"')
     assert (node.list_damage(), (made / CHUNK).read_bytes()) == ([[]], node.locate(CHUNK).read_bytes())
+
+
+def test_known_corruption_with_a_valid_checksum_gives_no_good_backup(node: Node) -> None:
+    db, name = node.database.path, node.locate(CHUNK).name
+    record.write(db, record.Record(1, {name: record.make_fault(db, db / "index", name, "differs", is_difference=True)}))
+    assert "corrupt_file" in node.back_up(skip_corrupt=True)
+    with pytest.raises(ServiceError, match=name):
+        node.back_up()
+    assert node.list_damage() == [[CHUNK]]
