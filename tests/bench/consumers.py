@@ -37,6 +37,7 @@ GROUPS = {f"g{number}": {**IDLE, "groupName": f"g{number}"} for number in range(
 
 class Leader(BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
 
     def do_GET(self) -> None:
         found = GROUPS[self.path.split("/")[3]] if self.path.endswith("/info") else list(GROUPS.values())

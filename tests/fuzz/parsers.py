@@ -14,6 +14,7 @@ import typing as t
 import zipfile
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity, untrusted_input
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.groups import parse_group
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import (
     checks,
     document,
@@ -192,6 +193,7 @@ def parsers() -> dict[str, Parser]:
         "endpoint by name": Parser(lambda text: Endpoint.parse(text, names=True), ["node1.example.org:2113"]),
         "ends": Parser(exit_reasons.read, [ENDED]),
         "gossip": Parser(lambda raw: members.parse(raw, where="x"), gossip),
+        "group": Parser(parse_group, [b'{"readBufferCount": 5, "config": {}, "lastKnownEventPosition": "C:1/P:1"}']),
         "http": Parser(_answer, [HTTP, SIZED]),
         "http request": Parser(server.parse_head, [b"POST /gossip?x=1 HTTP/1.1\r\nHost: x\r\nContent-Length: 3"]),
         "json": Parser(untrusted_input.parse_json, ['{"a": [1, -2.5e3, "\\u00fc\\ud834\\udd1e", null]}']),

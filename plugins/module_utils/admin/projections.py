@@ -304,7 +304,7 @@ def find_projection_problems(found: Found, enabled: t.Collection[str] = ()) -> t
     if again:
         yield Problem(
             "projections-enabled",
-            f"enabled again: {', '.join(again)}, which had faulted or stalled",
+            f"enabled again: {', '.join(again)}, which had stalled after an election or an error",
             "If it happens again, look for the cause in the leader's log",
         )
 

@@ -95,6 +95,17 @@ def test_each_parked_message_is_replayed_once(nodes: ModernNodes) -> None:
     assert group(nodes, "orders/once")["processed"][80:] == [78, 79]
 
 
+def test_a_batch_is_parked_again_if_the_consumer_leaves(nodes: ModernNodes) -> None:
+    group(nodes, "orders/leaves", first_parked=3, end_parked=9, connected=True, acknowledges=False)
+    with ThreadPoolExecutor() as pool:
+        running = pool.submit(replay, nodes, "leaves")
+        until("the batch is in memory only", lambda: group(nodes, "orders/leaves")["first_parked"] == 9)
+        group(nodes, "orders/leaves", connected=False)
+        with pytest.raises(EventStoreError, match="the consumer was disconnected"):
+            running.result()
+    assert group(nodes, "orders/leaves")["first_parked"] == 3
+
+
 def test_a_replay_that_is_stuck_is_refused(nodes: ModernNodes) -> None:
     group(nodes, "orders/stuck", end_parked=3, connected=True)
     nodes.ask(nodes.leader(), "/subscriptions/orders/stuck/replayParked?stopAt=0", "POST", user=ADMIN)
@@ -102,7 +113,10 @@ def test_a_replay_that_is_stuck_is_refused(nodes: ModernNodes) -> None:
         replay(nodes, "stuck")
 
 
-@pytest.mark.parametrize(("first", "said"), [(1, "1 to 50 are parked again"), (0, "processed event 0@orders")])
+@pytest.mark.parametrize(
+    ("first", "said"),
+    [(1, "1 to 50 are parked again"), pytest.param(0, "processed event 0@orders", marks=pytest.mark.slow)],
+)
 def test_a_replay_survives_an_election(nodes: ModernNodes, first: int, said: str) -> None:
     name = f"from{first}"
     group(nodes, f"orders/{name}", first_parked=first, end_parked=60, connected=True, acknowledges=False)

@@ -77,6 +77,16 @@ def test_what_gossip_does_not_tell(program, scripted_cluster) -> None:
     assert "projections-faulted: orders is Faulted: its script took too long" in line
 
 
+def test_a_stalled_projection_is_found_if_the_timeout_allows(program, scripted_cluster) -> None:
+    serve(scripted_cluster, *IPS)
+    stalled = {"name": "orders", "status": "Running", "checkpointStatus": "Writing (1)", "bufferedEvents": 399}
+    scripted_cluster.answer(f"{IPS[0]}:2113", "/projections/any", Act(json.dumps({"projections": [stalled]}).encode()))
+    addresses = [f"{ip}:2113" for ip in IPS]
+    code, line = check(program, *addresses)
+    assert (code, "projections-stalled: orders is Running" in line) == (1, True)
+    assert check(program, *addresses, "--timeout", "5")[0] == 0
+
+
 WRONG: list[tuple[t.Sequence[str], str]] = [
     ([], "expected either --config FILE or the addresses of the nodes"),
     (["--config", "x", "127.0.53.1:2113"], "expected either"),
