@@ -68,4 +68,6 @@ def _read_command(machine: str, line: str) -> Command:
     if machine or not line.startswith(_PLAYBOOK):
         return Command(machine=machine, line=line)
     playbook, *arguments = shlex.split(line.removeprefix(_PLAYBOOK))
+    while "-i" in arguments:  # whoever runs the command adds the inventory
+        del arguments[arguments.index("-i") : arguments.index("-i") + 2]
     return Command(playbook, tuple(arguments))

@@ -36,6 +36,8 @@ _LAST_LOOK = "seconds of a look"
 class ActionModule(HostAction):
     """Runs the module es_servers on a POSIX host."""
 
+    limits_time = True
+
     def run_on_windows(self) -> Result:
         return self._inspect_nodes(super().run_on_windows) if "nodes" in self._task.args else super().run_on_windows()
 

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import contextlib
+import contextvars
 import functools
 import os
 import typing as t
@@ -27,9 +28,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.group import VARIABLE as GROUP
-from ansible_collections.eventstore.cluster.plugins.plugin_utils import internals, own_group, watching
+from ansible_collections.eventstore.cluster.plugins.plugin_utils import internals, own_group, refusals, watching
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.passwords import warn_of_undefined
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import router
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import keepalive, router
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.task import Inventory, route_requests
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.vaulted import decrypt
@@ -47,6 +48,7 @@ Spec = dict[str, Result]
 # The options of a user of the database.
 USER: Spec = {"user": {"type": "str", "default": "admin"}, "password": {"type": "str", "no_log": True}}
 PYTHON = "INTERPRETER_PYTHON"  # Ansible's setting
+_is_step = contextvars.ContextVar("is_step", default=False)
 
 
 class TaskFailure(AnsibleActionFail):
@@ -79,11 +81,31 @@ class Action(internals.Base):
     variables: Result
     spec: t.ClassVar[Spec] = {}  # of the arguments, if the action works on the controller or logs in to a node
     shows_progress: t.ClassVar[bool] = False  # its module can run for a long time
+    limits_time: t.ClassVar[bool] = False  # it gives up on a silent host by itself
 
     def run(self, tmp: str | None = None, task_vars: Result | None = None) -> Result:
+        if _is_step.get():  # the action that runs this one may handle its failure
+            return self._run_task(tmp, task_vars)
+        token = _is_step.set(True)
+        try:
+            result = self._run_task(tmp, task_vars)
+        except TaskFailure as failure:
+            if not refusals.is_for_operator_only(self._task):
+                raise
+            raise refusals.PrintedFailure(refusals.print_once(failure.result, self.target)) from None
+        finally:
+            _is_step.reset(token)
+        if result.get("failed") and result.get("codes") and refusals.is_for_operator_only(self._task):
+            raise refusals.PrintedFailure(refusals.print_once(result, self.target))
+        return result
+
+    def _run_task(self, tmp: str | None, task_vars: Result | None) -> Result:
         self.variables = dict(task_vars or {})
         self._task.args = decrypt(self._task.args)
         result: Result = super().run(tmp, task_vars)
+        keepalive.enable(self.connection)
+        if self._requires_connection and not self.limits_time:
+            keepalive.retire_dead_connection(self.connection, self.target)
         empty_options = [option for option in self.spec if not self._task.args.get(option)]
         for warning in warn_of_undefined(empty_options, self.variables, self._templar):
             Display().warning(warning)  # not in the result: it explains the error that may follow

@@ -220,6 +220,16 @@ def resolve_or_none(templar: t.Any, variables: t.Mapping[str, t.Any], name: str)
     return None if isinstance(value, Undefined) or is_omitted else value
 
 
+def is_rescued(task: t.Any) -> bool:
+    """Tell whether a task is in a block with ``rescue`` or ``always``, whose tasks can read its failure."""
+    while (parent := task._parent) is not None:
+        rescue = [each._uuid for each in getattr(parent, "rescue", None) or ()]
+        if getattr(parent, "always", None) or (rescue and task._uuid not in rescue):
+            return True
+        task = parent
+    return False
+
+
 def list_playbooks() -> list[str]:
     """Return the playbooks on the command line; none for another program than ansible-playbook."""
     return list(cli.CLIARGS["args"]) if "start_at_task" in cli.CLIARGS else []
@@ -273,6 +283,7 @@ __all__ = [
     "build_ssh",
     "find_shell",
     "is_openssh",
+    "is_rescued",
     "is_unsafe",
     "is_vaulted",
     "list_extra_vars",

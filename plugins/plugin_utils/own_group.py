@@ -2,7 +2,8 @@
 # Private to this collection: may change in any release.
 """Adds the inventory group of this run to the commands in messages. Without it they would act on another cluster.
 
-Modules do not know the group, so it is added where their messages leave for the operator.
+Modules do not know the group, so it is added where their messages leave for the operator. So are the
+arguments of the command line, such as the inventory.
 """
 
 from __future__ import annotations
@@ -14,6 +15,7 @@ import shlex
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.group import VARIABLE
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.command_line import read_command_line
 
 _DEFAULT = "eventstore"
 _COMMAND = re.compile(rf"(?<=`)ansible-playbook eventstore\.cluster\.\w+\b(?![^`]*{VARIABLE}=)")
@@ -31,10 +33,10 @@ def use_group(group: object) -> t.Iterator[None]:
 
 
 def add_group_to_text(text: str) -> str:
-    if _group.get() == _DEFAULT:
-        return text
-    argument = shlex.quote(f"{VARIABLE}={_group.get()}")
-    return _COMMAND.sub(lambda command: f"{command[0]} -e {argument}", text)
+    if _group.get() != _DEFAULT:
+        argument = shlex.quote(f"{VARIABLE}={_group.get()}")
+        text = _COMMAND.sub(lambda command: f"{command[0]} -e {argument}", text)
+    return read_command_line().complete(text)
 
 
 def add_group_to_failure(result: t.Mapping[str, t.Any]) -> dict[str, t.Any]:

@@ -12,8 +12,11 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.own_group impor
 
 def show(text: str, color: str | None = None) -> None:
     """Show a line on stdout, or on stderr where the callback writes JSON for a program to stdout."""
-    callback = str(constants.config.get_config_value("DEFAULT_STDOUT_CALLBACK")).rpartition(".")[2]
-    Display().display(add_group_to_text(text), color=color, stderr=callback.startswith("json"))
+    Display().display(add_group_to_text(text), color=color, stderr=name_callback().startswith("json"))
 
 
-__all__ = ["show"]
+def name_callback() -> str:
+    return str(constants.config.get_config_value("DEFAULT_STDOUT_CALLBACK")).rpartition(".")[2]
+
+
+__all__ = ["name_callback", "show"]

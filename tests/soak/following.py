@@ -16,7 +16,8 @@ MOST_COMMANDS = 3
 
 def choose_advice(run: Run, tried: t.Container[Advice], *, may_discard: bool) -> Advice | None:
     """Return the first new remedy of the last error; of the whole output, if that error has none."""
-    last_error = re.split(r"(?m)^(?=\[ERROR\]|fatal:|failed:)", run.output)[-1]
+    errors = re.split(r"(?m)^(?=\[ERROR\]|fatal:|failed:)", run.output)
+    last_error = [error for error in errors if "See the error above." not in " ".join(error.split())][-1]
     offered = read_advice(last_error, run.command) or read_advice(run.output, run.command)
     return next((advice for advice in offered if advice not in tried and (may_discard or not advice.discards)), None)
 

@@ -11,6 +11,7 @@ from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.loader import become_loader
 
 from ansible_collections.eventstore.cluster.plugins.plugin_utils import internals
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import keepalive
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.vaulted import decrypt
 
 HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
@@ -65,6 +66,7 @@ class Login:
         keywords |= {"timeout": context.timeout, "password": context.password}
         # A second attempt would send a change twice.
         self._set_options("connection", connection, keywords, ansible_ssh_retries=0)
+        keepalive.enable(connection)
         return connection
 
     def become(self) -> t.Any:

@@ -1,0 +1,52 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Limits how long OpenSSH waits for a host that has lost power. TCP alone takes 15 minutes to give up."""
+
+from __future__ import annotations
+
+import contextlib
+import subprocess
+import time
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.plugin_utils import internals
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import notes
+
+# 40 s. sshd answers these itself, so a long, silent task is not affected. For ssh the first value of an option wins,
+# and these come after the user's ssh_args.
+_OPTIONS = "-o ServerAliveInterval=10 -o ServerAliveCountMax=3"
+ANSWER_S = 20.0
+
+
+def enable(connection: t.Any) -> None:
+    """Turn on keepalives for the ssh connections that this plugin opens."""
+    if internals.is_openssh(connection):
+        given = connection.get_option("ssh_extra_args") or ""
+        if _OPTIONS not in given:
+            connection.set_option("ssh_extra_args", f"{given} {_OPTIONS}".strip())
+
+
+def retire_dead_connection(connection: t.Any, host: str) -> None:
+    """Stop using a shared connection that does not answer: another program may have opened it without keepalives.
+
+    Its sessions continue. The task then logs in again, which Ansible's own timeout limits.
+    """
+    note = f"answered {host}"
+    if not internals.is_openssh(connection) or time.time() < (notes.read(note) or 0):
+        return
+    with contextlib.suppress(OSError):  # no ssh, which the task reports
+        is_shared = _run(internals.build_ssh(connection, "-O", "check")) == 0
+        if is_shared and _run([*internals.build_ssh(connection, "-T", "-o", "BatchMode=yes"), b"exit"]) is None:
+            _run(internals.build_ssh(connection, "-O", "stop"))
+    notes.write(note, time.time() + ANSWER_S)
+
+
+def _run(argv: t.Sequence[bytes]) -> int | None:
+    null = subprocess.DEVNULL
+    try:
+        return subprocess.run(argv, stdin=null, stdout=null, stderr=null, timeout=ANSWER_S, check=False).returncode
+    except subprocess.TimeoutExpired:
+        return None
+
+
+__all__ = ["enable", "retire_dead_connection"]
