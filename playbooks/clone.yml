@@ -31,7 +31,7 @@
     new_cluster: "{{ preflight_plan.cluster_name }}" # all nodes get another database
   tasks:
     - name: Check that the inventory lets the cluster be replaced by a copy
-      ansible.builtin.fail:
+      eventstore.cluster.es_refuse:
         msg: >-
           Nothing was cloned. The inventory does not say that {{ preflight_plan.cluster_name }} is a copy of another cluster. If it is a copy, and not the
           original, set eventstore_clone_of to the name of the original.

@@ -97,7 +97,7 @@
       register: move_left
 
     - name: Check that the nodes have left their former directories
-      ansible.builtin.fail:
+      eventstore.cluster.es_refuse:
         msg: >-
           The data of {{ inventory_hostname }} are still in {{ move_left.moves | map(attribute='from') | join(', ') }}. Remove nothing, and run this
           playbook again.

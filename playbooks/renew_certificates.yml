@@ -103,7 +103,7 @@
         quorum_timeout: 180 # nodes that had lost each other elect a leader first
 
     - name: Check that each node serves its certificate
-      ansible.builtin.fail:
+      eventstore.cluster.es_refuse:
         msg: >-
           {{ renew_others | join(', ') }}: the machine has a new certificate, but its node serves another one. Run this playbook again. If it fails again, read
           the log of the node.

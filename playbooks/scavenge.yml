@@ -10,6 +10,8 @@
 #   -e scavenge_every=<hours>    skips nodes whose last scavenge ended less than that many hours ago, so that you can continue after an interruption
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
+  vars:
+    check_playbook: scavenge
 
 - name: Prepare the scavenge
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
@@ -39,8 +41,8 @@
     __backup_hosts: "{{ scavenge_scheduled | intersect(ansible_play_hosts) }}"
   tasks:
     - name: Keep the events that the scavenge removes
-      when: scavenge_scheduled | length > 0 and scavenge_backup | default(eventstore_scavenge_backup) | default(true) | bool
-        and not scavenge_stop | default(false) | bool
+      when: scavenge_scheduled | length > 0 and lookup('eventstore.cluster.es_option', 'scavenge_backup')
+        and not lookup('eventstore.cluster.es_option', 'scavenge_stop')
       block:
         - name: Make the backup
           ansible.builtin.include_tasks: tasks/back_up.yml
@@ -83,12 +85,12 @@
     - name: Scavenge the nodes of this machine
       eventstore.cluster.es_scavenge: &scavenge
         name: "{{ inventory_hostname }}/{{ item }}"
-        state: "{{ 'stopped' if scavenge_stop | default(false) | bool else 'scavenged' }}"
+        state: "{{ 'stopped' if lookup('eventstore.cluster.es_option', 'scavenge_stop') else 'scavenged' }}"
         data: "{{ scavenge_node.options.Db }}"
         index: "{{ scavenge_node.options.Index | default(omit, true) }}"
         sync_only: "{{ 'success' in scavenge_outcomes or 'ended' in scavenge_outcomes }}"
         log: "{{ scavenge_node.log | default(omit, true) }}"
-        discard_undeleted: "{{ scavenge_discard_undeleted | default(omit) }}"
+        discard_undeleted: "{{ lookup('eventstore.cluster.es_option', 'scavenge_discard_undeleted') }}"
         every: "{{ scavenge_every | default(omit) }}"
         user: "{{ eventstore_admin_user | default(omit) }}"
         password: "{{ eventstore_admin_password | default(omit) }}"

@@ -37,18 +37,23 @@ def offered(root: Path) -> set[str]:
 def _plugins(root: Path) -> t.Iterator[str]:
     files = root.glob("plugins/doc_fragments/*.py")
     fragments = {path.stem: vars(runpy.run_path(str(path))["ModuleDocFragment"]) for path in files}
+    # Up to 2.3.0 internal plugins were promised too. What they have gained since is private.
+    releases = ROOT.glob("tests/unit/promises/*.txt")
+    promised = {line for path in releases for line in path.read_text("utf-8").splitlines()}
     for kind in ("modules", "filter", "lookup", "inventory"):
         for path in root.glob(f"plugins/{kind}/*.py"):
             texts = _texts(path)
             about = yaml.safe_load(texts["DOCUMENTATION"])
+            is_internal = about["short_description"].startswith("Internal")
             used = about.get("extends_documentation_fragment") or []
             options = dict(about.get("options") or {})
             own = (name.split(".") for name in ([used] if isinstance(used, str) else used) if OWN.match(name))
             for _namespace, _name, stem, *part in own:
                 shared = yaml.safe_load(fragments[stem]["".join(part).upper() or "DOCUMENTATION"]).get("options") or {}
                 options |= {name: {**spec, **options.get(name, {})} for name, spec in shared.items()}
-            yield from _options(f"{kind} {path.stem}:", options)
-            yield from _returned(f"{kind} {path.stem}: returns", yaml.safe_load(texts.get("RETURN", "{}")) or {})
+            returned = yaml.safe_load(texts.get("RETURN", "{}")) or {}
+            lines = {*_options(f"{kind} {path.stem}:", options), *_returned(f"{kind} {path.stem}: returns", returned)}
+            yield from lines & promised if is_internal else lines
 
 
 def _texts(path: Path) -> dict[str, str]:
@@ -89,7 +94,11 @@ def _roles(root: Path) -> t.Iterator[str]:
 
 
 def _playbooks(root: Path) -> t.Iterator[str]:
-    """Each with the variables that its first comment names."""
+    """Each with the options in the table of playbooks, and those that its first comment names."""
+    if (folder := root / "plugins/module_utils/playbooks").is_dir():
+        names = runpy.run_path(str(folder / "options.py"))["NAMES"]
+        for playbook, rules in runpy.run_path(str(folder / "table.py"))["PLAYBOOKS"].items():
+            yield from (f"playbook {playbook}: -e {name}" for name in names if names[name] in rules.options)
     for path in root.glob("playbooks/*.yml"):
         about = path.read_text("utf-8").partition("\n- ")[0]
         yield f"playbook {path.stem}"

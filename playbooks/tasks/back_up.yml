@@ -35,7 +35,7 @@
   run_once: true
 
 - name: Check that a node can be backed up
-  ansible.builtin.fail:
+  eventstore.cluster.es_refuse:
     msg: "{{ __backup_choice.refusal }}"
   when: __backup_choice.name == ''
   run_once: true

@@ -10,7 +10,7 @@
   run_once: true
 
 - name: Check that no default password works
-  ansible.builtin.fail:
+  eventstore.cluster.es_refuse:
     msg: >-
       {{ users_set.default_passwords | join(' and ') }}: the password is still changeit, which everyone knows.
       Add {{ users_set.default_passwords | join(' and ') }} with another password to eventstore_users, and run this again.

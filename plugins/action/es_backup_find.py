@@ -18,6 +18,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_mach
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ServiceError
 from ansible_collections.eventstore.cluster.plugins.plugin_utils import backups
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import ControllerAction, Result
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.command_line import CommandLine
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.playbook_options import check_options, read_given
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
 
 
@@ -35,8 +37,10 @@ class ActionModule(ControllerAction):
     }
 
     def work(self, params: Result) -> Result:
-        if misnamed := finding.check_point_is_named(self.variables):
-            raise ServiceError.of(misnamed)
+        # Copies of the playbook restore from 2.3.0 rely on this check.
+        for misnamed in check_options("restore", read_given(self.variables, self._templar), CommandLine()):
+            if isinstance(misnamed, Problem) and misnamed.code == "point-misnamed":
+                raise ServiceError.of(misnamed)
         machines = params["machines"]
         fetched = store.Store(os.path.abspath(os.path.expanduser(params["fetch"])), params["source"])
         places = finding.Places(

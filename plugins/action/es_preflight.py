@@ -10,7 +10,6 @@ import typing as t
 
 from ansible.errors import AnsibleError
 
-from ansible_collections.eventstore.cluster.plugins.filter.es_machine_problems import es_machine_problems
 from ansible_collections.eventstore.cluster.plugins.filter.es_running_plan import es_running_plan
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.checks import certificate_files
@@ -31,6 +30,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_use
 from ansible_collections.eventstore.cluster.plugins.module_utils.playbooks.hosts import parse_hosts
+from ansible_collections.eventstore.cluster.plugins.module_utils.reports.machine_problems import find_machine_problems
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import planned
 from ansible_collections.eventstore.cluster.plugins.module_utils.software.archive import check_checksum, open_archive
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import conditions, unfinished
@@ -68,7 +68,7 @@ class ActionModule(HostAction):
         found = self.run_step("es_gossip_facts", {"cluster": cluster, "await_election": True})
         if not found.get("failed"):
             gossip = found["ansible_facts"]["es_gossip"]
-            problems = es_machine_problems(gossip, plan, hosts, hostvars, **given)
+            problems = find_machine_problems(gossip, plan, looks, **given)
             codes = [problem["code"] for problem in problems]
             # After the staging, the play waits for the nodes at the addresses of the plan.
             may_stage = may_stage and _list_addresses(cluster) == _list_addresses(plan["cluster"])

@@ -5,19 +5,10 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import identity
-from ansible_collections.eventstore.cluster.plugins.module_utils.checks import all_machines
 from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import collect_preflight_results
-from ansible_collections.eventstore.cluster.plugins.module_utils.deployed import changes
-from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.checks import check_record
-from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.following import is_half_upgraded
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ProblemFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.fence.keeping import check_fence
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_use, scaling
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.requested_version import check_new_deployment
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ProblemFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.reports import recovery, summary
-from ansible_collections.eventstore.cluster.plugins.module_utils.versions import OTHER_VERSION
+from ansible_collections.eventstore.cluster.plugins.module_utils.reports.machine_problems import find_machine_problems
 
 Hosts = t.Sequence[str]
 HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
@@ -98,38 +89,17 @@ def es_machine_problems(
 ) -> list[ProblemFacts]:
     """Return the problems that forbid a change of the machines."""
     looks = collect_preflight_results(hosts, hostvars)
-    fenced = check_fence(playbook, plan, looks)
-    if fenced:  # the advice for other problems, such as a closed port, could join two sites
-        return [problem.facts() for problem in fenced]
-    refused = check_new_deployment(plan, gossip, looks, accepted)
-    if refused:  # the other problems were found for another version
-        return [refused.facts()]
-    found = all_machines.check_all_machines(
-        gossip, plan, looks, last_version=str(last_version), other_version=other_version, only_version=only_version
+    return find_machine_problems(
+        gossip,
+        plan,
+        looks,
+        last_version=last_version,
+        other_version=other_version,
+        only_version=only_version,
+        accepted=accepted,
+        new_cluster=new_cluster,
+        playbook=playbook,
     )
-    if playbook in ("start", "recover") and is_half_upgraded(plan, looks):  # each node starts in its last version
-        found = [problem for problem in found if problem["code"] != OTHER_VERSION]
-    nodes, is_new = identity.index_seen_nodes(looks), new_cluster == plan["cluster_name"]
-    starts = any(not node["running"] for node in nodes.values()) and not is_new
-    more = [summary.report_two_databases(nodes, plan) if starts else None]
-    if not only_version:  # else nothing is written, and the playbook starts the nodes in its own order
-        more += [] if other_version else in_use.check_cluster_wide_changes(plan, looks)
-        more += scaling.check_successors(plan, t.cast("t.Any", gossip), nodes)
-        more += [None if is_new else recovery.check_new_nodes(gossip, plan, looks)]
-    if is_new and playbook in ("", "site", "start"):  # restore and clone set new_cluster too, and bring the data
-        more += [recovery.check_new_nodes(gossip, plan, looks, is_typed=True)]
-    found += (problem.facts() for problem in more if problem)
-    if any(problem["code"] != in_use.CHANGES_TOGETHER for problem in found):  # these say more about the same change
-        return found
-    return _choose_problems(found, check_record(playbook, plan, looks, gossip, writes_files=not only_version), playbook)
-
-
-def _choose_problems(together: list[ProblemFacts], of_record: list[Problem], playbook: str) -> list[ProblemFacts]:
-    """Choose between changes-together and the problems of the record. Playbook site takes the former as "stage it"."""
-    is_same_change = playbook not in ("", "site") and all(problem.code == changes.PENDING for problem in of_record)
-    if not of_record or (together and is_same_change):
-        return together
-    return [problem.facts() for problem in of_record]
 
 
 class FilterModule:

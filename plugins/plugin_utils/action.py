@@ -59,7 +59,8 @@ class TaskFailure(AnsibleActionFail):
         if remedies:
             result["remedies"] = [remedy.facts() for remedy in remedies]
         result = own_group.add_group_to_failure(result)
-        super().__init__(own_group.add_group_to_text(message), result=result)
+        self.text = own_group.add_group_to_text(message)
+        super().__init__(self.text, result=result)
         self.result.pop("exception", None)
 
     @classmethod
@@ -92,11 +93,14 @@ class Action(internals.Base):
         except TaskFailure as failure:
             if not refusals.is_for_operator_only(self._task):
                 raise
-            raise refusals.PrintedFailure(refusals.print_once(failure.result, self.target)) from None
+            result = {**failure.result, "msg": failure.text}
+            raise refusals.PrintedFailure(refusals.print_once(result, self.target)) from None
         finally:
             _is_step.reset(token)
         if result.get("failed") and result.get("codes") and refusals.is_for_operator_only(self._task):
-            raise refusals.PrintedFailure(refusals.print_once(result, self.target))
+            result = refusals.print_once(result, self.target)
+            if not (result.get("changed") or result.get("warnings")):  # an exception would lose these
+                raise refusals.PrintedFailure(result)
         return result
 
     def _run_task(self, tmp: str | None, task_vars: Result | None) -> Result:
@@ -104,7 +108,12 @@ class Action(internals.Base):
         self._task.args = decrypt(self._task.args)
         result: Result = super().run(tmp, task_vars)
         keepalive.enable(self.connection)
-        if self._requires_connection and not self.limits_time:
+        if (
+            self._requires_connection
+            and not self.limits_time
+            and internals.is_openssh(self.connection)
+            and not self.is_on_windows
+        ):
             keepalive.retire_dead_connection(self.connection, self.target)
         empty_options = [option for option in self.spec if not self._task.args.get(option)]
         for warning in warn_of_undefined(empty_options, self.variables, self._templar):

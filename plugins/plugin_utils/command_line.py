@@ -41,7 +41,7 @@ _ACCESS_FLAGS = ("-b --become", "-k --ask-pass", "-K --ask-become-pass", "-J --a
 _SECRET_NAME = re.compile(r"pass|secret|token|key|licen[cs]e")
 _PLAIN_VALUE = re.compile(r"[\w./,+-]*")  # no URL, command or structure, which can contain credentials
 _COMMAND = re.compile(r"`ansible-playbook eventstore\.cluster\.(\w+)([^`]*)`")
-_AGAIN = re.compile(r"the same command (?:again|(without `--limit`)(?: and with `([^`]+)`)?|with `([^`]+)`)")
+_AGAIN = re.compile(r"(?<!un )the same command (?:again|(without `--limit`)(?: and with `([^`]+)`)?|with `([^`]+)`)")
 
 
 @dataclass(frozen=True)

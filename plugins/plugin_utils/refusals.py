@@ -25,7 +25,7 @@ class PrintedFailure(AnsibleActionFail):
     """Fails a task whose error is already on the screen."""
 
     def __init__(self, result: dict[str, t.Any]) -> None:
-        super().__init__(result["msg"], result=result)
+        super().__init__(result["msg"], result={"codes": result["codes"]} if "codes" in result else {})
         self.result.pop("exception", None)
 
     @property

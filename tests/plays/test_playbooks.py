@@ -72,6 +72,12 @@ def test_without_the_group_a_playbook_fails_and_says_so(play: Play, playbook: st
     assert "changed=1" not in done.stdout
 
 
+def test_a_misspelt_option_is_refused_once_before_any_login(play: Play) -> None:
+    done = play("scavenge", {"eventstore": A}, "-e", "scavange_stop=true", "-e", "awx_job_id=7")
+    assert done.returncode == 2, done.stdout
+    assert text(done).count("Did you mean scavenge_stop?") == done.stdout.count("PLAY [") == 1
+
+
 def test_status_shows_the_cluster_also_with_a_mistake_in_the_plan(play: Play) -> None:
     """As after a machine was taken out of the inventory, because it is dead."""
     done = play("status", {"eventstore": cluster("64", "a1", "a2", "a3", "a4")})
@@ -121,7 +127,8 @@ def test_two_clusters_are_refused_together_and_each_is_planned_alone(play: Play,
     assert refused.returncode == 2, refused.stdout
     assert "billing on b1, b2, b3; orders on a1, a2, a3" in text(refused)
     for group in both:
-        assert f"For {group}: the same command with `-e eventstore_inventory_group={group}`" in text(refused)
+        command = f"ansible-playbook eventstore.cluster.render -e eventstore_inventory_group={group} -i hosts.yml"
+        assert f"For {group}: `{command}`" in text(refused)
     assert not (tmp_path / "eventstore-rendered").exists()
     done = play("render", inventory, "-e", "eventstore_inventory_group=billing")
     assert done.returncode == 0, done.stdout

@@ -7,18 +7,20 @@ import functools
 import re
 import typing as t
 from pathlib import Path
+from unittest.mock import MagicMock
 
 import jinja2
 import pytest
 import yaml
 
+from ansible_collections.eventstore.cluster.plugins.action import es_machine
 from ansible_collections.eventstore.cluster.plugins.module_utils.playbooks.options import BOOLEAN, HOSTS, NAMES, OPTIONS
 from ansible_collections.eventstore.cluster.plugins.module_utils.playbooks.table import (
     FORMER_NAMES,
     PLAYBOOKS,
     list_playbooks_with,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.starting.unfinished import Hold
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.unfinished import Hold, find_holds
 
 ROOT = Path(__file__).parents[2]
 FILES = [*ROOT.glob("playbooks/**/*.yml"), *ROOT.glob("roles/*/tasks/*.yml"), *ROOT.glob("roles/*/vars/*.yml")]
@@ -123,3 +125,18 @@ def test_release_hold_cannot_free_the_nodes_that_a_failover_has_stopped() -> Non
     tasks = load(ROOT / "playbooks/tasks/promote_prepare.yml")
     (arguments,) = (value for key, value in walk(tasks) if key == "services_hold_arguments")
     assert not Hold("promote", "", "", arguments).may_be_released
+
+
+def test_patch_waits_for_the_cluster_alike_with_and_without_hooks() -> None:
+    action = MagicMock(plan={"cluster": "{{ preflight_plan.cluster }}"})
+    es_machine.ActionModule._rejoin(action, None, start_empty=False)
+    with_hooks = load(ROOT / "roles/services/tasks/patch.yml")[-1]["eventstore.cluster.es_gossip_facts"]
+    assert action._run_alone.call_args.args == ("es_gossip_facts", with_hooks)
+
+
+@pytest.mark.parametrize(("begun", "commands"), [("", ["start"]), ("B@1", [])])
+def test_a_restore_that_recorded_no_options_is_not_advised_without_them(begun: str, commands: list[str]) -> None:
+    (problem,) = find_holds({"es1/db": {"hold": Hold("restore", "ann", "noon")._asdict(), "restore": begun}})
+    assert [remedy.commands[0].facts()["playbook"] for remedy in problem.remedies] == commands
+    assert "repeat its original command, with the same backup_name, stop_cluster and --limit" in problem.hint
+    assert ("It restores B." in problem.hint) == bool(begun)

@@ -4,7 +4,6 @@
 
 from __future__ import annotations
 
-import difflib
 import re
 import typing as t
 from dataclasses import dataclass, field
@@ -14,12 +13,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import A
 
 LATEST = "latest"
 SHOWN_NAMES = 5
-UNTIL = "restore_until"
 _SINCE = "all events since the backup"
-_OTHER_WORDS = re.compile(
-    r"until|since|(?:backup|clone|eventstore_restore)_until|(?:restore|clone)_(?:time|to|at|before|point|position|since)"
-)
-_ALIKE = 0.85  # two wrong letters
 # The names of backups in any text, such as a listing with slashes after them, or with the extension of an archive.
 _NAME = re.compile(r"\d{8}T\d{6}Z-[\w.-]*?\w(?=\.(?:tar|tgz|zip)\b|[^\w.-]|$)")
 _DERIVED = re.compile(r"[^-]*-(?:clone|cut-\d+-[\w-]*)")
@@ -148,28 +142,6 @@ def check_exists(name: str, places: Places, *, is_check: bool) -> Problem | None
     return Problem("backup-missing", text, _offer_names(places), remedies=[Remedy("To list all", Playbook("backups"))])
 
 
-def check_point_is_named(variables: t.Mapping[str, object]) -> Problem | None:
-    """Report a variable that seems to be meant as restore_until: a whole backup would drop the events before it too."""
-    if UNTIL in variables:
-        return None
-    for name in variables:
-        word = name.lower().replace("-", "_")
-        is_alike = _OTHER_WORDS.fullmatch(word) or difflib.get_close_matches(word, [UNTIL], cutoff=_ALIKE)
-        if is_alike and variables[name] != "":
-            return Problem(
-                "point-misnamed",
-                f"{name} is set, but the point to go back to is named {UNTIL}",
-                "Nothing was changed",
-                remedies=[
-                    Remedy(
-                        "To go back to that point", Again({UNTIL: str(variables[name])}), discards="the events after it"
-                    ),
-                    Remedy("To restore the whole backup", Again({name: ""}), discards=_SINCE),
-                ],
-            )
-    return None
-
-
 def _offer_names(places: Places) -> str:
     names = sorted({*(backup["name"] for listed in places.stores for backup in listed), *(places.away or ())})
     if not names:
@@ -183,7 +155,6 @@ __all__ = [
     "check_exists",
     "check_latest",
     "check_latest_is_own",
-    "check_point_is_named",
     "find_latest",
     "read_names",
 ]

@@ -23,6 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.log.records imp
     parse_record,
     read_length,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.releases import SERIES
 
 FOOTER_BYTES = 128
 ALIGNMENT = 4096  # of the size of a file, from version 3 of a chunk on
@@ -91,7 +92,7 @@ def read_chunk(path: Path) -> Chunk:
         raise refuse(
             f"expected a chunk of version {OLDEST_VERSION} to {NEWEST_VERSION}, found version {version}",
             path,
-            "This release of the collection reads the logs of 3.4 to 26.2",
+            f"This release of the collection reads the logs of 3.4 to {SERIES[-1].name}",
         )
     is_encrypted = version == NEWEST_VERSION and transform != 0
     return Chunk(path, version, size, first * size, (last + 1) * size, scavenged > 0, is_encrypted)

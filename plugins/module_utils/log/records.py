@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""The records of a log, from 3.4 to 26.2 (PrepareLogRecord.cs, CommitLogRecord.cs, SystemLogRecord.cs).
+"""The records of a log, from 3.4 on (PrepareLogRecord.cs, CommitLogRecord.cs, SystemLogRecord.cs).
 
 A record is its length, a body, and the length again. It has no checksum, so each length in it is compared with that.
 """
@@ -12,6 +12,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import LAST_TICK
+from ansible_collections.eventstore.cluster.plugins.module_utils.releases import SERIES
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json
 
 PREPARE, COMMIT, EPOCH = 0, 1, 2
@@ -170,7 +171,7 @@ def _explain(block: bytes, at: int) -> FormatError:
     """Return the error for a record that could not be parsed."""
     kind, version = block[at + 4 : at + 6].ljust(2, b"\0")
     if kind > EPOCH or version > (kind != EPOCH):
-        return FormatError(f"a record has kind {kind} and version {version}, which the log of 3.4 to 26.2 has not")
+        return FormatError(f"a record has kind {kind} and version {version}, unknown in 3.4 to {SERIES[-1].name}")
     return FormatError("the lengths in a record do not agree")
 
 

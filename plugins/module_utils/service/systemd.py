@@ -426,8 +426,6 @@ def _run(*argv: str) -> str:
     return output
 
 
-installed_command = read_installed_command  # its name in release 2.0.0
-
 __all__ = [
     "BOOTED",
     "UNITS",

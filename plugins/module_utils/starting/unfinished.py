@@ -199,7 +199,8 @@ def find_holds(
         if is_running(last.owner):
             problems.append(Problem(HELD, f"{last}, which still runs", "Wait for that run to finish", where))
         else:
-            problems.append(_report_hold(last, where, _advise_to_abandon(last, nodes)))
+            restore = max(str(node.get("restore", "")) for node in nodes.values())
+            problems.append(_report_hold(last, where, _advise_to_abandon(last, nodes), restore))
     return problems
 
 
@@ -222,9 +223,15 @@ def list_held_machines(nodes: Seen) -> list[str]:
     return _list_machines(_select_holds(nodes))
 
 
-def _report_hold(hold: Hold, where: str, abandon: t.Sequence[Remedy]) -> Problem:
+def _report_hold(hold: Hold, where: str, abandon: t.Sequence[Remedy], restore: str = "") -> Problem:
     finish = [] if hold.operation == UNKNOWN else [Remedy("To finish it", _repeat(hold))]
     hint = "Wait for that run, unless it was killed"
+    if hold.operation in ("restore", "clone") and not hold.arguments:  # before 2.3.0 a hold recorded no options
+        finish = []
+        hint += ". To finish it, repeat its original command, with the same backup_name, stop_cluster and --limit"
+        hint += f". It restores {RestoreName.parse(restore)[0]}" if restore else ""
+    elif finish and not (hold.version or hold.arguments or hold.limit):
+        hint += ". If it had a --limit, use that again"
     if not abandon:
         hint += f". It cannot be abandoned: {get_rules(hold.operation).no_way_back}"
     return Problem(HELD, str(hold), hint, where, [*finish, *abandon])

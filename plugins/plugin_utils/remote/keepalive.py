@@ -32,7 +32,7 @@ def retire_dead_connection(connection: t.Any, host: str) -> None:
     Its sessions continue. The task then logs in again, which Ansible's own timeout limits.
     """
     note = f"answered {host}"
-    if not internals.is_openssh(connection) or time.time() < (notes.read(note) or 0):
+    if time.time() < (notes.read(note) or 0):
         return
     with contextlib.suppress(OSError):  # no ssh, which the task reports
         is_shared = _run(internals.build_ssh(connection, "-O", "check")) == 0

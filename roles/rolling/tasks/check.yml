@@ -17,7 +17,7 @@
   run_once: true
 
 - name: Check that the restarts can be done one machine at a time
-  ansible.builtin.fail:
+  eventstore.cluster.es_refuse:
     msg: "{{ __rolling_plan.refusal }}"
   when: __rolling_plan.refusal != ''
   run_once: true

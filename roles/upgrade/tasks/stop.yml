@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Check that no machine is left out
-  ansible.builtin.fail:
+  eventstore.cluster.es_refuse:
     msg: "{{ __upgrade_status.left_out }}"
   when: __upgrade_status.left_out != ''
 

@@ -19,6 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.server_traits i
     SECTIONS,
     traits,
 )
+from tests.unknown_version import NEXT
 
 ROOT = Path(__file__).parents[3]
 
@@ -133,7 +134,14 @@ def test_whether_a_version_has_something(version, since, after, until, expected)
 
 @pytest.mark.parametrize(
     ("version", "known"),
-    [("3.4.0", True), ("24.10.99", True), ("25.2.0", False), ("24.4.0", False), ("26.2.0", True), ("27.0.0", None)],
+    [
+        ("3.4.0", True),
+        ("24.10.99", True),
+        ("25.2.0", False),
+        ("24.4.0", False),
+        ("26.2.0", True),
+        (f"{NEXT}.0.0", None),
+    ],
 )
 def test_a_later_series_can_be_asked_like_the_last_one(version, known):
     assert server_traits.is_known(version) is known

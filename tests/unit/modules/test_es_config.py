@@ -11,6 +11,8 @@ import pytest
 import yaml
 from ansible.module_utils.basic import AnsibleModule
 
+from tests.unknown_version import NEXT
+
 OPTIONS = {
     "Db": "/srv/es-data",
     "IntIp": "192.168.1.11",
@@ -329,8 +331,8 @@ def test_what_the_environment_does_to_a_server_of_today(es_config, path):
 
 
 def test_a_series_that_is_later_than_all_known_ones_is_doubted(es_config):
-    result = es_config(version="27.0.0", options=MODERN)
-    assert "nothing is known of the options of 27.0.0, so those of 26.2.2 are assumed" in result["warnings"][0]
+    result = es_config(version=f"{NEXT}.0.0", options=MODERN)
+    assert f"nothing is known of the options of {NEXT}.0.0, so those of 26.2.2 are assumed" in result["warnings"][0]
 
 
 def test_an_old_name_is_doubted(es_config):

@@ -3,7 +3,6 @@
 
 from __future__ import annotations
 
-import re
 import typing as t
 
 import pytest
@@ -12,7 +11,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup import f
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.finding import Places
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.plugin_utils import backups
-from tests.lab_site import ROOT
 
 NOW = "20261220T000000Z"
 OLD, NEW, AHEAD = (f"{day}T020000Z-es2-database" for day in ("20261218", "20261219", "20991219"))
@@ -97,22 +95,6 @@ def test_latest_continues_the_unfinished_restore_of_the_same_point(until: str, b
 def test_the_table_says_only_what_is_known_of_copies(facts, away: list[str] | None, sent: list[str]) -> None:
     rows = backups.tabulate({"es2": {"backups": [listed(OLD, **facts)]}}, away)[1:]
     assert [row.split()[-1] for row in rows] == sent
-
-
-@pytest.mark.parametrize("name", ["until", "since", "restore_untill", "restore_unitl", "RESTORE-UNTIL", "restore_time"])
-def test_a_misnamed_point_does_not_restore_the_whole_backup(name: str) -> None:
-    assert getattr(finding.check_point_is_named({name: "14:05"}), "code", None) == "point-misnamed"
-    assert finding.check_point_is_named({name: ""}) is None
-    assert finding.check_point_is_named({name: "14:05", "restore_until": "14:05"}) is None
-
-
-def test_no_variable_of_the_playbooks_is_taken_for_a_misnamed_point() -> None:
-    texts = "".join(
-        path.read_text("utf-8") for folder in ("playbooks", "roles") for path in (ROOT / folder).rglob("*.yml")
-    )
-    names = set(re.findall(r"\b[a-z]+_[a-z_]+\b", texts)) - {"restore_until"}
-    assert "quorum_until" in names
-    assert finding.check_point_is_named(dict.fromkeys(names, "set")) is None
 
 
 def test_a_corrupt_copy_is_used_only_if_there_is_no_other() -> None:

@@ -33,3 +33,18 @@ def test_latest_does_not_repeat_a_recent_restore_with_a_later_backup(
     history: str, latest: str, is_refused: bool
 ) -> None:
     assert bool(progress.check_latest_is_meant({"a": {"history": history}, "b": {}}, latest, "2")) == is_refused
+
+
+def decide(*nodes: dict[str, str], again: bool = False, is_clone: bool = False) -> object:
+    return progress.decide(dict(zip("abc", nodes)), "b", "2", again=again, is_clone=is_clone)
+
+
+def test_a_restore_is_continued_and_repeated_only_by_another_word() -> None:
+    old, put, done = {"history": "original"}, {"history": "b@1", "restore": "b@1"}, {"history": "b@1"}
+    assert decide(old, old) == {"history": "b@2", "is_put": False}
+    assert decide(put, old) == {"history": "b@1", "is_put": False}
+    assert decide(put, {"history": "unknown"}) == {"history": "b@1", "is_put": False}
+    assert decide(put, old, is_clone=True) == {"history": "b@2", "is_put": False}
+    assert decide(put, done, again=True) == {"history": "b@1", "is_put": True}
+    assert isinstance(decide(done, done), Problem)
+    assert decide(done, done, again=True) == {"history": "b@2", "is_put": False}

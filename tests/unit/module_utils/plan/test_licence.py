@@ -7,6 +7,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
 from tests.unit.module_utils.upgrade.test_upgrade_report import es_upgrade_plan, gossip, text
+from tests.unknown_version import NEXT
 
 KEY = {"eventstore_database_options": {"Licensing": {"LicenseKey": "the-key"}}}
 LAST = "26.0 (long-term) and 26.1 are the last series that run as a cluster without a licence"
@@ -17,7 +18,7 @@ def planned(version, count=3, **variables):
     return plan({f"node{n}": {"eventstore_int_ip": f"192.168.1.1{n}", **common} for n in range(1, count + 1)})
 
 
-@pytest.mark.parametrize("version", ["26.2.0", "26.2.3", "27.0.0"])
+@pytest.mark.parametrize("version", ["26.2.0", "26.2.3", f"{NEXT}.0.0"])
 @pytest.mark.parametrize(
     "variables",
     [

@@ -8,6 +8,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import format_problem_lines
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import requested_version as versions
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
+from tests.unknown_version import NEXT
 
 # Each of these is wrong, or for another version, where no version can be read.
 SILENT = {"members": [{"es_version": ""}]}
@@ -93,7 +94,7 @@ def test_the_default_version_is_deployed_from_an_archive_that_names_no_other(arc
     assert (versions.check_new_deployment(made, SILENT, {"es1": {}}) is None) == is_deployed
 
 
-@pytest.mark.parametrize("version", [None, "27.0.0"])
+@pytest.mark.parametrize("version", [None, f"{NEXT}.0.0"])
 def test_machines_that_have_run_a_version_tell_it_themselves(version):
     answering = {"members": [{"es_version": ""}, {"es_version": "3.4.0.0"}]}
     assert versions.check_new_deployment(planned(version), answering, {}) is None
@@ -105,13 +106,18 @@ def test_machines_that_have_run_a_version_tell_it_themselves(version):
 
 @pytest.mark.parametrize(
     ("version", "accepted", "refused"),
-    [("27.0.0", "", True), ("27.0.0", "27.1.0", True), ("27.0.0", "27.0.0", False), ("26.1.9", "", False)],
+    [
+        (f"{NEXT}.0.0", "", True),
+        (f"{NEXT}.0.0", f"{NEXT}.1.0", True),
+        (f"{NEXT}.0.0", f"{NEXT}.0.0", False),
+        ("26.1.9", "", False),
+    ],
 )
 def test_a_later_series_is_planned_and_deployed_only_by_name(version, accepted, refused):
     made = planned(version, eventstore_database_options={"Licensing": {"LicenseKey": "the-key"}})
     assert made["problems"] == []
     assert bool(versions.check_new_deployment(made, SILENT, {}, accepted)) is refused
-    assert bool(versions.note_assumed_version(version, said=True)) is (version == "27.0.0")
+    assert bool(versions.note_assumed_version(version, said=True)) is (version == f"{NEXT}.0.0")
 
 
 @pytest.mark.parametrize(

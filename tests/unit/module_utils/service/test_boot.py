@@ -9,8 +9,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import database, identity
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import progress
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import boot, data
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data, unfinished
 from tests.doubles.database import Database
@@ -92,21 +91,6 @@ def test_a_directory_that_the_node_has_not_used_is_not_its_own(tmp_path: Path, c
         data.require_own(config, str(tmp_path / "data"), str(tmp_path / "other/index"), refused="No")
     with pytest.raises(ServiceError, match="no node of this cluster is known to have used it"):
         data.require_own(str(tmp_path / "new.yaml"), str(tmp_path / "data"), "", refused="No")
-
-
-def decide(*nodes: dict[str, str], again: bool = False, is_clone: bool = False) -> object:
-    return progress.decide(dict(zip("abc", nodes)), "b", "2", again=again, is_clone=is_clone)
-
-
-def test_a_restore_is_continued_and_repeated_only_by_another_word() -> None:
-    old, put, done = {"history": "original"}, {"history": "b@1", "restore": "b@1"}, {"history": "b@1"}
-    assert decide(old, old) == {"history": "b@2", "is_put": False}
-    assert decide(put, old) == {"history": "b@1", "is_put": False}
-    assert decide(put, {"history": "unknown"}) == {"history": "b@1", "is_put": False}
-    assert decide(put, old, is_clone=True) == {"history": "b@2", "is_put": False}
-    assert decide(put, done, again=True) == {"history": "b@1", "is_put": True}
-    assert isinstance(decide(done, done), Problem)
-    assert decide(done, done, again=True) == {"history": "b@2", "is_put": False}
 
 
 @pytest.mark.parametrize("length", [0, 1, 7, 8])

@@ -132,6 +132,10 @@ REFUSED_STARTS = {
     "new, one not seen": ("start-empty", Start(NEW, {"data": {"n1": False}}, [ALL_DOWN])),
     "new, one has data": ("start-empty", Start(NEW, {"data": {"n1": True, "n2": False}}, [ALL_DOWN])),
     "new, the others do not come up": ("start-empty", Start(NEW, sweeps=[ALL_DOWN])),
+    "new, beside a leader without a majority": (
+        "start-empty",
+        Start(NEW, sweeps=[[node(1, cluster_of("Master", "Slave dead", "Slave dead")), *ALL_DOWN[1:]]]),
+    ),
     "new, in check mode": ("start-empty", Start(NEW, {"data": {"n1": True}}, [ALL_DOWN], is_check=True)),
     "no one to copy from": ("start-empty", Start(LOST, sweeps=[ALL_DOWN], start_empty=True)),
     "an election without an end": ("start-empty", Start(OTHER, sweeps=[LEADERLESS], start_empty=True)),

@@ -21,6 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.matrix 
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.routes import plan_route
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import Version
+from tests.unknown_version import NEXT
 
 STATED = False
 INFERRED = True
@@ -63,7 +64,7 @@ CELLS = [
     ("20.10.6", "21.10.11", MASTER_LAST, STATED),
     ("26.0.3", "26.1.0", MASTER_LAST, INFERRED),
     ("26.1.0", "26.2.0", MASTER_LAST, INFERRED),
-    ("26.0.3", "27.0.1", MASTER_LAST, INFERRED),
+    ("26.0.3", f"{NEXT}.0.1", MASTER_LAST, INFERRED),
     *(
         (f"{name}.0", f"{name}.1", MASTER_LAST, INFERRED)
         for name in ("20.6", "20.10", "23.10", "24.10", "26.1", "26.2")
@@ -209,17 +210,17 @@ def test_path(running, target, expected):
 
 
 def test_a_later_series_than_any_known_one_has_to_be_accepted():
-    first, last = plan_route({"node1": "22.10.5"}, "27.0.0").hops
-    assert (str(first.end), str(last.end)) == ("26.0.4", "27.0.0")
+    first, last = plan_route({"node1": "22.10.5"}, f"{NEXT}.0.0").hops
+    assert (str(first.end), str(last.end)) == ("26.0.4", f"{NEXT}.0.0")
     assert ["Read the vendor's upgrade guide" in crossing.before for crossing in last.crossings] == [False, True]
 
 
 def test_a_series_that_is_not_known_yet_rolls_to_its_own_patch_releases_only():
-    (hop,) = plan_route({"node1": "27.0.0"}, "27.0.1").hops
+    (hop,) = plan_route({"node1": f"{NEXT}.0.0"}, f"{NEXT}.0.1").hops
     assert (hop.edge.mode, hop.crossings) == (MASTER_LAST, ())
-    assert plan_route({"node1": "27.0.0", "node2": "27.0.1"}, "27.0.1").interrupted
+    assert plan_route({"node1": f"{NEXT}.0.0", "node2": f"{NEXT}.0.1"}, f"{NEXT}.0.1").interrupted
     with pytest.raises(UpgradeError, match="no upgrade document allows"):
-        plan_route({"node1": "27.0.0"}, "27.1.0")
+        plan_route({"node1": f"{NEXT}.0.0"}, f"{NEXT}.1.0")
 
 
 def test_rolling_comes_first_and_the_full_stop_is_named_beside_it():
