@@ -45,4 +45,5 @@ action_groups:
     - es_timers
     - es_urlacl
     - es_user
+    - es_verify
     - es_watchdog

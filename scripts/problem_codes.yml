@@ -441,6 +441,14 @@ codes:
       If it persists, check the network and the firewalls from the other machines to the internal HTTP and TCP ports of
       this server.
 
+  data-corrupt:
+    severity: [alert, failure, refusal]
+    meaning: >-
+      A verification found files that fail their checksum, are missing, or differ from those of the other nodes. The
+      node may serve wrong events, and may not survive a restart. It is not scavenged.
+    remedy: >-
+      Run playbook `repair` with `--limit <host>`, and then playbook `verify_data`. Check the disk and memory of the host.
+
   data-damaged:
     severity: [failure]
     meaning: >-
@@ -842,6 +850,14 @@ codes:
       for a read-only replica, see [replica-lagging].
     remedy: >-
       Check the disk and the network of that machine. Do not stop another node until it has caught up.
+
+  leader-corrupt:
+    severity: [refusal]
+    meaning: >-
+      A node without data would copy the log of a leader that has a corrupt chunk ([data-corrupt]). The copy would get
+      a valid checksum.
+    remedy: >-
+      Make an intact node the leader with playbook `move_leader`, or repair the leader with playbook `repair`.
 
   lease-held:
     severity: [stop]
@@ -1380,6 +1396,13 @@ codes:
     remedy: >-
       Run the playbook again. If it happens repeatedly, look in the logs for a node that keeps exiting, or for the cause
       of the elections.
+
+  not-verified:
+    severity: [failure]
+    meaning: >-
+      Playbook `verify_data` could not finish on a host, so it is unknown whether its data is intact.
+    remedy: >-
+      Correct the error in the message and run the playbook again, or leave the host out with `--limit`.
 
   not-windows:
     severity: [preflight]

@@ -151,6 +151,22 @@ groups:
           summary: >-
             The job {{ $labels.timer }} on {{ $labels.instance }} fails again and again: {{ $labels.reason }}
           description: Read journalctl of the unit that ends with -job-{{ $labels.timer }} on this machine.
+      - alert: EventStoreDataCorrupt
+        expr: eventstore_machine_corrupt_files > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            The node {{ $labels.name }} on {{ $labels.instance }} has corrupt files
+          description: Run the playbook eventstore.cluster.status for the files and the repair command.
+      - alert: EventStoreVerificationOld
+        expr: time() - eventstore_machine_last_verification_timestamp_seconds > 35 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The data on {{ $labels.instance }} was last verified {{ $value | humanizeDuration }} ago
+          description: Run the playbook eventstore.cluster.verify_data, or set eventstore_verify_schedule.
       - alert: EventStoreScavengeOld
         expr: time() - eventstore_machine_last_scavenge_timestamp_seconds > 60 * 86400
         for: 1h

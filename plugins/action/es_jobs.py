@@ -9,8 +9,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup.lineage 
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, format_problem_lines
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import sweep
+from ansible_collections.eventstore.cluster.plugins.module_utils.identity import index_seen_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import results, settings, units
-from ansible_collections.eventstore.cluster.plugins.plugin_utils import backups
+from ansible_collections.eventstore.cluster.plugins.plugin_utils import backups, verification
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import ControllerAction, Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
 
@@ -31,7 +32,10 @@ class ActionModule(ControllerAction):
         infos = self._read_registered(params["registered"] or "")
         scheduled = {host: self._find_jobs(host) for host in hosts}
         unread = [host for host in hosts if host not in infos]
+        hostvars = self.variables["hostvars"]
+        nodes = index_seen_nodes({host: hostvars[host].get(params["registered"] or "", {}) for host in hosts})
         problems = [
+            *verification.find_problems(nodes),
             *backups.find_problems(infos),
             *self._find_failed_jobs(infos, scheduled),
             *self._ask([host for host in unread if scheduled[host] or not params["registered"]]),
@@ -40,6 +44,9 @@ class ActionModule(ControllerAction):
         old_site = self._list_old_site(params["registered"] or "")
         own = {host: info for host, info in infos.items() if host not in old_site}
         summary = backups.summarize(own, unread, is_scheduled=is_scheduled)
+        summary += verification.summarize_stored(
+            nodes, is_scheduled=any(units.VERIFY in jobs for jobs in scheduled.values())
+        )
         facts = [problem.facts() for problem in problems]
         if params["table"]:
             for line in (*backups.tabulate(infos, params["away"]), *format_problem_lines(facts)):

@@ -36,6 +36,17 @@ options:
     type: bool
     default: false
     version_added: 2.1.0
+  verify:
+    description: Whether to first verify the files that were not verified in the last 7 days, and to refuse a corrupt
+      node. A scavenge gives corrupt data a valid checksum. Not supported on Windows.
+    type: bool
+    default: true
+    version_added: 2.4.0
+  verify_rate:
+    description: The most MiB per second to read for O(verify), or V(0) for no limit.
+    type: int
+    default: 0
+    version_added: 2.4.0
   discard_undeleted:
     description: From 22.10 on, a node that catches up with an earlier scavenge point repeats the deletions that were
       undone after that point. The module fails if that would remove events, unless this is V(true).
@@ -112,6 +123,8 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "index": {"type": "path"},
     "sync_only": {"type": "bool", "default": False},
     "discard_undeleted": {"type": "bool", "default": False},
+    "verify": {"type": "bool", "default": True},
+    "verify_rate": {"type": "int", "default": 0},
     "log": {"type": "path"},
     "state": {"type": "str", "choices": ["scavenged", "stopped"], "default": "scavenged"},
     "every": {"type": "float", "default": 0},

@@ -12,8 +12,8 @@ description:
   - Writes units and timers of systemd, and the file with their settings. They run the built-in manager's program, and
     need no controller and no vault.
   - Reads the plan from the variable C(preflight_plan), and the schedules from the variables
-    C(eventstore_backup_schedule), C(eventstore_scavenge_schedule) and C(eventstore_certificates_schedule). A task
-    therefore needs no option, except to remove the timers.
+    C(eventstore_backup_schedule), C(eventstore_scavenge_schedule), C(eventstore_verify_schedule) and
+    C(eventstore_certificates_schedule). A task therefore needs no option, except to remove the timers.
   - Every machine starts the job at the same time, but only one node is backed up, and the nodes are scavenged one after
     the other. If M(eventstore.cluster.es_backup) or M(eventstore.cluster.es_scavenge) would refuse to run, the job
     tries again later. If the first machine makes no backup, the next one does.
@@ -31,7 +31,7 @@ options:
     required: true
   schedules:
     description:
-      - When each job runs, as in C(OnCalendar) of systemd.time(7). The jobs are C(backup), C(scavenge) and
+      - When each job runs, as in C(OnCalendar) of systemd.time(7). The jobs are C(backup), C(scavenge), C(verify) and
         C(certificates). C(send), which copies a backup to another place, has no schedule, because a backup starts it.
       - Removes the units of jobs that are not listed, and without any job also the settings.
     type: dict

@@ -99,7 +99,7 @@ def _list_leaving(part: str, path: Path, stays: Stays) -> list[str]:
 def _belongs_to_node(part: str, name: str) -> bool:
     if part == INDEX:
         return bool(database.INDEX_FILE.fullmatch(name) or database.INDEX_DIRECTORY.fullmatch(name))
-    is_note = name in (database.MARK, database.LAST_SCAVENGE, *BACKUP_NOTES)
+    is_note = name in (database.MARK, database.LAST_SCAVENGE, database.LAST_VERIFICATION, *BACKUP_NOTES)
     return is_note or bool(database.LOG_FILE.fullmatch(name) or database.LOG_DIRECTORY.fullmatch(name))
 
 

@@ -37,6 +37,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.files.index_directory import check_index
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import record as verification
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_use, index
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
     InspectedMachine,
@@ -508,6 +509,7 @@ def _inspect_data(node: NodePlan, *, is_running: bool, is_given_up: bool) -> dic
         known = {"database": found.identity, "log_end": found.log_end, "epoch": found.epoch} if found else {}
         if found and found.log_end:
             known.update(last_data.read(node["config"], directory).facts())
+            known.update(verification.describe(Path(directory)))
         is_missing = any(problem.code == "data-missing" for problem in losses)
         return {"has_data": data.has_data(place), **known, **({"is_data_missing": True} if is_missing else {})}
     return {"has_data": None}

@@ -10,9 +10,10 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import contents, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import CHUNK, LAST_VERIFICATION
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, Playbook, Problem, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import open_file
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable, parse_json
 
 CORRUPT = "data-corrupt"
@@ -43,10 +44,17 @@ class Record(t.NamedTuple):
 def read_note(db: Path, name: str) -> bytes:
     """Read a note of the verification; empty if there is none."""
     try:
-        with contents.open_without_links(db / name) as stream:
-            return stream.read(min(MAX_NOTE_BYTES, os.fstat(stream.fileno()).st_size))
+        with open_file(db / name) as descriptor:
+            return os.read(descriptor, min(MAX_NOTE_BYTES, os.fstat(descriptor).st_size))
     except (FileNotFoundError, NotADirectoryError):
         return b""
+
+
+def write_note(db: Path, name: str, content: t.Mapping[str, t.Any]) -> None:
+    """Write a note that belongs to the node's account, as all files in its directory must."""
+    status = db.stat()
+    owner = (status.st_uid, status.st_gid) if os.geteuid() == 0 else (-1, -1)
+    atomic.write(db / name, f"{json.dumps({'format': FORMAT, **content})}\n".encode(), mode=0o644, owner=owner)
 
 
 def parse(content: bytes) -> Record:
@@ -57,7 +65,7 @@ def parse(content: bytes) -> Record:
             make_printable(name): Fault(make_printable(text, 500), str(path), int(inode), bool(is_difference))
             for name, (text, path, inode, is_difference) in stored["faults"].items()
         }
-        return Record(int(stored["time"]) + 0.0, faults)
+        return Record(float(int(stored["time"])), faults)
     except (FormatError, AttributeError, KeyError, OverflowError, TypeError, ValueError):
         return Record(0, {})
 
@@ -90,7 +98,7 @@ def make_fault(db: Path, index: Path, name: str, text: str, *, is_difference: bo
 
 
 def write(db: Path, record: Record) -> None:
-    store.note(str(db), LAST_VERIFICATION, json.dumps({"format": FORMAT, **record._asdict()}) + "\n", time.time())
+    write_note(db, LAST_VERIFICATION, record._asdict())
 
 
 def read_faults(db: Path) -> dict[str, str]:
@@ -132,7 +140,6 @@ def report(node: str, faults: t.Mapping[str, str]) -> Problem:
 
 __all__ = [
     "CORRUPT",
-    "FORMAT",
     "Fault",
     "Record",
     "describe",
@@ -145,4 +152,5 @@ __all__ = [
     "read_note",
     "report",
     "write",
+    "write_note",
 ]

@@ -12,7 +12,6 @@ import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import database, meter
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import store
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import (
     background,
@@ -151,8 +150,7 @@ class Verification:
             if verified:
                 self._faults = faults
             record.write(db, record.Record(verified or before.time, faults))
-            text = json.dumps({"format": record.FORMAT, **self._progress._asdict()})
-            store.note(str(db), database.VERIFIED_FILES, text, time.time())
+            record.write_note(db, database.VERIFIED_FILES, self._progress._asdict())
         except OSError as error:  # a full or read-only disk is worth verifying too
             self._note(f"the result could not be stored in {db}: {error.strerror}")
 

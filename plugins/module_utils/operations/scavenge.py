@@ -13,8 +13,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.admin import sc
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import store
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import LAST_SCAVENGE
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Again, Remedy, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import record
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.verifying import Verification
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import activity
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import exclusive
 
@@ -31,6 +33,15 @@ class Machine:
     def open_files(self, version: str) -> scavenge.NodeFiles:
         data, log = Path(self._params["data"]), self._params["log"] or server_traits.traits(version).log
         return scavenge.NodeFiles(data, Path(self._params.get("index") or data / "index"), Path(log))
+
+    def find_corruption(self, files: scavenge.NodeFiles, *, check: bool) -> dict[str, str]:
+        """Verify the files that were not verified recently. A dry run only reads the stored result."""
+        known = record.read_faults(files.data)
+        if check:
+            return known
+        # Only verify_data and its timer know whether the first chunks may be in an archive.
+        has_archive, rate = "chunk-000000.000000" not in known, self._params.get("verify_rate") or 0
+        return Verification(files.data, files.index, has_archive=has_archive, rate=rate).run(skips_recent=True)
 
     def note_end(self) -> None:
         store.note(self._params["data"], LAST_SCAVENGE, "", time.time())
@@ -53,6 +64,8 @@ def run(params: t.Mapping[str, t.Any], *, check: bool, machine: Machine | None =
     stops.require_spare(node)
     work.require_space()
     work.require_chunk_size()
+    if params.get("verify", True):
+        work.notes.extend(_require_intact(machine, files, params["name"], check=check))
     if not params.get("discard_undeleted"):
         work.protect_undeleted()
     before = files.measure_chunks()
@@ -78,6 +91,26 @@ def run(params: t.Mapping[str, t.Any], *, check: bool, machine: Machine | None =
         machine.note_end()
     notes = [*work.notes, *stops.warnings]
     return {"changed": True, "outcome": outcome, "notes": notes, "before": before, "after": files.measure_chunks()}
+
+
+def _require_intact(machine: Machine, files: scavenge.NodeFiles, name: str, *, check: bool) -> list[str]:
+    """Refuse a corrupt node. Return a note if its files cannot be verified."""
+    try:
+        faults = machine.find_corruption(files, check=check)
+    except (PermissionError, ServiceError) as error:
+        return [f"the data was not verified first: {error}"]
+    if faults:
+        problem = record.report(name, faults)
+        anyway = Remedy(
+            "To scavenge anyway", Again({"scavenge_verify": "false"}), discards="the evidence of corruption"
+        )
+        raise ServiceError(
+            f"{REFUSED}, because that would give corrupt data a valid checksum: {problem.text}",
+            where=name,
+            codes=[problem.code],
+            remedies=[*problem.remedies, anyway],
+        )
+    return []
 
 
 def hours_since(last: Path) -> float:

@@ -23,8 +23,19 @@ SCHEDULES = {
     units.BACKUP: "eventstore_backup_schedule",
     units.SCAVENGE: "eventstore_scavenge_schedule",
     units.CERTIFICATES: "eventstore_certificates_schedule",
+    units.VERIFY: "eventstore_verify_schedule",
 }
-_OTHERS = ("backup_dir", "backup_keep", "backup_send", "backup_list", "scavenge_backup", "admin_user", "admin_password")
+_OTHERS = (
+    "backup_dir",
+    "backup_keep",
+    "backup_send",
+    "backup_list",
+    "scavenge_backup",
+    "scavenge_verify",
+    "verify_rate",
+    "admin_user",
+    "admin_password",
+)
 # The variables that are read here.
 VARIABLES = (*SCHEDULES.values(), *(f"eventstore_{name}" for name in _OTHERS))
 
@@ -57,6 +68,7 @@ def build_settings(
     backup_first = str(variables.get("eventstore_scavenge_backup")).lower()
     return {
         **({"scavenge_backup": backup_first not in _NO} if backup_first not in ("", "none") else {}),
+        **_build_verify_settings(plan, variables),
         "units": build_unit_prefix(machine),
         "cluster": {
             "name": plan["cluster_name"],
@@ -85,6 +97,19 @@ def build_settings(
         "user": variables.get("eventstore_admin_user") or "admin",
         "password": variables.get("eventstore_admin_password"),
     }
+
+
+def _build_verify_settings(plan: Plan, variables: Variables) -> dict[str, t.Any]:
+    """Return only what differs from the defaults, so that the file of a cluster that uses none of it is unchanged."""
+    found: dict[str, t.Any] = {}
+    if str(variables.get("eventstore_scavenge_verify")).lower() in _NO:
+        found["verify"] = False
+    if variables.get("eventstore_verify_rate"):
+        found["verify_rate"] = int(variables["eventstore_verify_rate"])
+    if variables.get(SCHEDULES[units.VERIFY]):
+        nodes = (node for machine in plan["hosts"].values() for node in machine["nodes"])
+        found["archive"] = any(node["role"] == "archiver" or "Archive" in node["options"] for node in nodes)
+    return found
 
 
 def find_certificate_files(options: Options) -> Files | None:

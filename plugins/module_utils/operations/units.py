@@ -8,7 +8,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.systemd import MARK, quote_command
 
-BACKUP, SEND, SCAVENGE, CERTIFICATES = JOBS = ("backup", "send", "scavenge", "certificates")
+BACKUP, SEND, SCAVENGE, CERTIFICATES, VERIFY = JOBS = ("backup", "send", "scavenge", "certificates", "verify")
 # It starts the jobs whose run a reboot or the change to summer time has taken away, and has no result of its own.
 RESUME = "resume"
 _TITLES = {
@@ -16,12 +16,20 @@ _TITLES = {
     BACKUP: "Back up a node of the cluster, if it is this machine's turn",
     SEND: "Take the last backup away from this machine",
     SCAVENGE: "Scavenge the node of this machine, when it is its turn",
+    VERIFY: "Verify the data files of this machine",
     CERTIFICATES: "Let the node of this machine load its new certificate",
 }
 # A refusal, such as during an election or a restart, is over soon; a network can be away for an hour.
-_AGAIN_S = {BACKUP: 300, SEND: 600, SCAVENGE: 600, CERTIFICATES: 600, RESUME: 600}
+_AGAIN_S = {BACKUP: 300, SEND: 600, SCAVENGE: 600, CERTIFICATES: 600, VERIFY: 600, RESUME: 600}
 # Backups and scavenges take time in proportion to the database, so they have no limit.
-_LONGEST = {BACKUP: "infinity", SEND: "24h", SCAVENGE: "infinity", CERTIFICATES: "10min", RESUME: "10min"}
+_LONGEST = {
+    BACKUP: "infinity",
+    SEND: "24h",
+    SCAVENGE: "infinity",
+    CERTIFICATES: "10min",
+    VERIFY: "infinity",
+    RESUME: "10min",
+}
 
 
 def render_units(name: str, program: t.Sequence[str], schedules: t.Mapping[str, str]) -> dict[str, str]:
@@ -31,7 +39,7 @@ def render_units(name: str, program: t.Sequence[str], schedules: t.Mapping[str, 
         texts[f"{name}-{job}.service"] = _render_service(job, [*program, job])
         if schedule:
             texts[f"{name}-{job}.timer"] = _render_timer(job, f"OnCalendar={schedule}\nPersistent=true")
-    if BACKUP in schedules or SCAVENGE in schedules:
+    if BACKUP in schedules or SCAVENGE in schedules or VERIFY in schedules:
         texts[f"{name}-{RESUME}.service"] = _render_service(RESUME, [*program, RESUME])
         texts[f"{name}-{RESUME}.timer"] = _render_timer(RESUME, "OnBootSec=5s\nOnCalendar=*:05")
     return texts
@@ -77,4 +85,4 @@ WantedBy=timers.target
 """
 
 
-__all__ = ["BACKUP", "CERTIFICATES", "JOBS", "RESUME", "SCAVENGE", "SEND", "list_unit_files", "render_units"]
+__all__ = ["BACKUP", "CERTIFICATES", "JOBS", "RESUME", "SCAVENGE", "SEND", "VERIFY", "list_unit_files", "render_units"]

@@ -186,7 +186,10 @@ _CHECKS: dict[str, Check] = {
         lambda value, _windows: "" if value >= 1 else f"is {value}, expected 1 or more",
     ),
     **dict.fromkeys(("int_ip", "ext_ip"), _check_ip),
-    **dict.fromkeys(("backup_schedule", "scavenge_schedule", "certificates_schedule"), _check_schedule),
+    **dict.fromkeys(
+        ("backup_schedule", "scavenge_schedule", "certificates_schedule", "verify_schedule"), _check_schedule
+    ),
+    "verify_rate": lambda value, _windows: "" if value >= 0 else f"is {value}, expected 0 or more",
     "advertise_host": _check_advertised_host,
     "archive": _check_archive,
     **dict.fromkeys(("archive_checksum", "windows_wrapper_checksum"), _check_checksum),

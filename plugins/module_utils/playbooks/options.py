@@ -132,6 +132,11 @@ OPTIONS = {
         guesses=r"(scav\w+_)?(stop|stopped|cancel|abort|pause|kill)(_scav\w+)?|scavenge_state",
         is_critical=True,
     ),
+    "scavenge_verify": Option(
+        BOOLEAN,
+        "Whether to verify the data first, and skip a corrupt node. Overrides ``eventstore_scavenge_verify``.",
+        guesses="verify",
+    ),
     "show": Option(STRING, "Shows one part in full: ``events``, ``deletions`` or ``sizes``.", guesses="inspect_show"),
     "since": Option(POINT, "The start of the range.", guesses="from|after|start|(inspect|logs)_since"),
     "start_empty": Option(HOSTS, "Starts these hosts without their data. They copy it from the other nodes."),

@@ -175,7 +175,14 @@ PLAYBOOKS = {
     "scavenge": Rules(
         "Frees the disk space of deleted events, one node at a time.",
         NONE,
-        ("scavenge_stop", "scavenge_backup", "scavenge_discard_undeleted", "scavenge_every", "break_lease"),
+        (
+            "scavenge_stop",
+            "scavenge_backup",
+            "scavenge_discard_undeleted",
+            "scavenge_every",
+            "scavenge_verify",
+            "break_lease",
+        ),
         requires="``eventstore_admin_password``",
     ),
     "site": Rules(
@@ -217,6 +224,7 @@ PLAYBOOKS = {
         NONE,
         requires="``eventstore_admin_password``",
     ),
+    "verify_data": Rules("Finds corruption by checksums and by comparing the nodes, while they run.", NONE),
     "windows_live_check": Rules(
         "Tests the modules on a real Windows host, and cleans up afterwards.",
         NONE,

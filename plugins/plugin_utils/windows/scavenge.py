@@ -11,7 +11,7 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin import scavenge as admin
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import LAST_SCAVENGE
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import scavenge
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import logs
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.backups import mount_data
@@ -41,6 +41,10 @@ class WindowsMachine(scavenge.Machine):
         log = self._params["log"] or (logs.locate_default(machine) if machine else "")
         self._mirror.look(self._db)
         return WindowsFiles(self._mirror, self._db, self._index, log)
+
+    def find_corruption(self, files: admin.NodeFiles, *, check: bool) -> dict[str, str]:
+        del files, check
+        raise ServiceError("checksums cannot be verified on Windows")
 
     def note_end(self) -> None:
         self._mirror.write(self._db / LAST_SCAVENGE, b"")

@@ -269,6 +269,17 @@ argument_specs:
       eventstore_scavenge_schedule:
         description: When to scavenge the nodes without a controller, one after the other, as in C(OnCalendar) of systemd.time(7). If this is empty, the
           playbook C(site) removes the timers.
+      eventstore_scavenge_verify:
+        description: Whether a scavenge, by playbook or timer, first verifies the files that were not verified in the last 7 days, and skips a corrupt node.
+          It does so by default, because a scavenge gives corrupt data a valid checksum.
+        type: bool
+      eventstore_verify_schedule:
+        description: When each host verifies its data files without a controller, as in C(OnCalendar) of systemd.time(7). If this is empty, the playbook
+          C(site) removes the timers.
+      eventstore_verify_rate:
+        description: The most MiB per second that a host reads to verify its data, in the playbook C(verify_data), its timer, and before a scavenge. By
+          default, or with V(0), there is no limit.
+        type: int
       eventstore_certificates_schedule:
         description: When the nodes load certificates that a program such as certbot has written on their machine, as in C(OnCalendar) of systemd.time(7), for
           example V(hourly). A certificate that the other nodes would refuse is not loaded. If this is empty, the playbook C(site) removes the timers.

@@ -35,6 +35,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
 from ansible_collections.eventstore.cluster.plugins.module_utils.fence.record import read_fence
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import facts
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import tls
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import verifying
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import (
     backup,
     calendar,
@@ -261,6 +262,21 @@ def _scavenge(settings: Settings, node: Settings) -> str:
             time.sleep(PAUSE_OF_MASTER_S if node["name"] == master else PAUSE_S)
 
 
+def verify_nodes(settings: Settings) -> str:
+    """Verify the nodes of this machine. Corruption has its own alert: a failed job would read everything again."""
+    lines = []
+    for node in settings["nodes"]:
+        index = Path(node["index"]) if node["index"] else None
+        work = verifying.Verification(
+            Path(node["data"]), index, has_archive=bool(settings.get("archive")), rate=settings.get("verify_rate", 0)
+        )
+        faults = work.run()
+        for line in (*map(" ".join, faults.items()), *work.notes):
+            print(f"{node['name']}: {line}", flush=True)
+        lines.append(f"{node['name']}: {verifying.summarize(work.found, faults)}")
+    return "; ".join(lines)
+
+
 def load_certificates(settings: Settings) -> str:
     """Let the nodes of this machine load the certificates that certbot, step or another program has written there."""
     endpoints = settings["cluster"]["endpoints"]
@@ -325,6 +341,7 @@ _JOBS: dict[str, t.Callable[[Settings], str]] = {
     units.SEND: send,
     units.SCAVENGE: scavenge_nodes,
     units.CERTIFICATES: load_certificates,
+    units.VERIFY: verify_nodes,
 }
 
 __all__ = ["main"]

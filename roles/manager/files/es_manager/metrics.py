@@ -275,11 +275,22 @@ METRICS = (
         "Unix time at which the last scavenge of the node ended. Missing if it never was scavenged.",
         lambda disk: disk.times.get(LAST_SCAVENGE),
     ),
+    _disk(
+        "eventstore_machine_last_verification_timestamp_seconds",
+        "Unix time at which the last complete verification of the node's data began. Missing if there was none.",
+        lambda disk: disk.verification.time or None,
+    ),
+    _disk(
+        "eventstore_machine_corrupt_files",
+        "Files of the node that a verification found corrupt and that have not been replaced. Missing if unknown.",
+        lambda disk: len(disk.verification.faults) or (0 if disk.verification.time else None),
+    ),
     _own_by(
         "eventstore_machine_job_failed",
         ("timer", "job", "reason"),
         "1 if the last run of a timer's job was refused or failed, with the code of the problem as reason. The jobs are"
-        " backup, send, scavenge and certificates. Use the label timer: Prometheus renames job to exported_job.",
+        " backup, send, scavenge, verify and certificates. Use the label timer:"
+        " Prometheus renames job to exported_job.",
         lambda own: {(job, job, code): bool(code) for disk in own.disks for job, code in disk.jobs.items()},
     ),
     _own(

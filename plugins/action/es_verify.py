@@ -1,0 +1,104 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The controller half of es_verify: compares the nodes between the steps, and prints the result."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import SEE_STATUS, Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import record
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.verifying import summarize
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import group_by_statement
+from ansible_collections.eventstore.cluster.plugins.modules.es_verify import ARGUMENTS
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result, TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.verification import Results
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
+
+# The variables in which playbook verify_data registers its steps.
+LOOK, SCAN, SAMPLE, STORE = "preflight_look", "__verify_scan", "__verify_sample", "__verify_store"
+
+
+class ActionModule(HostAction):
+    """Runs a step for the nodes of one host. A host that fails does not keep the others from being verified."""
+
+    _supports_async = False
+    shows_progress = True
+
+    def act(self) -> Result:
+        return self._report() if self.read_arguments(ARGUMENTS)["step"] == "report" else super().act()
+
+    def on_windows(self, host: WindowsHost) -> Result:
+        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import verification
+
+        nodes = self._locate(self.host) if self._task.args["step"] == "scan" else {}
+        return {"changed": False, "nodes": {name: verification.scan(host, node) for name, node in nodes.items()}}
+
+    def run_on_posix(self) -> Result:
+        params, nodes = self.read_arguments(ARGUMENTS), self._locate(self.host)
+        if params["step"] != "scan":
+            nodes = {name: {**nodes[name], **work} for name, work in self._list_work(params["step"], nodes)}
+        return self.run_module({**params, "nodes": nodes}) if nodes else {"changed": False, "nodes": {}}
+
+    def _list_work(self, step: str, names: t.Iterable[str]) -> t.Iterator[tuple[str, Result]]:
+        scans, results = self._collect(SCAN), self._compare(has_samples=step != "sample")
+        for name in filter(results.nodes.__contains__, names):
+            differences = results.find_differences(name)
+            if step == "sample" and results.nodes[name].wanted:
+                yield name, {"wanted": sorted(results.nodes[name].wanted)}
+            elif step == "store" and differences != scans[name]["differences"]:
+                yield name, {"differences": differences}
+
+    def _locate(self, host: str) -> dict[str, Result]:
+        """Return the directories that the nodes use, which differ from the inventory's before a move."""
+        look = self._read(host, LOOK)
+        deployed = {node["name"]: node for node in look.get("deployed", {}).get("nodes", ()) if node["is_ours"]}
+        nodes = {}
+        for planned in self.plan["hosts"][host]["nodes"]:
+            actual, options = deployed.get(planned["name"], {}), planned["options"]
+            if str(options.get("MemDb")).lower() != "true":
+                nodes[f"{host}/{planned['name']}"] = {
+                    "data": actual.get("db") or options["Db"],
+                    "index": actual["index"] if actual.get("db") else options.get("Index"),
+                    "archive": actual.get("archive") is not False,
+                }
+        return nodes
+
+    def _read(self, host: str, variable: str) -> Result:
+        return self.variables["hostvars"][host].get(variable) or {}
+
+    def _collect(self, variable: str) -> dict[str, Result]:
+        return {
+            name: node
+            for host in self.plan["hosts"]
+            for name, node in self._read(host, variable).get("nodes", {}).items()
+        }
+
+    def _compare(self, *, has_samples: bool = True) -> Results:
+        scans = self._collect(SCAN)
+        is_complete = all(name in scans for host in self.plan["hosts"] for name in self._locate(host))
+        return Results(scans, self._collect(SAMPLE) if has_samples else {}, is_complete=is_complete)
+
+    def _report(self) -> Result:
+        results = self._compare()
+        faults = {name: results.find_faults(name) for name in self._collect(SCAN)}
+        for name, node in results.nodes.items():
+            show(f"{name}: {summarize(node.found, faults[name])}")
+        for note, names in group_by_statement(
+            (note, name) for name in faults for note in results.list_notes(name)
+        ).items():
+            show(f"{', '.join(names)}: {note}")
+        corrupt = [record.report(name, found) for name, found in faults.items() if found]
+        if problems := [*corrupt, *self._find_unfinished()]:
+            heading = "Corruption was found:" if corrupt else "The verification is incomplete:"
+            raise TaskFailure.of([problem.facts() for problem in problems], heading)
+        return {"changed": False, "nodes": faults}
+
+    def _find_unfinished(self) -> t.Iterator[Problem]:
+        for host in self.variables["ansible_play_hosts_all"]:
+            for result in (self._read(host, variable) for variable in (LOOK, SCAN, SAMPLE, STORE)):
+                if result.get("failed") or result.get("unreachable"):
+                    yield Problem("not-verified", str(result.get("msg", "")).strip(), "", host, [SEE_STATUS])
+                    break

@@ -1,0 +1,39 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Checks what the mirror of a Windows host shows of a log: the names, headers and footers of its files."""
+
+from __future__ import annotations
+
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import chunk_files, tail
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import LOG, open_mirror
+
+LIMITS = (
+    "on Windows, only chunk headers and footers, gaps between chunks, and empty checkpoints are checked; "
+    "not verified: checksums, records, the index, and differences between nodes"
+)
+
+
+def scan(host: WindowsHost, node: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
+    """Do the step scan of es_verify for one node."""
+    with open_mirror(host) as mirror:
+        db = mirror.mount(node["data"], where="Db")
+        mirror.look(db, LOG)
+        return {"faults": find_faults(db, has_archive=node["archive"]), "notes": [LIMITS]}
+
+
+def find_faults(db: Path, *, has_archive: bool) -> dict[str, str]:
+    checkpoints, files = tail.read_checkpoints(db), chunk_files.list_files(db, has_archive=has_archive)
+    faults = {name: "is missing or empty" for name, position in checkpoints.items() if position is None}
+    for file in files:
+        if file.fault:
+            faults[file.name] = file.fault
+        elif not (file.is_complete or file.is_encrypted) and file.first < tail.find_active(files, checkpoints).first:
+            faults[file.name] = chunk_files.NO_FOOTER
+    return faults
+
+
+__all__ = ["find_faults", "scan"]
