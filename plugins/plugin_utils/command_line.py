@@ -38,6 +38,7 @@ _ACCESS = (
     "--connection-password-file --conn-pass-file",
 )
 _ACCESS_FLAGS = ("-b --become", "-k --ask-pass", "-K --ask-become-pass", "-J --ask-vault-password --ask-vault-pass")
+_FOR_ANY_PLAYBOOK = ("ansible_", "eventstore_cluster_name", "eventstore_query_from", "eventstore_backup_")
 _SECRET_NAME = re.compile(r"pass|secret|token|key|licen[cs]e")
 _PLAIN_VALUE = re.compile(r"[\w./,+-]*")  # no URL, command or structure, which can contain credentials
 _COMMAND = re.compile(r"`ansible-playbook eventstore\.cluster\.(\w+)([^`]*)`")
@@ -71,7 +72,7 @@ class CommandLine:
         # A file with options would change what the suggested command does.
         has_options = any(name in NAMES and name not in typed and _is_option(name) for name in self.names)
         files = [shlex.join(["-e", each]) for each in self.extra_vars if each.startswith("@") and not has_options]
-        prefixes = ("ansible_", "eventstore_") if playbook == self.playbook else ("ansible_",)
+        prefixes = ("ansible_", "eventstore_") if playbook == self.playbook else _FOR_ANY_PLAYBOOK
         kept = {
             name: str(value)
             for name, value in typed.items()

@@ -83,7 +83,7 @@ OPTIONS = {
         guesses="create_ca",
     ),
     "new_cluster": Option(CLUSTER, "Lets empty hosts form a cluster. Other hosts lose their data when they return."),
-    "patch_reboot_timeout": Option(NUMBER, "Seconds to wait for a host to reboot.", 600),
+    "patch_reboot_timeout": Option(NUMBER, "Seconds to wait for a host to reboot; by default 600, or 1800 on Windows."),
     "release_hold": Option(HOSTS, "Starts hosts that an interrupted playbook keeps stopped, and abandons its work."),
     "render_directory": Option(PATH, "The directory to write to.", "eventstore-rendered", guesses="render_(dir|to)"),
     "renew_days": Option(
@@ -116,7 +116,9 @@ OPTIONS = {
     ),
     "scavenge_backup": Option(
         BOOLEAN,
-        "Whether to take a backup first, if backups are scheduled. Overrides ``eventstore_scavenge_backup``.",
+        "Takes a backup first, if backups are scheduled. If you set it to true, a full backup disk stops the scavenge.",
+        True,
+        aliases=("eventstore_scavenge_backup",),
         guesses="backup",
     ),
     "scavenge_discard_undeleted": Option(

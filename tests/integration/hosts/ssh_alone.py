@@ -142,6 +142,28 @@ def outages(company: Company) -> None:
     require_nothing_left()
 
 
+def a_dead_host(company: Company) -> None:
+    """A host stops answering while ssh shares a connection to it, which a playbook or another program has opened."""
+    cluster = {"eventstore_version": "24.10.14", "eventstore_tls": "insecure", "eventstore_int_ip": ADDRESSES["es1"]}
+    persist = {"ansible_ssh_args": "-o ControlMaster=auto -o ControlPersist=300s"}
+    company.write(
+        "hosts.yml", yaml.safe_dump({"eventstore": {"hosts": {f"es1.{DOMAIN}": {**CONNECTION, **cluster, **persist}}}})
+    )
+    company.write("own.yml", yaml.safe_dump([{"hosts": "all", "gather_facts": False, "tasks": [{"raw": "true"}]}]))
+    for opener in ("own.yml", "eventstore.cluster.clean_logs"):
+        opened = company.ansible("playbook", "-i", "hosts.yml", opener)
+        assert opened.status == 0, opened.text
+        machine("freeze", "es1")
+        if opener != "own.yml":  # keepalives also end a task that is running, or that is not ours
+            played = company.ansible("playbook", "-i", "hosts.yml", "own.yml")
+        else:
+            played = company.play("hosts.yml", "rolling_restart", status=4)
+        print(f"{played.seconds:.0f} s after {opener}", flush=True)
+        assert played.says("UNREACHABLE"), played.text
+        assert played.seconds < 60
+        machine("thaw", "es1")
+
+
 def require_nothing_left() -> None:
     for name in ADDRESSES:
         assert not on(name, f"grep -rlsF {ADMIN_PASSWORD} /home /tmp /var/tmp /root /var/log /run/log || true")
@@ -232,6 +254,7 @@ def under_mitogen(company: Company) -> None:
 STORIES = {
     "a-running-cluster": a_running_cluster,
     "the-sample": the_sample,
+    "a-dead-host": a_dead_host,
     "outages": outages,
     "mitogen": under_mitogen,
 }
