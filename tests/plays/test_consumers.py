@@ -44,6 +44,12 @@ def test_status_replay_and_refused_elections(tmp_path: Path) -> None:
         assert "subscription-would-skip" in run("stop", "stop_cluster=cluster1 stop_wait=1", code=2)
         assert "subscription-would-skip" in run("rolling_restart", "rolling_all=cluster1", code=2)
         assert group("$all/billing")["skipped"] == 0
-        assert "will skip events" in run("move_leader", "stop_wait=1 allow_skipped_events=billing")
+        leave = {"url": f"http://{NET}.11:2113/lab/subscriptions/$ce-order/mail", "method": "PUT", "use_proxy": False}
+        hook = tmp_path / "consumer_leaves.yml"
+        hook.write_text(json.dumps([{"uri": {**leave, "body_format": "json", "body": {"connected": False}}}]))
+        site.change(eventstore_turn={"before": [str(hook)]}, eventstore_reset_connections=False)
+        said = run("rolling_restart", "rolling_all=cluster1 allow_skipped_events=billing")
+        assert "will skip events" in said
+        assert "$ce-order::mail had a consumer earlier in this run" in said
     finally:
         site.remove()

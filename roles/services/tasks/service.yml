@@ -16,6 +16,7 @@
     group: "{{ __services_host.group | default(omit, true) }}"
     run_dir: "{{ __services_host.run_dir | default(omit, true) }}"
     timeout: "{{ __services_host.timeout }}"
+    reset_connections: "{{ eventstore_reset_connections | default(omit) }}"
     writable: "{{ __services_writable + services_writable }}"
     cluster: "{{ __services_cluster }}"
     replaces: "{{ (services_replaces | default({}))[item] | default(omit) }}"
