@@ -6,6 +6,7 @@
 #   -e scavenge_stop=true        stops a running scavenge, from version 22.10 on
 #   -e scavenge_backup=false     makes no backup first, although backups are scheduled
 #   -e scavenge_discard_undeleted=true   scavenges even if that removes events whose deletion was undone
+#   -e scavenge_verify=false     does not verify the data first; by default, a corrupt node is skipped
 #   -e break_lease=<owner>       releases the lease of a killed run; the error message shows the owner
 #   -e scavenge_every=<hours>    skips nodes whose last scavenge ended less than that many hours ago, so that you can continue after an interruption
 - name: Check the plan
@@ -91,6 +92,9 @@
         sync_only: "{{ 'success' in scavenge_outcomes or 'ended' in scavenge_outcomes }}"
         log: "{{ scavenge_node.log | default(omit, true) }}"
         discard_undeleted: "{{ lookup('eventstore.cluster.es_option', 'scavenge_discard_undeleted') }}"
+        verify: "{{ [lookup('eventstore.cluster.es_option', 'scavenge_verify'), eventstore_scavenge_verify | default(''), true]
+          | reject('in', ['', none]) | first }}"
+        verify_rate: "{{ eventstore_verify_rate | default(0, true) }}"
         every: "{{ scavenge_every | default(omit) }}"
         user: "{{ eventstore_admin_user | default(omit) }}"
         password: "{{ eventstore_admin_password | default(omit) }}"
@@ -98,6 +102,7 @@
       loop: &nodes "{{ preflight_plan.hosts[inventory_hostname].nodes | map(attribute='name') }}"
       when: (ansible_facts.es_gossip.master or {}).host | default('') != inventory_hostname
       register: scavenge_done
+      failed_when: scavenge_done is failed and 'data-corrupt' not in scavenge_done.codes | default([]) # reported at the end
 
 - name: Scavenge the leader
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
@@ -110,3 +115,18 @@
       eventstore.cluster.es_scavenge: *scavenge
       loop: *nodes
       when: scavenge_done is skipped
+      register: __scavenge_leader
+      failed_when: __scavenge_leader is failed and 'data-corrupt' not in __scavenge_leader.codes | default([])
+
+- name: Report corrupt nodes
+  hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
+  strategy: ansible.builtin.linear
+  gather_facts: false
+  vars:
+    __scavenge_refused: "{{ [scavenge_done, __scavenge_leader] | map(attribute='results', default=[]) | flatten | selectattr('codes', 'defined') | list }}"
+  tasks:
+    - name: Fail if a node was skipped
+      eventstore.cluster.es_refuse:
+        msg: "{{ __scavenge_refused | map(attribute='msg') | join(' ') }}"
+        remedies: "{{ __scavenge_refused | map(attribute='remedies', default=[]) | flatten }}"
+      when: __scavenge_refused | length > 0

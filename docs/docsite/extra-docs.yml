@@ -34,6 +34,7 @@ sections:
       - guide_backup
       - guide_restore
       - guide_undo
+      - guide_corruption
       - guide_recovery
       - guide_second_site
   - title: Reference

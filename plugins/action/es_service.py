@@ -7,6 +7,7 @@ import contextlib
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.record import has_corrupt_log
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import STOPS
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.unfinished import HOLD_LOST
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns import (
@@ -77,7 +78,10 @@ class ActionModule(HostAction):
     def _run_exclusively(self, run: t.Callable[[], Result]) -> Result:
         """Run the module, and let no other play of this user stop a node of the cluster meanwhile."""
         given = self._inline_authorities()
-        known = _describe_data(given, self.variables)
+        seen = _find_seen_nodes(given, self.variables)
+        known = {name: identity.describe(node) for name, node in seen.items()}
+        if corrupt := [name for name, node in seen.items() if has_corrupt_log(node)]:
+            given = {"corrupt": corrupt, **given}
         if known:
             is_start = self._task.args.get("state", "started") == "started"
             starting = list(self.variables.get("ansible_play_batch", ())) if is_start else []
@@ -138,10 +142,10 @@ class ActionModule(HostAction):
             result.setdefault("warnings", []).extend(f"{self.host}: {line}" for line in list_write_loss_alarms(watched))
 
 
-def _describe_data(cluster: object, task_vars: t.Mapping[str, t.Any]) -> dict[str, bool | str | None]:
-    """Map each node to whether it has data, and of which database, as es_preflight has seen it in this play."""
+def _find_seen_nodes(cluster: object, task_vars: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
+    """Map each node to what es_preflight has seen of it in this play."""
     endpoints = (cluster.get("endpoints") or ()) if isinstance(cluster, dict) else ()
     hosts = {str(entry["host"]) for entry in endpoints if isinstance(entry, dict) and entry.get("host")}
     hostvars = task_vars.get("hostvars", {})
     looks = {host: hostvars[host].get("preflight_look") or {} for host in hosts if host in hostvars}
-    return {name: identity.describe(node) for name, node in identity.index_seen_nodes(looks).items()}
+    return identity.index_seen_nodes(looks)

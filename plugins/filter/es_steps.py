@@ -12,6 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.change
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.fence.keeping import check_fence
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import GossipFacts
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import record
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import scaling
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import OTHER_VERSION
@@ -81,6 +82,10 @@ def es_steps(
     found = all_machines.check_all_machines(gossip, plan, staying, sizes_change=True)
     problems += [problem for problem in found if not outdated or problem["code"] != OTHER_VERSION]
     problems = problems or [problem.facts() for problem in check_pending_changes("scale", plan, staying)]
+    leader = gossip["master"]["name"] if gossip["master"] else ""
+    is_joined = any(node.get("has_data") is False for node in identity.index_seen_nodes(staying).values())
+    if is_joined and record.has_corrupt_log(nodes.get(leader, {})):  # es_service would refuse only halfway
+        problems.append(record.report_leader(leader).facts())
     if problems:
         return {"problems": problems, "way": []}
     finish = Remedy("To finish the upgrade", Playbook("rolling_upgrade", {"upgrade_accept": plan["version"]}))

@@ -239,6 +239,12 @@ options:
           the same run has held them.
         type: str
         version_added: 2.3.0
+      corrupt:
+        description: The nodes that are known to have a corrupt chunk. A node without data is not started while one of
+          them is the leader. The action plugin sets it.
+        type: list
+        elements: str
+        version_added: 2.4.0
       starting:
         description: The hosts whose services are started at the same time. With O(start_empty), the module waits for
           their nodes. The action plugin sets it.

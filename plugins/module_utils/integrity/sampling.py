@@ -33,7 +33,7 @@ def read_history(found: Survey) -> History:
     with contextlib.suppress(FormatError, StopIteration):
         while len(epochs) < MAX_EPOCHS:
             file = next(file for file in reversed(files) if file.start <= position < file.end)
-            epoch = records.parse_epoch(next(tail.read_records(found.db, file, position)))
+            epoch = records.parse_epoch(next(tail.read_records(found.db, file, position, is_exact=True)))
             epochs.append((epoch.position, epoch.id, epoch.time))
             position = epoch.previous if epoch.previous < position else -1
     return History(found.tail.end, epochs)

@@ -139,12 +139,17 @@ def _find_whole_end(last: records.Record) -> int:
     return last.transaction if is_inside_batch else last.end
 
 
-def read_records(db: Path, file: ChunkFile, position: int = 0) -> t.Iterator[records.Record]:
-    """Yield the records of a file from a position on, up to the first one that cannot be read."""
+def read_records(db: Path, file: ChunkFile, position: int = 0, *, is_exact: bool = False) -> t.Iterator[records.Record]:
+    """Yield the records of a file from a position on, up to the first one that cannot be read.
+
+    ``is_exact``: a record begins at the position, so the ones before it, which may be corrupt, are not read.
+    """
     end = file.end if file.is_complete else min(file.end, file.start + file.size - HEADER_BYTES)
     try:
         with contextlib.suppress(FormatError), open_chunk(read_chunk(db / file.name), end) as reader:
-            yield from reader.walk(reader.seek(position))
+            yield from reader.walk(
+                position - file.start if is_exact and not file.is_scavenged else reader.seek(position)
+            )
     except OSError as error:
         blame(error)
 
@@ -156,7 +161,7 @@ def _check_epoch(db: Path, files: t.Sequence[ChunkFile], position: int, tail: Ta
         return tail
     if is_unreadable:
         return tail._replace(epoch=position)
-    record = next(read_records(db, file, position), None) if file and position <= tail.end else None
+    record = next(read_records(db, file, position, is_exact=True), None) if file and position <= tail.end else None
     with contextlib.suppress(FormatError):
         if record and record.position == position:
             return tail._replace(epoch=position, epoch_id=records.parse_epoch(record).id)

@@ -371,7 +371,9 @@ def describe_cluster(peers: Peers) -> conditions.Cluster:
             addresses = frozenset({target.address, target.internal or target.address})
             is_starting = target.host in peers.starting
             members.append(conditions.Member(name, target.host, addresses, peers.data.get(name, seen), is_starting))
-    return conditions.Cluster(peers.name, peers.size, members, bool(peers.data), bool(peers.new), bool(peers.override))
+    return conditions.Cluster(
+        peers.name, peers.size, members, bool(peers.data), bool(peers.new), bool(peers.override), peers.corrupt
+    )
 
 
 def read_node(place: Place, **facts: t.Any) -> Node:

@@ -72,6 +72,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
             "hold_arguments": {"type": "dict"},
             "hold_limit": {"type": "str"},
             "hold_owner": {"type": "str"},
+            "corrupt": {"type": "list", "elements": "str"},
             "starting": {"type": "list", "elements": "str"},
             "release_hold": {"type": "bool", "default": False},
             "data": {"type": "dict"},

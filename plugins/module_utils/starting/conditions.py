@@ -17,6 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Again, Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ClusterView
 from ansible_collections.eventstore.cluster.plugins.module_utils.identity import NodeData
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import record
 from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import count_common_nodes, quorum
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import unfinished
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.last_data import LastData
@@ -88,6 +89,7 @@ class Cluster:
     was_seen: bool = False
     is_new: bool = False
     is_overridden: bool = False
+    corrupt: t.Collection[str] = ()  # the members that are known to have a corrupt chunk
 
     def split(self, places: t.Iterable[Place]) -> tuple[list[Member], list[Member]]:
         """Split the members into those of these nodes, and all others."""
@@ -161,7 +163,7 @@ def find_cluster_refusals(case: Case, sweep: Sweep) -> list[Problem]:
 
 def needs_sweep(case: Case) -> bool:
     """Tell whether the answers of the other nodes matter."""
-    return bool(_find_new_size(case) or list_discarding(case) or _check_new_nodes(case))
+    return bool(_find_new_size(case) or list_discarding(case) or _check_new_nodes(case) or _may_copy_corruption(case))
 
 
 def find_data_faults(case: Case, node: Node) -> list[Problem]:
@@ -407,10 +409,30 @@ def _can_be_refilled(case: Case, sweep: Sweep) -> Problems:
         yield from filter(None, [check_refill(case, sweep.view)])
 
 
+def _may_copy_corruption(case: Case) -> bool:
+    is_new = case.occasion is Occasion.START and any(node.is_new for node in case.nodes)
+    return bool(is_new and case.cluster and case.cluster.corrupt)
+
+
+def _has_an_intact_source(case: Case, sweep: Sweep) -> Problems:
+    if _may_copy_corruption(case):
+        yield from filter(None, [_check_source(case, sweep.view)])
+
+
+def _check_source(case: Case, view: ClusterView) -> Problem | None:
+    """Return the problem if an empty node would replicate from a leader that is known to be corrupt."""
+    if case.cluster and view.master:
+        for member in case.cluster.split(case.places)[1]:
+            if member.name in case.cluster.corrupt and member.addresses & view.master.addresses:
+                return record.report_leader(member.name)
+    return None
+
+
 CLUSTER_CONDITIONS: tuple[t.Callable[[Case, Sweep], Problems], ...] = (
     _has_a_place,
     _cannot_outvote_the_others,
     _can_be_refilled,
+    _has_an_intact_source,
 )
 
 
@@ -424,7 +446,7 @@ def check_refill(case: Case, view: ClusterView) -> Problem | None:
     gone = {node.key for node in stopping.find_stopped_nodes(view, _name_stop(case, case.nodes))}
     left = [node for node in view.in_sync if node.key not in gone]
     if view.master and len(left) >= view.quorum_size:
-        return None
+        return _check_source(case, view)
     return Problem(
         EMPTY,
         f"start_empty is set, but without this service {len(left)} of {view.cluster_size} nodes are in sync and "

@@ -52,6 +52,7 @@ class Peers:
         self.break_lease: str = given.get("break_lease") or ""
         self.data = {name: NodeData.parse(seen) for name, seen in (given.get("data") or {}).items()}
         self.starting: t.Sequence[str] = given.get("starting") or ()
+        self.corrupt: t.Sequence[str] = given.get("corrupt") or ()
         self.alarm = alarm
         self.owner: str = given.get("owner") or ""
         self.hold: str = given.get("hold") or ""

@@ -137,6 +137,8 @@ REFUSED_STARTS = {
         Start(NEW, sweeps=[[node(1, cluster_of("Master", "Slave dead", "Slave dead")), *ALL_DOWN[1:]]]),
     ),
     "new, in check mode": ("start-empty", Start(NEW, {"data": {"n1": True}}, [ALL_DOWN], is_check=True)),
+    "new, the leader is corrupt": ("leader-corrupt", Start(NEW, {"corrupt": ["n1"]})),
+    "emptied, the leader is corrupt": ("leader-corrupt", Start(LOST, {"corrupt": ["n1"]}, start_empty=True)),
     "no one to copy from": ("start-empty", Start(LOST, sweeps=[ALL_DOWN], start_empty=True)),
     "an election without an end": ("start-empty", Start(OTHER, sweeps=[LEADERLESS], start_empty=True)),
     "too few for the size with which it runs": (
@@ -150,6 +152,8 @@ REFUSED_STARTS = {
     "no one starts the others": ("start-empty", Start(OTHER, sweeps=COMING, start_empty=True)),
 }
 ALLOWED_STARTS = {
+    "new, a follower is corrupt": Start(NEW, {"corrupt": ["n2"]}),
+    "with its data, the leader is corrupt": Start(SOUND, {"corrupt": ["n1"]}),
     "as ever": Start(SOUND),
     "by its operation": Start(HELD, {"hold": "patch", "hold_owner": "ann@laptop:17:es3"}),
     "released": Start(HELD, {"release_hold": True}),
