@@ -76,6 +76,11 @@ def is_opaque_directory(name: str) -> bool:
     return name.rstrip("~") == "kontext" or bool(LOG_DIRECTORY.fullmatch(name.rstrip("~")))
 
 
+def find_table_names(text: str) -> list[str]:
+    """Return the names of index tables that occur in a text, such as that of the index map."""
+    return list(dict.fromkeys(re.findall(rf"\b{_UUID}\b", text)))
+
+
 def is_database(names: t.Iterable[str]) -> bool:
     """Tell whether a directory with files of these names holds a database, or a part of one."""
     return any(name == WRITER or CHUNK.fullmatch(name) for name in names)
@@ -200,6 +205,7 @@ __all__ = [
     "Data",
     "find",
     "find_log_end",
+    "find_table_names",
     "is_database",
     "is_known_directory",
     "is_known_file",

@@ -82,4 +82,4 @@ def summarize_stored(nodes: ByNode, *, is_scheduled: bool) -> list[Fact]:
     return [Fact(TITLE, text, overview.DOUBTFUL if never or max(known) > OLD_S else overview.GOOD)]
 
 
-__all__ = ["Results", "find_problems", "summarize_stored"]
+__all__ = ["TITLE", "Results", "find_problems", "summarize_stored"]

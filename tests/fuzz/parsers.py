@@ -30,6 +30,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import members
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import certificate, client, server
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import record as verification
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.verifying import parse_progress
 from ansible_collections.eventstore.cluster.plugins.module_utils.log import (
     exporting,
     finding,
@@ -230,6 +232,8 @@ def parsers() -> dict[str, Parser]:
             lambda text: (urlacl.parse_sddl(text), urlacl.check_sddl(text)),
             ["D:(A;;GX;;;LS)", "D:(A;;0x20000000;;;S-1-5-19)"],
         ),
+        "verification": Parser(verification.parse, [b'{"time": 1.5, "faults": {"a": ["is missing", "a", 0, false]}}']),
+        "verified files": Parser(parse_progress, [b'{"began": 1.5, "files": {"a": ["1:2:3", 2.5, 7]}}']),
         "windows settings": Parser(_windows(services.read_settings), [QC]),
         "windows state": Parser(
             _windows(lambda ran: services.read_state(ran, name="x")), ["        STATE              : 4  RUNNING\n"]

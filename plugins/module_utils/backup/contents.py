@@ -22,10 +22,10 @@ import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import database
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import find_table_names
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
 from ansible_collections.eventstore.cluster.plugins.module_utils.identity import HEADER_BYTES
 
-_TABLE = re.compile(r"\b[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}\b")
 # ChunkHeader.cs: kind of file, version, bytes of the log in a chunk, first and last number, scavenged, GUID, version
 # again, and from 24.10 on how the content is encrypted. The file has HEADER_BYTES for it.
 _HEADER = struct.Struct("<BBiiii16sBB")
@@ -94,11 +94,6 @@ def was_truncated(before: t.Mapping[str, int], after: t.Mapping[str, int]) -> bo
     return after[database.WRITER] < writer or before.get(database.EPOCH) != after.get(database.EPOCH, -1) < writer
 
 
-def find_table_names(text: str) -> list[str]:
-    """Return the names of index tables that occur in a text, such as that of the index map."""
-    return list(dict.fromkeys(_TABLE.findall(text)))
-
-
 def read_index_tables(index: Path) -> list[str]:
     """The tables of an index; none where a small node keeps it in memory."""
     index_map = index / database.INDEX_MAP
@@ -138,7 +133,7 @@ def _read_chunk(path: Path, writer: int) -> Chunk:
 
 def has_checksum(path: Path, descriptor: int) -> bool:
     """Tell whether an open file of a node or a backup must match an MD5 that the server wrote into it."""
-    if path.name == database.INDEX_MAP or _TABLE.fullmatch(path.name):
+    if path.name == database.INDEX_MAP or find_table_names(path.name) == [path.name]:
         # The server uses no part of an index whose map has only a placeholder for its checksum.
         with (
             contextlib.suppress(FileNotFoundError),

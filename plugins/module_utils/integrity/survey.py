@@ -14,8 +14,7 @@ import typing as t
 from dataclasses import dataclass
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup.contents import find_table_names
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import INDEX_MAP
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import INDEX_MAP, find_table_names
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import chunk_files, tail
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.checksums import MD5_BYTES, is_valid_map
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.chunk_files import (

@@ -18,6 +18,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import S
 from ansible_collections.eventstore.cluster.plugins.module_utils.fence.record import read_fence
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import record as verification
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.verifying import parse_progress
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import moving, results
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_use
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
@@ -242,6 +244,16 @@ def open_fence(path: Path) -> None:
     assert (fence["kind"], fence["name"], list(fence["against"])) == ("name", fence["value"], ["es1", "es2", "es3"])
 
 
+def open_verification(path: Path) -> None:
+    assert verification.read_faults(path.parent) == {"chunk-000005.000000": "is missing"}
+    assert verification.read(path.parent).time > 0
+
+
+def open_verified_files(path: Path) -> None:
+    progress = parse_progress(path.read_bytes())
+    assert (progress.began, len(progress.files)) == (0, 12)
+
+
 # The end of a path -> what opens it. The other files are read together with one of these.
 OPENED: dict[str, t.Callable[[Path], None]] = {
     ".service": open_unit,
@@ -268,6 +280,8 @@ OPENED: dict[str, t.Callable[[Path], None]] = {
     "truncate.chk": open_interrupted_removal,
     ".yaml.staged": open_staged_file,
     "fence.json": open_fence,
+    "last-verification": open_verification,
+    "last-verification-files": open_verified_files,
     "nssm.json": open_nssm_values,
     **dict.fromkeys((".due", ".verified", ".sent", ".failed"), open_backup_notes),
 }

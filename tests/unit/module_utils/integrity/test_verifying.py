@@ -7,11 +7,14 @@ import errno
 import random
 import shutil
 import typing as t
+import zlib
 from pathlib import Path
 from unittest import mock
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.disk import File
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.store import Backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import background, record, verifying
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.survey import survey
@@ -157,9 +160,13 @@ def test_the_command_finds_random_corruption_in_real_logs(
     assert sorted(db.rglob("*")) == before
 
 
-def test_the_command_checks_the_active_chunk_of_a_backup(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    stored = Path(__file__).parents[2] / "promises/stored/2.3.0-recovery"
-    backup = shutil.copytree(min(stored.rglob("backup.json")).parent, tmp_path / "backup")
+def test_the_command_checks_the_active_chunk_of_a_backup(db: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    backup = db.parent
+    (db / "index").rename(backup / "index")
+    contents = {path.name: path.read_bytes() for path in db.rename(backup / "db").glob("*ch[ku]*")}
+    files = {f"db/{name}": File(len(data), len(data), zlib.crc32(data)) for name, data in contents.items()}
+    manifest = Backup("orders", "es1/database", "26.1.0", "20261227T160428Z", files=files)
+    (backup / "backup.json").write_text(manifest.to_text())
     assert verification.main([str(backup)]) == 0
     name = corruption.flip(corruption.find_active(backup / "db"), 20)
     assert verification.main([str(backup)]) == 2

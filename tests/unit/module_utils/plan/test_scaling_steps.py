@@ -144,6 +144,16 @@ def test_without_a_step_there_are_its_reasons_and_no_way():
     assert (bool(told["problems"]), told["way"]) == (True, [])
 
 
+@pytest.mark.parametrize(("leader", "codes"), [("es1", ["leader-corrupt"]), ("es2", [])])
+def test_no_step_is_taken_if_new_nodes_would_copy_a_corrupt_leader(leader, codes, monkeypatch):
+    monkeypatch.setattr(f"{es_steps.__module__}.all_machines.check_all_machines", lambda *_given, **_more: [])
+    nodes = [{**node, "has_data": node["running"]} for node in seen(3, 3, 3, 0, 0).values()]
+    nodes[0]["verification"] = {"faults": {"chunk-000001.000000": "does not match its checksum"}}
+    hostvars = {host: {"preflight_look": {"nodes": [node], "problems": []}} for host, node in zip(HOSTS, nodes)}
+    told = es_steps(gossip(leader), planned(**INSECURE), HOSTS, hostvars)
+    assert [problem["code"] for problem in told["problems"]] == codes
+
+
 def test_a_node_that_does_not_run_yet_may_be_away():
     assert scaling.check_scaling(planned(**INSECURE), gossip(away="es5"), seen(3, 3, 3, 0, 0)) == []
 
