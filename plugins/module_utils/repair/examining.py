@@ -1,0 +1,150 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Reads the node under repair, and on each host the files that could replace its corrupt ones. Changes nothing."""
+
+from __future__ import annotations
+
+import contextlib
+import time
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import database, identity, meter
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import store
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.disk import LOCAL
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB, INDEX, DataDirectories
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
+from ansible_collections.eventstore.cluster.plugins.module_utils.identity import HEADER_BYTES
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import chunk_files, scanning, tail
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.checksums import Md5Check
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.chunk_files import GUID, UNKNOWN, ChunkFile
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.survey import IndexFile, Survey, survey
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import format_time
+from ansible_collections.eventstore.cluster.plugins.module_utils.repair import donors
+from ansible_collections.eventstore.cluster.plugins.module_utils.repair.types import Copy
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data
+
+# Once a corrupt file is known, the repair does not wait for hours of reading. verify_data checks the rest.
+SCAN_S = 30.0
+
+
+def describe(host: str, name: str, data_dirs: DataDirectories, *, has_archive: bool = True) -> Copy:
+    """Survey the files of a node."""
+    db, index = data_dirs[DB], data_dirs[INDEX]
+    files, mark = survey(db, index, has_archive=has_archive), last_data.read_mark(str(db))
+    copy = Copy(host, name, files, history=mark.history if mark else identity.ANY_HISTORY)
+    with contextlib.suppress(EventStoreError):  # the first chunk can be unreadable
+        found = database.find(str(db))
+        copy.database = found.identity if found else ""
+    traces = (db / database.LAST_SCAVENGE, index / "scavenging")
+    copy.was_scavenged = any(file.is_rewritten for file in files.chunks) or any(map(Path.exists, traces))
+    copy.runs = bool(LOCAL.name_writers(db))
+    return copy
+
+
+def examine(own: Copy, suspects: t.Container[str] = (), *, is_known_corrupt: bool = False) -> bool:
+    """Verify the node under repair. Return whether all of its files were read."""
+    files, deadline = own.files, time.monotonic() + SCAN_S
+    is_whole = scanning.scan(files, suspects, lambda bad: (bad or is_known_corrupt) and time.monotonic() >= deadline)
+    active = files.active
+    if active and not active.fault and not active.is_encrypted:
+        own.active_bytes = max(0, files.tail.end - active.start)
+        with contextlib.suppress(OSError):
+            own.active_digest = scanning.digest_records(files.db / active.name, own.active_bytes)
+        if database.WRITER in files.tail.faults:  # then only the chunk itself tells how far the log went
+            files.tail = files.tail._replace(written=max(files.tail.written, _find_last_byte(files.db, active)))
+    if files.tail.end < files.tail.written:
+        own.loss = _describe_loss(files)
+    return is_whole
+
+
+def _find_last_byte(db: Path, active: ChunkFile) -> int:
+    end = position = active.start
+    for block in scanning.read_blocks(db / active.name, HEADER_BYTES, HEADER_BYTES + active.chunk_size):
+        used = len(block.rstrip(b"\0"))
+        end, position = position + used if used else end, position + len(block)
+    return end
+
+
+def _describe_loss(files: Survey) -> str:
+    end, written = files.tail.end, files.tail.written
+    text = f"the last {written - end} bytes of the log, from position {end}"
+    kept, dropped = None, []
+    for file in (*files.chunks[-1:], *filter(None, [files.active])):
+        for record in tail.read_records(files.db, file) if file.end >= end else ():
+            if record.position < end:
+                kept = record
+            else:
+                dropped.append(record.stream.decode(errors="replace"))
+    text += f", written after {format_time(kept.time)}" if kept else ""
+    return f"{text}, with {len(dropped)} readable events of stream {dropped[0]!r}" if dropped else text
+
+
+def offer_node(peer: Copy, own: Copy, *, compares: bool) -> Copy:
+    """Verify a peer's files that match the corrupt ones. ``compares``: also those that match all that ``own`` has read."""
+    files, active = peer.files, own.files.active
+    wanted = [file for file in own.files.chunks if file.fault or (compares and file.digest != UNKNOWN)]
+    numbers = {number for file in wanted for number in range(file.first, file.last + 1)}
+    if own.loss:  # the node is going to replicate these
+        numbers |= {file.first for file in files.chunks if file.end > own.files.tail.end and file.start < own.files.tail.written}
+    _verify_chunks(peer, own, numbers)
+    tables = [file for file in own.files.index_files if file.fault or (compares and file.is_filter)]
+    for number, file in enumerate(files.index_files):
+        if any(donors.is_same_index_file(table, file) for table in tables):
+            files.index_files[number] = scanning.verify_index_file(files.index, file)
+    if active and own.active_bytes and files.tail.end >= active.start + own.active_bytes:
+        for chunk in filter(None, [*files.chunks, files.active]):
+            if chunk.first == active.first and not chunk.is_rewritten and not chunk.fault:
+                peer.active_digest = scanning.digest_records(files.db / chunk.name, own.active_bytes)
+    return peer
+
+
+def _verify_chunks(peer: Copy, own: Copy, numbers: t.AbstractSet[int]) -> None:
+    files = peer.files
+    chosen = {at: file for at, file in enumerate(files.chunks) if numbers & set(range(file.first, file.last + 1))}
+    corrupt = {file.first: file for file in own.files.chunks if file.fault}
+    with meter.step(f"verifying {peer.label}", sum(file.size for file in chosen.values()), read_only=True):
+        for at, file in chosen.items():
+            files.chunks[at] = verified = scanning.verify_chunk(files.db, file)
+            if file.first in corrupt and donors.is_verified(verified) and _is_original(files.db, file, corrupt[file.first]):
+                peer.proven.append(file.name)
+
+
+def _is_original(db: Path, file: ChunkFile, corrupt: ChunkFile) -> bool:
+    """Tell whether a file is what a corrupt one was: given that one's random ID, it has the checksum stated there."""
+    if donors.is_same_checksum(file.md5, corrupt.md5):
+        return True
+    if file.size != corrupt.size or file.guid == corrupt.guid:
+        return False
+    check = Md5Check(file.size)
+    for number, block in enumerate(scanning.read_blocks(db / file.name, 0, file.size)):
+        check.add(block if number else block[: GUID.start] + bytes.fromhex(corrupt.guid) + block[GUID.stop :])
+    return donors.is_same_checksum(check.computed.hex(), corrupt.md5)
+
+
+def offer_backups(host: str, backups: store.Store, own: Copy) -> t.Iterator[Copy]:
+    """Yield the backups with other copies of the corrupt files, newest first. Most share these as hard links."""
+    numbers = {number for file in own.files.chunks if file.fault for number in range(file.first, file.last + 1)}
+    tables = [file.name for file in own.files.index_files if file.fault and file.name != database.INDEX_MAP]
+    seen = set()
+    for entry in reversed(backups.all()) if numbers or tables else ():
+        with contextlib.suppress(FileNotFoundError):  # a timer has just removed it
+            db, index = entry.path / DB, entry.path / INDEX
+            chunks = [db / name for number, name in chunk_files.list_newest(db).items() if number in numbers]
+            present = [index / name for name in tables if (index / name).exists()]
+            inodes = frozenset(path.stat().st_ino for path in (*chunks, *present))
+            if inodes and inodes not in seen:
+                seen.add(inodes)
+                yield _offer_backup(host, entry, own, chunks, present)
+
+
+def _offer_backup(host: str, entry: store.Entry, own: Copy, chunks: list[Path], tables: list[Path]) -> Copy:
+    verified = [scanning.verify_index_file(path.parent, IndexFile(path.name, size=path.stat().st_size)) for path in tables]
+    end = tail.Tail(entry.position, entry.position, {})
+    files = Survey(entry.path / DB, entry.path / INDEX, list(map(chunk_files.describe, chunks)), None, end, verified)
+    copy = Copy(host, entry.node, files, entry.database, entry.history, backup=entry.name)
+    _verify_chunks(copy, own, {file.first for file in files.chunks})
+    return copy
+
+
+__all__ = ["describe", "examine", "offer_backups", "offer_node"]

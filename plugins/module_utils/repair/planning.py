@@ -1,0 +1,189 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Plans the repair of one node from what its peers and the backups offer, or refuses it. Pure."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import database
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB, INDEX
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Again, Playbook, Problem, Remedy, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import format_byte_size
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.chunk_files import UNKNOWN, ChunkFile
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.survey import STREAM_FILTER, IndexFile
+from ansible_collections.eventstore.cluster.plugins.module_utils.repair import donors
+from ansible_collections.eventstore.cluster.plugins.module_utils.repair.types import CONFIRMED, PEER, QUORUM, Copy, Plan, Transfer
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import advise_refill
+
+SCAVENGE_STATE, STREAM_FILTER_DIRECTORY = f"{INDEX}/scavenging", f"{INDEX}/stream-existence"
+_DIFFERS = "differs from the copies of the other nodes, which agree"
+_RESTORE = Remedy("If no node has intact data, to choose a backup to restore", Playbook("backups"))
+
+
+class Request(t.NamedTuple):
+    """``is_named``: the operator has named this host, and no other. ``may_discard``: and accepts a loss of events.
+
+    ``leaders``: the nodes that may lead once this one has stopped; none if the others have no quorum.
+    """
+
+    cluster: str
+    is_named: bool = False
+    may_discard: bool = False
+    leaders: t.Sequence[str] = ()
+
+
+def plan_repair(own: Copy, others: t.Sequence[Copy], request: Request) -> Plan:
+    """Return the plan; raise ServiceError unless it fixes all that was found."""
+    plan = Plan(written=own.files.tail.written)
+    peers = [other for other in others if not other.backup and donors.has_same_log(own, other)]
+    for file in own.files.chunks:
+        if file.fault and file not in plan.replaced:
+            _replace_corrupt(plan, own, file, others)
+    if request.is_named:
+        _replace_different(plan, own, peers, donors.list_distrusted([own, *others]))
+    _plan_tail(plan, own, peers, request)
+    for table in own.files.index_files:
+        _plan_index_file(plan, own, table, others, is_named=request.is_named)
+    if plan.rebuilds_index:
+        plan.transfers = [transfer for transfer in plan.transfers if not transfer.key.startswith(INDEX)]
+    return plan
+
+
+def refuse(host: str, text: str) -> ServiceError:
+    """Return the error for corruption that single files cannot fix."""
+    remedies = [advise_refill(host), _RESTORE]
+    return ServiceError.of(Problem("cannot-repair", text, "No file was replaced", host, remedies))
+
+
+def _replace_corrupt(plan: Plan, own: Copy, file: ChunkFile, others: t.Sequence[Copy]) -> None:
+    try:
+        donor = donors.choose(own, file, others)
+    except donors.NoDonor as reasons:
+        raise refuse(own.host, f"{file.name} {file.fault}, and cannot be replaced: {reasons}") from None
+    if any(replaced in plan.replaced for replaced in donor.replaced):
+        raise refuse(own.host, f"{file.name} {file.fault}, and the other nodes have merged their chunks differently")
+    _add(plan, donor, f"{file.name} {file.fault}")
+    if not donor.is_proven and donors.is_scavenge_unknown(own, donor.replaced):
+        plan.leaving.append(SCAVENGE_STATE)  # else the next scavenge skips deletions that it has seen (measured)
+        plan.notes.append(
+            f"It is not known how far {file.name} was scavenged. The other chunks of {donor.copy.label} are scavenged "
+            f"at least as far. To be sure that deleted events stay erased: {Playbook('scavenge', limit=[own.host])}"
+        )
+
+
+def _add(plan: Plan, donor: donors.Donor, finding: str) -> None:
+    source = donor.copy
+    for file in donor.files:
+        # A name that ends with .000000 would say that nothing was erased from it.
+        name = donor.replaced[0].name if donor.is_proven else file.name
+        plan.transfers.append(Transfer(f"{DB}/{name}", source.host, str(source.files.db / file.name), file.size, file.digest))
+    plan.replaced += donor.replaced
+    plan.unproven += [] if donor.is_proven else [file.name for file in donor.replaced]
+    what = "it" if len(donor.replaced) == 1 else f"chunks {donor.files[0].first} to {donor.files[-1].last}"
+    size = format_byte_size(sum(file.size for file in donor.files))
+    plan.lines.append(f"{finding}: replace {what} from {source.label} ({size})")
+
+
+def _is_outvoted(own: Copy, name: str, digest: int, theirs: t.Sequence[int]) -> bool:
+    """Tell whether at least two peers agree on another content, and none differs from them."""
+    if digest == UNKNOWN or not theirs or digest in theirs:
+        return False
+    if len(theirs) < 2 or len(set(theirs)) > 1:
+        raise refuse(own.host, f"{name} differs from that of another node, but no two other nodes agree on its content")
+    return True
+
+
+def _replace_different(plan: Plan, own: Copy, peers: t.Sequence[Copy], distrusted: t.Container[tuple[int, int]]) -> None:
+    witnesses: dict[object, list[tuple[Copy, ChunkFile]]] = {}
+    for peer in peers:
+        for file in filter(donors.is_verified, peer.files.chunks):
+            if (file.first, file.digest) not in distrusted:
+                witnesses.setdefault(donors.get_shape(file), []).append((peer, file))
+    for file in own.files.chunks:
+        alike = witnesses.get(donors.get_shape(file), [])
+        digests = [copy.digest for _peer, copy in alike]
+        if file in plan.replaced or not digests:
+            continue
+        is_copy_of_corrupt = donors.is_verified(file) and (file.first, file.digest) in distrusted
+        if is_copy_of_corrupt and len(set(digests)) == 1:
+            finding = "has the same records as a copy that fails its checksum"
+        elif _is_outvoted(own, file.name, file.digest, digests):
+            finding = _DIFFERS
+        else:
+            continue
+        _add(plan, donors.Donor(alike[0][0], [alike[0][1]], [file]), f"{file.name} {finding}")
+
+
+def _plan_tail(plan: Plan, own: Copy, peers: t.Sequence[Copy], request: Request) -> None:
+    tail, active = own.files.tail, own.files.active
+    if active and active.is_encrypted and database.WRITER in tail.faults:
+        raise refuse(own.host, f"{database.WRITER} {tail.faults[database.WRITER]}, and the log is encrypted")
+    plan.lines += [f"{name} {fault}: reset it" for name, fault in tail.faults.items() if name.endswith(".chk")]
+    torn = [f"{name} {fault}" for name, fault in tail.faults.items() if not name.endswith(".chk")]
+    digests = [peer.active_digest for peer in peers if peer.active_digest != UNKNOWN]
+    if request.is_named and active and _is_outvoted(own, active.name, own.active_digest, digests):
+        plan.cut, finding = min(tail.end, active.start), f"{active.name} {_DIFFERS}"
+    elif torn or tail.end < tail.written:
+        plan.cut, finding = tail.end, torn[0] if torn else "the last write is incomplete"
+    else:
+        return
+    plan.safety = _find_safety(own, peers, request, plan.cut)
+    loss = own.loss if plan.cut == tail.end else f"the log from position {plan.cut}"
+    if not plan.safety:
+        raise _refuse_loss(own, finding, loss, request)
+    then = f"DISCARDING {loss}" if plan.safety == CONFIRMED else "and replicate the rest again"
+    plan.lines.append(f"{finding}: cut the log at position {plan.cut}, {then}")
+
+
+def _find_safety(own: Copy, peers: t.Sequence[Copy], request: Request, cut: int) -> str:
+    """Say why a cut is allowed. A leader of the other nodes has every acknowledged event."""
+    tail, intact = own.files.tail, [peer for peer in peers if _is_intact_from(peer, cut)]
+    if request.leaders and set(request.leaders) <= {peer.label for peer in intact}:
+        return QUORUM
+    same_epoch = (peer for peer in intact if tail.epoch_id and peer.files.tail.epoch_id == tail.epoch_id)
+    if cut >= tail.written or any(peer.runs and peer.files.tail.end >= tail.written for peer in same_epoch):
+        return PEER
+    return CONFIRMED if request.may_discard else ""
+
+
+def _is_intact_from(peer: Copy, position: int) -> bool:
+    return not peer.files.tail.faults and not any(file.fault for file in peer.files.chunks if file.end > position)
+
+
+def _refuse_loss(own: Copy, finding: str, loss: str, request: Request) -> ServiceError:
+    text = f"{finding}. A repair would discard {loss}. No running node is known to have an intact copy"
+    accept = Remedy("To accept the loss", Again({"repair_discard": request.cluster}), discards="these events, even if they were acknowledged")
+    hint = "No file was replaced. If other nodes are down, start them first"
+    return ServiceError.of(Problem("repair-loses-events", text, hint, own.label, [accept]))
+
+
+def _plan_index_file(plan: Plan, own: Copy, file: IndexFile, others: t.Sequence[Copy], *, is_named: bool) -> None:
+    alike = [(other, copy) for other in others for copy in _list_copies(other, file)]
+    digests = {copy.digest for _other, copy in alike}
+    differs = is_named and len(alike) > 1 and len(digests) == 1 and file.digest not in (UNKNOWN, *digests)
+    if not file.fault and not differs:
+        return
+    key = f"{INDEX}/{file.name}"
+    if file.name == STREAM_FILTER:
+        plan.leaving.append(STREAM_FILTER_DIRECTORY)
+        step = "let the server rebuild it"
+    elif len(digests) == 1 and (not file.is_filter or file.digest not in digests):
+        source, copy = alike[0]
+        plan.transfers.append(Transfer(key, source.host, str(source.files.index / copy.name), copy.size, copy.digest))
+        step = f"replace it from {source.label} ({format_byte_size(copy.size)})"
+    elif file.is_filter:
+        plan.leaving.append(key)
+        step = "remove it; reads are slower until its table is merged"
+    else:
+        plan.rebuilds_index = True
+        step = f"let the server rebuild the index from {format_byte_size(own.files.tail.end)} of log"
+    plan.lines.append(f"{key} {file.fault or _DIFFERS}: {step}")
+
+
+def _list_copies(other: Copy, file: IndexFile) -> list[IndexFile]:
+    verified = filter(donors.is_verified, other.files.index_files)
+    return [it for it in verified if (it.name == file.name if other.backup else donors.is_same_index_file(file, it))]
+
+
+__all__ = ["SCAVENGE_STATE", "STREAM_FILTER_DIRECTORY", "Request", "plan_repair", "refuse"]

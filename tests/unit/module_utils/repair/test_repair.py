@@ -1,0 +1,271 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Repairs of the files of a real three-node cluster. Results are compared with the files from before the corruption."""
+
+from __future__ import annotations
+
+import shutil
+import typing as t
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import exchange, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import locate_data_directories
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import survey
+from ansible_collections.eventstore.cluster.plugins.module_utils.repair import applying, examining
+from ansible_collections.eventstore.cluster.plugins.module_utils.repair.planning import Request, plan_repair
+from ansible_collections.eventstore.cluster.plugins.module_utils.repair.types import Copy, Plan
+from tests.doubles import corruption, logs
+from tests.doubles.corruption import CHUNK, flip, read_position, renew_checksum
+from tests.kills import each_kill
+
+MERGED = "chunk-000002.000002"
+
+
+class Cluster:
+    """The directories node1 to node3. ``target`` is the one under repair."""
+
+    def __init__(self, root: Path, fixture: str = "26.1.0-healthy", target: str = "node1") -> None:
+        self.root = Path(shutil.copytree(logs.unpack(fixture), root / "cluster"))
+        self.target, self.db, self.original = target, self.root / target, logs.unpack(fixture) / target
+        self.peers = sorted({"node1", "node2", "node3"} - {target})
+        self.data_dirs = locate_data_directories(str(self.db), "index")
+        self.running: set[str] = set()
+
+    def describe(self, host: str) -> Copy:
+        copy = examining.describe(host, "db", locate_data_directories(str(self.root / host), "index"), has_archive=False)
+        copy.runs = host in self.running
+        return copy
+
+    def plan(self, **given: t.Any) -> Plan:
+        request = Request("orders", True, leaders=[f"{host}/db" for host in self.peers[:1]])._replace(**given)
+        own = self.describe(self.target)
+        examining.examine(own)
+        others = [examining.offer_node(self.describe(host), own, compares=request.is_named) for host in self.peers]
+        others += examining.offer_backups("node1", store.Store(str(self.root), "backups"), own)
+        return Plan.decode(plan_repair(own, [Copy.decode(it.encode()) for it in others], request).encode())
+
+    def stage(self, plan: Plan) -> exchange.Exchange:
+        staged = exchange.begin(self.data_dirs, applying.PURPOSE)
+        for transfer in plan.transfers:
+            part, name = transfer.key.split("/")
+            shutil.copy(transfer.path, staged.staging[part] / name)
+        applying.check_staged(staged, plan, self.target)
+        return staged
+
+    def repair(self, **given: t.Any) -> Plan:
+        applying.resume(self.data_dirs)
+        plan = self.plan(**given)
+        if plan.lines:
+            applying.apply(self.stage(plan), plan, has_archive=False)
+        assert self.plan(**given).lines == []
+        return plan
+
+    def list_differences(self) -> set[str]:
+        return {name for name, _content in read_files(self.db).items() ^ read_files(self.original).items()}
+
+    def launder(self, host: str, name: str = CHUNK, text: bytes = b"MARKER") -> None:
+        self.change(host, name, text)
+        renew_checksum(self.root / host / name)
+
+    def change(self, host: str, name: str = CHUNK, text: bytes = b"MARKER") -> None:
+        flip(self.root / host / name, (self.root / host / name).read_bytes().index(text))
+
+
+def read_files(db: Path) -> dict[str, bytes]:
+    files = {str(path.relative_to(db)): path for path in db.rglob("*") if path.is_file()}
+    return {name: path.read_bytes() for name, path in files.items() if "before-restore" not in name}
+
+
+@pytest.fixture(autouse=True)
+def no_pause(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(survey, "_PAUSE_S", 0)
+    monkeypatch.setattr(examining.LOCAL, "name_writers", lambda _db: "")
+
+
+@pytest.fixture
+def cluster(tmp_path: Path) -> Cluster:
+    return Cluster(tmp_path)
+
+
+@pytest.fixture
+def scavenged(tmp_path: Path) -> Cluster:
+    return Cluster(tmp_path, "26.1.0-scavenged")
+
+
+@pytest.mark.parametrize("target", ["node1", "node3"])
+def test_nodes_in_different_scavenge_states_need_nothing(tmp_path: Path, target: str) -> None:
+    assert Cluster(tmp_path, "26.1.0-scavenged", target).plan().lines == []
+
+
+@pytest.mark.parametrize("kind", [kind for kind in corruption.KINDS if kind.startswith(("chunk", "table-b", "filter"))])
+def test_only_the_bad_file_is_transferred_and_its_original_is_kept(cluster: Cluster, kind: str) -> None:
+    bad = cluster.db / corruption.KINDS[kind](cluster.db)
+    content = [bad.read_bytes()] if bad.exists() else []
+    inodes = {path: path.stat().st_ino for path in cluster.db.glob("chunk-*") if path != bad}
+    assert [transfer.size for transfer in cluster.repair().transfers] == [bad.stat().st_size]
+    assert cluster.list_differences() == set()
+    assert [path.read_bytes() for path in bad.parent.glob(f"before-restore-*/{bad.name}")] == content
+    assert inodes == {path: path.stat().st_ino for path in inodes}
+
+
+@pytest.mark.parametrize("kind", [kind for kind in corruption.KINDS if kind.startswith(("wr", "cha", "ep", "tr"))])
+def test_a_checkpoint_is_reset(cluster: Cluster, kind: str) -> None:
+    name = corruption.KINDS[kind](cluster.db)
+    assert not cluster.repair().transfers
+    assert cluster.list_differences() == {name} & {"epoch.chk"}
+    assert name != "epoch.chk" or read_position(cluster.db / name) == -1
+
+
+@pytest.mark.parametrize("kind", ["table-missing", "map-empty"])
+def test_an_index_without_a_replacement_is_left_to_be_rebuilt(cluster: Cluster, kind: str) -> None:
+    corruption.KINDS[kind](cluster.db)
+    cluster.repair()
+    assert not any(path.is_file() for path in (cluster.db / "index").iterdir())
+
+
+@pytest.mark.parametrize("kind", ["tail-zeroed", "active-missing", "active-empty"])
+def test_a_torn_log_ends_with_its_last_complete_batch(cluster: Cluster, kind: str) -> None:
+    corruption.KINDS[kind](cluster.db)
+    cluster.repair()
+    end, last = read_position(cluster.db / "writer.chk"), corruption.find_active(cluster.db)
+    assert 5 * 131072 < end == read_position(cluster.db / "chaser.chk") < 807612
+    number, offset = divmod(end, 131072)
+    before = (cluster.original / f"chunk-{number:06}.000000").read_bytes()
+    assert before[128 + offset + 14] & 2, "the next record begins a batch"
+    assert last.read_bytes() == before[: 128 + offset].ljust(135168, b"\0") if offset else last.name == CHUNK
+    assert not any(name.startswith("index") for name in cluster.list_differences())
+
+
+def test_a_cut_needs_a_quorum_or_a_running_peer_or_a_confirmation(cluster: Cluster) -> None:
+    corruption.tear(cluster.db)
+    with pytest.raises(ServiceError, match=r"readable events of stream 'late.*repair_discard=orders"):
+        cluster.plan(leaders=())
+    cluster.running = {"node2"}
+    assert cluster.plan(leaders=()).safety == "peer"
+    corruption.tear(cluster.root / "node2")
+    with pytest.raises(ServiceError, match="repair-loses-events"):
+        cluster.plan()  # the leader is torn too
+    assert "DISCARDING" in cluster.repair(may_discard=True).lines[0]
+
+
+def test_a_loss_is_noticed_without_any_checkpoint(cluster: Cluster) -> None:
+    corruption.tear(cluster.db)
+    for name in ("writer.chk", "chaser.chk"):
+        corruption.shorten(cluster.db / name)
+    with pytest.raises(ServiceError, match="repair-loses-events"):
+        cluster.plan(leaders=())
+
+
+def test_a_majority_with_the_corrupt_records_is_distrusted(cluster: Cluster) -> None:
+    cluster.change("node1")
+    cluster.launder("node2")
+    assert [transfer.host for transfer in cluster.plan().transfers] == ["node3"]
+    cluster.launder("node3")
+    with pytest.raises(ServiceError, match=r"same records as a copy that fails.*start_empty=node1"):
+        cluster.plan()
+
+
+def test_the_only_intact_node_is_not_outvoted(cluster: Cluster) -> None:
+    cluster.change("node2")
+    cluster.launder("node3")
+    assert cluster.plan().lines == []
+
+
+def test_peers_that_disagree_do_not_replace_a_missing_chunk(cluster: Cluster) -> None:
+    (cluster.db / CHUNK).unlink()
+    cluster.launder("node2")
+    with pytest.raises(ServiceError, match="different records"):
+        cluster.plan()
+
+
+def test_with_valid_checksums_the_node_must_be_named_and_two_peers_must_agree(cluster: Cluster) -> None:
+    cluster.launder("node1")
+    assert cluster.plan(is_named=False).lines == []
+    cluster.peers = ["node2"]
+    with pytest.raises(ServiceError, match="no two other nodes agree"):
+        cluster.plan()
+    cluster.peers = ["node2", "node3"]
+    cluster.repair()
+    assert cluster.list_differences() == set()
+
+
+def test_a_replicated_wrong_stream_name_costs_the_index(cluster: Cluster) -> None:
+    cluster.launder("node1", text=b"late1")
+    cluster.repair()
+    assert not any(name.startswith("index") for name in read_files(cluster.db))
+
+
+def test_a_changed_byte_in_the_active_chunk_is_replicated_again(cluster: Cluster) -> None:
+    cluster.change("node1", "chunk-000006.000000")
+    cluster.repair()
+    assert corruption.find_active(cluster.db).name == CHUNK
+
+
+def test_a_cut_below_the_index_keeps_the_older_tables(cluster: Cluster) -> None:
+    plan = Plan(cut=588628, safety="quorum")
+    applying.apply(cluster.stage(plan), plan, has_archive=False)
+    assert 0 < int((cluster.db / "index/indexmap").read_text().split()[2].partition("/")[0]) < 588628
+    assert cluster.plan().lines == []
+
+
+@pytest.mark.parametrize("corrupt", [lambda path: flip(path, 5000), corruption.remove, corruption.shorten])
+def test_erased_events_do_not_come_back(scavenged: Cluster, corrupt: t.Callable[[Path], str]) -> None:
+    corrupt(scavenged.db / MERGED)
+    scavenged.peers = ["node3"]
+    with pytest.raises(ServiceError, match="events that were erased"):
+        scavenged.plan()
+    scavenged.peers = ["node3", "node2"]
+    scavenged.repair()
+    assert (scavenged.db / MERGED).read_bytes()[128:-128] == (scavenged.original / MERGED).read_bytes()[128:-128]
+
+
+def test_a_redacted_event_does_not_come_back(scavenged: Cluster) -> None:
+    flip(scavenged.db / MERGED, 128 + 15, 1)
+    renew_checksum(scavenged.db / MERGED)
+    scavenged.change("node1", MERGED)
+    with pytest.raises(ServiceError, match="has events that were erased"):
+        scavenged.repair()
+    assert scavenged.list_differences() == {MERGED}
+
+
+def test_a_merged_chunk_replaces_all_that_it_covers(tmp_path: Path) -> None:
+    cluster = Cluster(tmp_path, "26.1.0-scavenged", "node3")
+    cluster.change("node3", "chunk-000003.000000")
+    cluster.repair()
+    assert cluster.list_differences() == {"chunk-000002.000000", "chunk-000003.000000", MERGED}
+
+
+def test_a_single_node_is_repaired_from_its_backup(cluster: Cluster) -> None:
+    backup = store.Backup("backups", "node1/db", "26.1.0", "20261227T000000Z", 807612, history="discarded")
+    folder = cluster.root / "backups" / backup.name
+    shutil.copytree(cluster.db, folder / "db")
+    (folder / "db/index").rename(folder / "index")
+    (folder / "backup.json").write_text(backup.to_text())
+    cluster.peers = []
+    cluster.change("node1")
+    corruption.KINDS["table-missing"](cluster.db)
+    cluster.repair()
+    assert cluster.list_differences() == set()
+    (cluster.db / CHUNK).unlink()  # now no checksum proves the copy
+    with pytest.raises(ServiceError, match="another history"):
+        cluster.plan()
+
+
+def test_a_file_that_changes_after_the_plan_stops_the_repair(cluster: Cluster) -> None:
+    cluster.change("node1")
+    plan = cluster.plan()
+    staged = cluster.stage(plan)
+    (cluster.db / CHUNK).rename(cluster.db / "chunk-000005.000001")
+    with pytest.raises(ServiceError, match="perhaps by a scavenge"):
+        applying.apply(staged, plan, has_archive=False)
+    cluster.launder("node2")
+    with pytest.raises(ServiceError, match="did not arrive intact"):
+        cluster.stage(plan)
+
+
+def test_the_new_files_must_fit(cluster: Cluster) -> None:
+    cluster.change("node1")
+    with pytest.raises(ServiceError, match="Add space"):
+        applying.require_space(cluster.data_dirs, Plan(transfers=[cluster.plan().transfers[0]._replace(size=2**60)]))
