@@ -35,6 +35,7 @@ action_groups:
     - es_promotion
     - es_refuse
     - es_replay
+    - es_repair
     - es_report
     - es_restore
     - es_restore_step

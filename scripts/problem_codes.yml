@@ -200,6 +200,15 @@ codes:
       Restart the leader's services, so that another node is elected. Playbook `move_leader` does that for these
       versions.
 
+  cannot-repair:
+    severity: [refusal]
+    meaning: >-
+      Playbook `repair` found no copy of a corrupt file that is safe to use. The message gives the reason for each node and
+      backup.
+    remedy: >-
+      Bring back the hosts that could not be read, or scavenge the other nodes if they still have erased events. Otherwise
+      let the node replicate from scratch with `start_empty`, or restore a backup.
+
   cannot-start:
     severity: [start]
     meaning: >-
@@ -450,12 +459,12 @@ codes:
       Run playbook `repair` with `--limit <host>`, and then playbook `verify_data`. Check the disk and memory of the host.
 
   data-damaged:
-    severity: [failure]
+    severity: [unhealthy, start, failure]
     meaning: >-
-      A node could not start, because a part of its database is missing or corrupt.
+      A node fails, or must not start, because a chunk or a checkpoint is missing or corrupt. The message names the file.
     remedy: >-
-      If the other nodes have quorum, run playbook `start` with `-e start_empty=<host>`. It moves the damaged data
-      aside, and the node copies everything from the leader. If no node has intact data, restore a backup.
+      Run playbook `repair` with `--limit <host>`, which replaces only that file. Or, if the other nodes have quorum, run
+      playbook `start` with `-e start_empty=<host>`: it moves all data aside, and the node replicates from scratch.
 
   data-exchanged:
     severity: [preflight, start]
@@ -1787,6 +1796,13 @@ codes:
       errors.
     remedy: >-
       Look for errors with `dmesg`. Repair the disk, and mount it read-write again.
+
+  repair-loses-events:
+    severity: [refusal]
+    meaning: >-
+      The end of a node's log is torn or corrupt, and no running node is known to have the events that a cut would drop.
+    remedy: >-
+      Start the other nodes first. If there are none, accept the loss with `-e repair_discard=<cluster name>`.
 
   replay-interrupted:
     severity: [refusal]

@@ -135,6 +135,13 @@ PLAYBOOKS = {
     ),
     "render": Rules("Writes all configuration files to a directory on the controller.", NONE, ("render_directory",)),
     "renew_certificates": Rules("Replaces the certificates without a restart.", NONE, ("renew_days",)),
+    "repair": Rules(
+        "Replaces the corrupt files of a node from another node or a backup.",
+        frozenset({NAME}),
+        ("repair_discard", *STOPS, REPORT),
+        fence_checks="deployed",
+        on_windows="Let the node replicate from scratch, with start_empty of playbook start",
+    ),
     "replace": Rules(
         "Replaces a lost host with a new one.",
         OF_ALL_NODES | {LOG, CONFIG, ROLE},

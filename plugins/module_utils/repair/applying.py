@@ -16,16 +16,26 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup.disk imp
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB, INDEX, DataDirectories
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import CHASER, EPOCH, TRUNCATE
 from ansible_collections.eventstore.cluster.plugins.module_utils.delta import index as rewinding
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import SEE_STATUS, Again, FormatError, Remedy, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import format_byte_size
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    SEE_STATUS,
+    Again,
+    FormatError,
+    Remedy,
+    ServiceError,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.space import format_byte_size
 from ansible_collections.eventstore.cluster.plugins.module_utils.identity import HEADER_BYTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import chunk_files, scanning, tail
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import chunk_files, record, scanning, tail
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.chunk_files import ChunkFile
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.survey import IndexFile, Survey, survey
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import read_chunk
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.records import REDACTED, Record
-from ansible_collections.eventstore.cluster.plugins.module_utils.repair.planning import SCAVENGE_STATE, STREAM_FILTER_DIRECTORY, refuse
+from ansible_collections.eventstore.cluster.plugins.module_utils.repair.planning import (
+    SCAVENGE_STATE,
+    STREAM_FILTER_DIRECTORY,
+    refuse,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.repair.types import CONFIRMED, QUORUM, Plan
 
 PURPOSE = "repair"
@@ -87,7 +97,9 @@ def _hand_over(stream: t.BinaryIO, db: Path) -> None:
     os.fsync(stream.fileno())
 
 
-def _pair_records(staged: exchange.Exchange, staging: DataDirectories, file: ChunkFile) -> t.Iterator[tuple[Record | None, Record]]:
+def _pair_records(
+    staged: exchange.Exchange, staging: DataDirectories, file: ChunkFile
+) -> t.Iterator[tuple[Record | None, Record]]:
     """Yield each new record with the node's own at that position, as far as its own file can be read."""
     own = tail.read_records(staged.data_dirs[DB], file)
     current, reached = next(own, None), 0
@@ -134,7 +146,10 @@ def apply(staged: exchange.Exchange, plan: Plan, *, has_archive: bool) -> str:
         made = {f"{part}/{name}" for part, path in staging.items() for name in os.listdir(path)}
     coming = {*made, *(transfer.key for transfer in plan.transfers)} - {f"{DB}/{database.JOURNAL}"}
     staged.seal(exchange.Journal(PURPOSE, sorted(coming), sorted(leaving)), end)
-    return staged.finish()
+    originals = staged.finish()
+    if plan.fixes_reported:
+        record.forget(db)
+    return originals
 
 
 def _require_unchanged(found: Survey, plan: Plan) -> None:
@@ -176,7 +191,9 @@ def _stage_cut(found: Survey, plan: Plan, staging: DataDirectories, end: int) ->
                 raise _ask_to_repeat(f"the log cannot be cut inside {file.name}")
             size = read_chunk(found.db / file.name).active_bytes
             with open(target, "ab") as stream:  # it may have just come from a peer
-                stream.writelines(scanning.read_blocks(found.db / file.name, stream.tell(), HEADER_BYTES + end - file.start))
+                stream.writelines(
+                    scanning.read_blocks(found.db / file.name, stream.tell(), HEADER_BYTES + end - file.start)
+                )
                 stream.truncate(HEADER_BYTES + end - file.start)
             with open(target, "r+b") as stream:
                 os.posix_fallocate(stream.fileno(), 0, size)
@@ -207,7 +224,11 @@ def _choose_checkpoints(found: Survey, end: int) -> dict[str, int]:
     """Return the checkpoints to reset. With -1, the server searches for the last epoch, and truncates nothing."""
     present = tail.read_checkpoints(found.db)
     resets = {CHASER: (end, end), EPOCH: (end - 1, -1), TRUNCATE: (end, -1)}
-    return {name: value for name, (highest, value) in resets.items() if name in found.tail.faults or (present[name] or 0) > highest}
+    return {
+        name: value
+        for name, (highest, value) in resets.items()
+        if name in found.tail.faults or (present[name] or 0) > highest
+    }
 
 
 __all__ = ["PURPOSE", "apply", "check_staged", "require_space", "resume"]

@@ -12,7 +12,11 @@ import itertools
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.identity import NodeData
-from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.chunk_files import MISSING, UNKNOWN, ChunkFile
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.chunk_files import (
+    MISSING,
+    UNKNOWN,
+    ChunkFile,
+)
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.survey import IndexFile
@@ -152,4 +156,15 @@ def _is_scavenged_as_far(own: Copy, other: Copy) -> bool:
     return True
 
 
-__all__ = ["Donor", "NoDonor", "choose", "get_shape", "has_same_log", "is_same_checksum", "is_same_index_file", "is_scavenge_unknown", "is_verified", "list_distrusted"]
+__all__ = [
+    "Donor",
+    "NoDonor",
+    "choose",
+    "get_shape",
+    "has_same_log",
+    "is_same_checksum",
+    "is_same_index_file",
+    "is_scavenge_unknown",
+    "is_verified",
+    "list_distrusted",
+]

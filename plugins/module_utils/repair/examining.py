@@ -15,7 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup.disk imp
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB, INDEX, DataDirectories
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.identity import HEADER_BYTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import chunk_files, scanning, tail
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import chunk_files, record, scanning, tail
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.checksums import Md5Check
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.chunk_files import GUID, UNKNOWN, ChunkFile
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.survey import IndexFile, Survey, survey
@@ -42,10 +42,12 @@ def describe(host: str, name: str, data_dirs: DataDirectories, *, has_archive: b
     return copy
 
 
-def examine(own: Copy, suspects: t.Container[str] = (), *, is_known_corrupt: bool = False) -> bool:
+def examine(own: Copy, suspects: t.Iterable[str] = ()) -> bool:
     """Verify the node under repair. Return whether all of its files were read."""
     files, deadline = own.files, time.monotonic() + SCAN_S
-    is_whole = scanning.scan(files, suspects, lambda bad: (bad or is_known_corrupt) and time.monotonic() >= deadline)
+    own.reported = record.read_faults(files.db)
+    first = {*suspects, *(name.removeprefix(f"{INDEX}/") for name in own.reported)}
+    is_whole = scanning.scan(files, first, lambda bad: bool(bad or own.reported) and time.monotonic() >= deadline)
     active = files.active
     if active and not active.fault and not active.is_encrypted:
         own.active_bytes = max(0, files.tail.end - active.start)
@@ -71,32 +73,40 @@ def _describe_loss(files: Survey) -> str:
     text = f"the last {written - end} bytes of the log, from position {end}"
     kept, dropped = None, []
     for file in (*files.chunks[-1:], *filter(None, [files.active])):
-        for record in tail.read_records(files.db, file) if file.end >= end else ():
-            if record.position < end:
-                kept = record
+        for found in tail.read_records(files.db, file) if file.end >= end else ():
+            if found.position < end:
+                kept = found
             else:
-                dropped.append(record.stream.decode(errors="replace"))
+                dropped.append(found.stream.decode(errors="replace"))
     text += f", written after {format_time(kept.time)}" if kept else ""
     return f"{text}, with {len(dropped)} readable events of stream {dropped[0]!r}" if dropped else text
 
 
 def offer_node(peer: Copy, own: Copy, *, compares: bool) -> Copy:
-    """Verify a peer's files that match the corrupt ones. ``compares``: also those that match all that ``own`` has read."""
-    files, active = peer.files, own.files.active
+    """Verify a peer's files that match the corrupt ones. ``compares``: all that the node has read."""
+    files = peer.files
     wanted = [file for file in own.files.chunks if file.fault or (compares and file.digest != UNKNOWN)]
     numbers = {number for file in wanted for number in range(file.first, file.last + 1)}
     if own.loss:  # the node is going to replicate these
-        numbers |= {file.first for file in files.chunks if file.end > own.files.tail.end and file.start < own.files.tail.written}
+        numbers |= {
+            file.first for file in files.chunks if file.end > own.files.tail.end and file.start < own.files.tail.written
+        }
     _verify_chunks(peer, own, numbers)
     tables = [file for file in own.files.index_files if file.fault or (compares and file.is_filter)]
     for number, file in enumerate(files.index_files):
         if any(donors.is_same_index_file(table, file) for table in tables):
             files.index_files[number] = scanning.verify_index_file(files.index, file)
+    peer.active_digest = _digest_active(files, own)
+    return peer
+
+
+def _digest_active(files: Survey, own: Copy) -> int:
+    active = own.files.active
     if active and own.active_bytes and files.tail.end >= active.start + own.active_bytes:
         for chunk in filter(None, [*files.chunks, files.active]):
             if chunk.first == active.first and not chunk.is_rewritten and not chunk.fault:
-                peer.active_digest = scanning.digest_records(files.db / chunk.name, own.active_bytes)
-    return peer
+                return scanning.digest_records(files.db / chunk.name, own.active_bytes)
+    return UNKNOWN
 
 
 def _verify_chunks(peer: Copy, own: Copy, numbers: t.AbstractSet[int]) -> None:
@@ -106,7 +116,11 @@ def _verify_chunks(peer: Copy, own: Copy, numbers: t.AbstractSet[int]) -> None:
     with meter.step(f"verifying {peer.label}", sum(file.size for file in chosen.values()), read_only=True):
         for at, file in chosen.items():
             files.chunks[at] = verified = scanning.verify_chunk(files.db, file)
-            if file.first in corrupt and donors.is_verified(verified) and _is_original(files.db, file, corrupt[file.first]):
+            if (
+                file.first in corrupt
+                and donors.is_verified(verified)
+                and _is_original(files.db, file, corrupt[file.first])
+            ):
                 peer.proven.append(file.name)
 
 
@@ -139,7 +153,9 @@ def offer_backups(host: str, backups: store.Store, own: Copy) -> t.Iterator[Copy
 
 
 def _offer_backup(host: str, entry: store.Entry, own: Copy, chunks: list[Path], tables: list[Path]) -> Copy:
-    verified = [scanning.verify_index_file(path.parent, IndexFile(path.name, size=path.stat().st_size)) for path in tables]
+    verified = [
+        scanning.verify_index_file(path.parent, IndexFile(path.name, size=path.stat().st_size)) for path in tables
+    ]
     end = tail.Tail(entry.position, entry.position, {})
     files = Survey(entry.path / DB, entry.path / INDEX, list(map(chunk_files.describe, chunks)), None, end, verified)
     copy = Copy(host, entry.node, files, entry.database, entry.history, backup=entry.name)

@@ -8,12 +8,25 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import database
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB, INDEX
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Again, Playbook, Problem, Remedy, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import format_byte_size
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    Again,
+    Playbook,
+    Problem,
+    Remedy,
+    ServiceError,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.space import format_byte_size
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.chunk_files import UNKNOWN, ChunkFile
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.survey import STREAM_FILTER, IndexFile
 from ansible_collections.eventstore.cluster.plugins.module_utils.repair import donors
-from ansible_collections.eventstore.cluster.plugins.module_utils.repair.types import CONFIRMED, PEER, QUORUM, Copy, Plan, Transfer
+from ansible_collections.eventstore.cluster.plugins.module_utils.repair.types import (
+    CONFIRMED,
+    PEER,
+    QUORUM,
+    Copy,
+    Plan,
+    Transfer,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import advise_refill
 
 SCAVENGE_STATE, STREAM_FILTER_DIRECTORY = f"{INDEX}/scavenging", f"{INDEX}/stream-existence"
@@ -47,7 +60,26 @@ def plan_repair(own: Copy, others: t.Sequence[Copy], request: Request) -> Plan:
         _plan_index_file(plan, own, table, others, is_named=request.is_named)
     if plan.rebuilds_index:
         plan.transfers = [transfer for transfer in plan.transfers if not transfer.key.startswith(INDEX)]
+    _check_reported(plan, own, request)
     return plan
+
+
+def _check_reported(plan: Plan, own: Copy, request: Request) -> None:
+    """Name the findings of verify_data that the plan leaves. If it has nothing else to do, that is a failure."""
+    fixed = {line.partition(" ")[0] for line in plan.lines} | {file.name for file in plan.replaced}
+    left = "; ".join(f"{name} {fault}" for name, fault in own.reported.items() if name not in fixed)
+    if not left:
+        return
+    plan.fixes_reported = False
+    if request.is_named:
+        text = f"verify_data has reported that {left}. The nodes that can be read now do not confirm that"
+        remedy = Remedy("To compare all nodes again", Playbook("verify_data"))
+    else:
+        text = f"{left}. A file with a valid checksum is replaced only on a host that you name"
+        remedy = Remedy("To repair this one", Playbook("repair", limit=[own.host]))
+    if not plan.lines:
+        raise ServiceError.of(Problem("cannot-repair", text, "", own.label, [remedy]))
+    plan.notes.append(f"{text}. {remedy}")
 
 
 def refuse(host: str, text: str) -> ServiceError:
@@ -77,7 +109,9 @@ def _add(plan: Plan, donor: donors.Donor, finding: str) -> None:
     for file in donor.files:
         # A name that ends with .000000 would say that nothing was erased from it.
         name = donor.replaced[0].name if donor.is_proven else file.name
-        plan.transfers.append(Transfer(f"{DB}/{name}", source.host, str(source.files.db / file.name), file.size, file.digest))
+        plan.transfers.append(
+            Transfer(f"{DB}/{name}", source.host, str(source.files.db / file.name), file.size, file.digest)
+        )
     plan.replaced += donor.replaced
     plan.unproven += [] if donor.is_proven else [file.name for file in donor.replaced]
     what = "it" if len(donor.replaced) == 1 else f"chunks {donor.files[0].first} to {donor.files[-1].last}"
@@ -94,7 +128,9 @@ def _is_outvoted(own: Copy, name: str, digest: int, theirs: t.Sequence[int]) -> 
     return True
 
 
-def _replace_different(plan: Plan, own: Copy, peers: t.Sequence[Copy], distrusted: t.Container[tuple[int, int]]) -> None:
+def _replace_different(
+    plan: Plan, own: Copy, peers: t.Sequence[Copy], distrusted: t.Container[tuple[int, int]]
+) -> None:
     witnesses: dict[object, list[tuple[Copy, ChunkFile]]] = {}
     for peer in peers:
         for file in filter(donors.is_verified, peer.files.chunks):
@@ -153,7 +189,11 @@ def _is_intact_from(peer: Copy, position: int) -> bool:
 
 def _refuse_loss(own: Copy, finding: str, loss: str, request: Request) -> ServiceError:
     text = f"{finding}. A repair would discard {loss}. No running node is known to have an intact copy"
-    accept = Remedy("To accept the loss", Again({"repair_discard": request.cluster}), discards="these events, even if they were acknowledged")
+    accept = Remedy(
+        "To accept the loss",
+        Again({"repair_discard": request.cluster}),
+        discards="these events, even if they were acknowledged",
+    )
     hint = "No file was replaced. If other nodes are down, start them first"
     return ServiceError.of(Problem("repair-loses-events", text, hint, own.label, [accept]))
 
@@ -162,9 +202,11 @@ def _plan_index_file(plan: Plan, own: Copy, file: IndexFile, others: t.Sequence[
     alike = [(other, copy) for other in others for copy in _list_copies(other, file)]
     digests = {copy.digest for _other, copy in alike}
     differs = is_named and len(alike) > 1 and len(digests) == 1 and file.digest not in (UNKNOWN, *digests)
-    if not file.fault and not differs:
-        return
     key = f"{INDEX}/{file.name}"
+    # The server works without a filter, so one that is in doubt can always go.
+    fault = file.fault or (_DIFFERS if differs else own.reported.get(key, "") if file.is_filter else "")
+    if not fault:
+        return
     if file.name == STREAM_FILTER:
         plan.leaving.append(STREAM_FILTER_DIRECTORY)
         step = "let the server rebuild it"
@@ -178,7 +220,7 @@ def _plan_index_file(plan: Plan, own: Copy, file: IndexFile, others: t.Sequence[
     else:
         plan.rebuilds_index = True
         step = f"let the server rebuild the index from {format_byte_size(own.files.tail.end)} of log"
-    plan.lines.append(f"{key} {file.fault or _DIFFERS}: {step}")
+    plan.lines.append(f"{key} {fault}: {step}")
 
 
 def _list_copies(other: Copy, file: IndexFile) -> list[IndexFile]:

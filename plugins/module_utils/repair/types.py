@@ -20,6 +20,7 @@ class Copy:
     ``active_digest``: of the first ``active_bytes`` of the chunk that is active on the node under repair.
     ``proven``: the chunks that match the checksum which that node's corrupt file states.
     ``loss``: what a cut of the torn tail drops. ``was_scavenged``: events may have been erased from this copy.
+    ``reported``: the faults that verify_data has found, by file name.
     """
 
     host: str
@@ -34,6 +35,7 @@ class Copy:
     active_digest: int = UNKNOWN
     proven: list[str] = field(default_factory=list)
     loss: str = ""
+    reported: dict[str, str] = field(default_factory=dict)
 
     @property
     def label(self) -> str:
@@ -77,6 +79,7 @@ class Plan:
     cut: int | None = None
     safety: str = ""
     written: int = 0
+    fixes_reported: bool = True
 
     def encode(self) -> str:
         return json.dumps(vars(self))
@@ -89,7 +92,7 @@ class Plan:
         return plan
 
 
-# The values of Plan.safety: the other nodes have quorum; a running peer has all that is cut; the operator accepts a loss.
+# Plan.safety: the other nodes have quorum; a running peer has all that is cut; the operator accepts a loss.
 QUORUM, PEER, CONFIRMED = "quorum", "peer", "confirmed"
 
 __all__ = ["CONFIRMED", "PEER", "QUORUM", "Copy", "Plan", "Transfer"]

@@ -16,7 +16,7 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils import database
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import read_settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import scanning
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import record, scanning
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.survey import survey
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import process_tree
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import truncation
@@ -75,7 +75,13 @@ def diagnose_service(running: ServiceProcesses, place: Place, output: str = "", 
         running.options.version, place.config, definition.environment, home=home, arguments=definition.argv[1:]
     )
     has_archive = settings.is_on("Archive.Enabled") is not False
-    return find_corruption(place.db, list_suspects(place.db, log, output), has_archive=has_archive, seconds=seconds)
+    reported = record.read(Path(place.db)).faults
+    # Only verify_data can find these, and start_empty is the way out where a repair is not possible.
+    differing = [name for name, fault in reported.items() if fault.is_difference and database.CHUNK.fullmatch(name)]
+    if differing:
+        return [f"{os.path.join(place.db, name)} {reported[name].text}" for name in differing]
+    suspects = {*list_suspects(place.db, log, output), *reported}
+    return find_corruption(place.db, suspects, has_archive=has_archive, seconds=seconds)
 
 
 def add_corruption(inspected: t.Iterable[dict[str, t.Any]], record: Record | None) -> None:

@@ -12,6 +12,8 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import exchange, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import locate_data_directories
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import record
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import survey
 from ansible_collections.eventstore.cluster.plugins.module_utils.repair import applying, examining
 from ansible_collections.eventstore.cluster.plugins.module_utils.repair.planning import Request, plan_repair
@@ -34,7 +36,9 @@ class Cluster:
         self.running: set[str] = set()
 
     def describe(self, host: str) -> Copy:
-        copy = examining.describe(host, "db", locate_data_directories(str(self.root / host), "index"), has_archive=False)
+        copy = examining.describe(
+            host, "db", locate_data_directories(str(self.root / host), "index"), has_archive=False
+        )
         copy.runs = host in self.running
         return copy
 
@@ -79,9 +83,10 @@ def read_files(db: Path) -> dict[str, bytes]:
 
 
 @pytest.fixture(autouse=True)
-def no_pause(monkeypatch: pytest.MonkeyPatch) -> None:
+def no_waits(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(survey, "_PAUSE_S", 0)
-    monkeypatch.setattr(examining.LOCAL, "name_writers", lambda _db: "")
+    monkeypatch.setattr("os.fsync", lambda _descriptor: None)
+    monkeypatch.setattr(procfs, "all_pids", list)
 
 
 @pytest.fixture
@@ -140,7 +145,7 @@ def test_a_torn_log_ends_with_its_last_complete_batch(cluster: Cluster, kind: st
 
 def test_a_cut_needs_a_quorum_or_a_running_peer_or_a_confirmation(cluster: Cluster) -> None:
     corruption.tear(cluster.db)
-    with pytest.raises(ServiceError, match=r"readable events of stream 'late.*repair_discard=orders"):
+    with pytest.raises(ServiceError, match=r"49 readable events of stream 'b'.*repair_discard=orders"):
         cluster.plan(leaders=())
     cluster.running = {"node2"}
     assert cluster.plan(leaders=()).safety == "peer"
@@ -269,3 +274,30 @@ def test_the_new_files_must_fit(cluster: Cluster) -> None:
     cluster.change("node1")
     with pytest.raises(ServiceError, match="Add space"):
         applying.require_space(cluster.data_dirs, Plan(transfers=[cluster.plan().transfers[0]._replace(size=2**60)]))
+
+
+def test_a_repair_that_is_killed_at_any_point_finishes_in_the_next_run(cluster: Cluster) -> None:
+    def corrupt() -> None:
+        shutil.rmtree(cluster.db)
+        shutil.copytree(cluster.original, cluster.db)
+        for kind in ("chunk-byte", "writer-ahead", "truncate-empty"):
+            corruption.KINDS[kind](cluster.db)
+
+    cluster.peers = ["node2"]
+    corrupt()
+    for step in each_kill(cluster.repair):
+        cluster.repair()
+        assert cluster.list_differences() == set(), step
+        assert len(list(cluster.db.glob(f"before-restore-*/{CHUNK}"))) == 1
+        corrupt()
+    assert step > 15
+
+
+def test_a_finding_of_verify_data_is_never_left_in_silence(cluster: Cluster) -> None:
+    cluster.launder("node1")
+    fault = record.make_fault(cluster.db, cluster.db / "index", CHUNK, "differs", is_difference=True)
+    record.write(cluster.db, record.Record(1, {CHUNK: fault}))
+    with pytest.raises(ServiceError, match="repair --limit node1"):
+        cluster.plan(is_named=False)
+    cluster.repair()
+    assert not record.read_faults(cluster.db)

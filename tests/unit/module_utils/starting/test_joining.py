@@ -24,10 +24,10 @@ def wait(state: str, *, step: int | None = None, exit_reason: str = "") -> None:
     def sweep() -> ClusterView:
         views = [node(number, cluster_of("Master", "Slave", state)) for number in (1, 2, 3)]
         if step is not None:
-            position = next(positions)
-            views[2] = replace(
-                views[2], listed=tuple(replace(it, writer_checkpoint=position) for it in views[2].listed)
-            )
+            position, gossip = next(positions), views[2].gossip
+            assert gossip
+            members = tuple(replace(member, writer_checkpoint=position) for member in gossip.members)
+            views[2] = replace(views[2], gossip=replace(gossip, members=members))
         return ClusterView(views, 3)
 
     with pytest.MonkeyPatch.context() as patch:

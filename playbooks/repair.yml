@@ -1,0 +1,76 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# Replaces the corrupt files of a node with verified copies from another node or a backup, resets wrong checkpoints, and cuts a torn log at its last complete
+# batch. It works on one node at a time, and keeps the original files. After an interruption, run it again.
+- name: Check the plan
+  ansible.builtin.import_playbook: check_group.yml
+  vars:
+    check_playbook: repair
+
+- name: Find the corrupt files
+  hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
+  strategy: ansible.builtin.linear
+  gather_facts: false
+  any_errors_fatal: true
+  vars: &repair
+    preflight_playbook: repair
+    services_hold: repair
+    services_hold_arguments:
+      stop_cluster: "{{ stop_cluster | default('') }}"
+      repair_discard: "{{ repair_discard | default('') }}"
+  tasks:
+    - name: Check that a start does not change the version of a node
+      ansible.builtin.import_role:
+        name: eventstore.cluster.preflight
+        tasks_from: machines
+      vars:
+        preflight_only_version: true
+
+    - name: Leave the changes of the inventory pending
+      ansible.builtin.import_role:
+        name: eventstore.cluster.preflight
+        tasks_from: follow
+
+    - name: Verify the files of each node
+      eventstore.cluster.es_repair:
+        step: examine
+        node: "{{ item }}"
+      loop: "{{ preflight_plan.hosts[inventory_hostname].nodes | map(attribute='name') }}"
+      register: __repair_found
+
+    # Until the nodes that are down have been repaired, no other one may be stopped.
+    - name: Put the hosts whose nodes are down first
+      ansible.builtin.group_by:
+        key: "{{ 'repair_none' if not __repair_due else 'repair_running' if __repair_due | map(attribute='is_in_sync') is all else 'repair_down' }}"
+      vars:
+        __repair_due: "{{ __repair_found.results | selectattr('is_due') }}"
+      changed_when: false
+
+- name: Repair one node at a time
+  hosts: "{{ (groups | default({})).repair_down | default([]) + (groups | default({})).repair_running | default([]) or '!all' }}"
+  strategy: ansible.builtin.linear
+  gather_facts: false
+  serial: 1
+  vars: *repair
+  tasks:
+    - name: Repair the nodes of this host
+      ansible.builtin.include_tasks: tasks/repair_node.yml
+      loop: "{{ __repair_found.results | selectattr('is_due') | sort(attribute='is_in_sync') | map(attribute='item') }}"
+      loop_control:
+        loop_var: __repair_node
+
+- name: Show the cluster
+  hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
+  strategy: ansible.builtin.linear
+  gather_facts: false
+  tasks:
+    - name: End a dry run
+      ansible.builtin.meta: end_play
+      when: ansible_check_mode
+
+    - name: Wait until the cluster has quorum
+      ansible.builtin.import_role:
+        name: eventstore.cluster.quorum
+        tasks_from: end
+      vars:
+        quorum_done: repaired as needed

@@ -1,0 +1,56 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# Also hosts outside --limit are read. The plan names those that could not be.
+- name: Verify the copies on other nodes and in backups
+  eventstore.cluster.es_repair:
+    step: offer
+    node: "{{ __repair_node }}"
+  loop: "{{ preflight_plan.hosts | dict2items | selectattr('value.platform', 'eq', 'linux') | map(attribute='key') }}"
+  delegate_to: "{{ item }}"
+  ignore_unreachable: true
+
+- name: Plan the repair
+  eventstore.cluster.es_repair:
+    step: plan
+    node: "{{ __repair_node }}"
+  register: __repair_plan
+
+- name: Replace the files, and start the node
+  vars:
+    __repair_host: "{{ preflight_plan.hosts[inventory_hostname] }}"
+    services_only: ["{{ (__repair_host.manager or __repair_host.nodes | selectattr('name', 'eq', __repair_node) | first).service }}"]
+  block:
+    - name: Fetch the new files to the controller, if the hosts have no OpenSSH connection
+      eventstore.cluster.es_repair:
+        step: relay
+        node: "{{ __repair_node }}"
+      loop: "{{ __repair_plan.relayed | default([]) }}"
+      delegate_to: "{{ item }}"
+
+    - name: Transfer and verify the new files
+      eventstore.cluster.es_repair:
+        step: stage
+        node: "{{ __repair_node }}"
+      when: __repair_plan.lines | length > 0 and not ansible_check_mode
+
+    - name: Stop the node
+      ansible.builtin.import_role:
+        name: eventstore.cluster.services
+        tasks_from: service
+      vars:
+        services_state: stopped
+      when: __repair_plan.lines | length > 0
+
+    - name: Exchange the files
+      eventstore.cluster.es_repair:
+        step: apply
+        node: "{{ __repair_node }}"
+      when: __repair_plan.lines | length > 0 and not ansible_check_mode
+
+    - name: Start the node, and wait until it has joined
+      ansible.builtin.import_role:
+        name: eventstore.cluster.services
+        tasks_from: service
+      vars:
+        services_state: started
+      when: not ansible_check_mode

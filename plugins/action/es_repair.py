@@ -1,0 +1,181 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The controller half of es_repair: collects what the hosts offer, plans the repair, and transfers the files."""
+
+from __future__ import annotations
+
+import json
+import tempfile
+import typing as t
+
+from ansible import constants
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import store
+from ansible_collections.eventstore.cluster.plugins.module_utils.delta.pieces import END_BYTES, Piece
+from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.types import index_own_nodes
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import SEE_STATUS, Again, Playbook, Remedy, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election
+from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import quorum
+from ansible_collections.eventstore.cluster.plugins.module_utils.repair.planning import Request, plan_repair
+from ansible_collections.eventstore.cluster.plugins.module_utils.repair.types import QUORUM, Copy, Plan, Transfer
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import planned
+from ansible_collections.eventstore.cluster.plugins.module_utils.space import format_byte_size
+from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.peers import Peers
+from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
+from ansible_collections.eventstore.cluster.plugins.plugin_utils import runs, transfer
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import notes
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ClusterView
+
+ELECTION_S = 60.0
+_AGAIN = Remedy("To plan the repair again", Again())
+
+
+class ModuleFailed(Exception):
+    """The module has failed with this result."""
+
+
+class ActionModule(HostAction):
+    """Runs one step. The steps of a node share ``state``, which is too large for a variable."""
+
+    shows_progress = True
+    on_windows_hint = "Let the node replicate from scratch, with start_empty of playbook start"
+
+    def run_on_posix(self) -> Result:
+        steps = {
+            "examine": self._examine,
+            "offer": self._offer,
+            "plan": self._plan,
+            "relay": self._relay,
+            "stage": self._stage,
+            "apply": self._apply,
+        }
+        params = self.read_arguments({"step": {"required": True, "choices": list(steps)}, "node": {"required": True}})
+        self._params, self._label = params, f"{self.host}/{params['node']}"
+        self._state: Result = notes.read(f"repair {self._label}") or {}
+        try:
+            result = steps[params["step"]]()
+        except ModuleFailed as failure:
+            return dict(failure.args[0])
+        notes.write(f"repair {self._label}", self._state)
+        return result
+
+    def _ask(self, **more: t.Any) -> Result:
+        """Run the step on the host."""
+        result = self.run_module({**self._params, "request": json.dumps({**self._state["node"], **more})})
+        if result.get("failed"):
+            result.pop("invocation", None)
+            raise ModuleFailed(result)
+        return result
+
+    def _say(self, lines: t.Iterable[str]) -> None:
+        for line in lines:
+            show(f"{self._label}: {line}")
+
+    def _examine(self) -> Result:
+        node = index_own_nodes({self.host: self.variables["preflight_look"]}).get(self._label)
+        if not node or not node["db"]:
+            raise ServiceError("it is not deployed, or its configuration cannot be read", where=self._label, remedies=[SEE_STATUS])
+        known = {"host": self.host, "name": node["name"], "config": node["config"], "log": node["log"] or ""}
+        self._state = {"node": {**known, "db": node["db"], "index": node["index"] or "index", "has_archive": node["archive"] is not False}}
+        found = self._ask()
+        if found["changed"]:
+            self._say([f"{'would finish' if self._task.check_mode else 'finished'} an interrupted repair"])
+        if not found["own"]:
+            return {"changed": True, "is_due": False}
+        own = Copy.decode(found["own"])
+        is_named = bool(self.variables.get("ansible_limit")) and len(self.variables["ansible_play_hosts_all"]) == 1
+        self._state.update(own=found["own"], is_whole=found["is_whole"], is_named=is_named, offers={})
+        is_due = bool(own.files.faults or own.reported or is_named or found["is_held"])
+        self._say([] if is_due else ["no corruption found"])
+        is_in_sync = any(node.name == self._label for node in self._sweep().in_sync)
+        return {"changed": found["changed"], "is_due": is_due, "is_in_sync": is_in_sync}
+
+    def _offer(self) -> Result:
+        host, nodes = self.target, []
+        for node in self.plan["hosts"][host]["nodes"]:
+            if f"{host}/{node['name']}" != self._label:  # the other options can be secret
+                options = {name: value for name, value in node["options"].items() if name in planned.WHERE}
+                environment = planned.select_data_variables(node["environment"])
+                nodes.append({"name": node["name"], "config": node["config"], "options": options, "environment": environment})
+        backups = self.variables["hostvars"][host].get("eventstore_backup_dir") or store.DIRECTORY
+        wanted = {"own": self._state["own"], "compares": self._state["is_named"]}
+        found = self._ask(host=host, nodes=nodes, backups=str(backups), cluster=self.plan["cluster_name"], **wanted)
+        self._state["offers"][host] = found["copies"]
+        return {"changed": False, "warnings": found.get("warnings", [])}
+
+    def _plan(self) -> Result:
+        state, cluster = self._state, self.plan["cluster_name"]
+        others = [Copy.decode(copy) for copies in state["offers"].values() for copy in copies]
+        self._say(f"the copies on {host} could not be read" for host in self.plan["hosts"] if host not in state["offers"])
+        may_discard = str(self.resolve(self.variables.get("repair_discard"))) == cluster
+        request = Request(cluster, state["is_named"], may_discard, self._list_leaders())
+        plan = plan_repair(Copy.decode(state["own"]), others, request)
+        if not state["is_whole"]:
+            plan.notes.append(f"Not all files were read. To check the others afterwards: {Playbook('verify_data')}")
+        self._say([*(plan.lines or ["no corruption found"]), *plan.notes])
+        if not plan.lines:
+            return {"changed": False, "lines": []}
+        found = self._ask(plan=plan.encode())
+        state.update(plan=plan.encode(), tag=found.get("tag"), staging=found.get("staging"), relayed={})
+        hosts = [] if self._task.check_mode else sorted({file.host for file in plan.transfers})
+        return {"changed": True, "lines": plan.lines, "relayed": [host for host in hosts if not transfer.reach(self, host)]}
+
+    def _relay(self) -> Result:
+        # Ansible removes its temporary directory at the end of the run.
+        folder = tempfile.mkdtemp(dir=constants.DEFAULT_LOCAL_TMP)  # type: ignore[attr-defined] # set at import
+        files = [file for file in Plan.decode(self._state["plan"]).transfers if file.host == self.target]
+        for number, file in enumerate(files):
+            self._copy(transfer.Machine(self), file, transfer.Controller(), f"{folder}/{number}")
+            self._state["relayed"][file.key] = f"{folder}/{number}"
+        return {"changed": False}
+
+    def _stage(self) -> Result:
+        state, files = self._state, Plan.decode(self._state["plan"]).transfers
+        for file in files:
+            relayed = state["relayed"].get(file.key)
+            source = transfer.Controller() if relayed else transfer.reach(self, file.host)
+            if not source:
+                raise ServiceError("can no longer be reached", where=file.host, remedies=[_AGAIN])
+            part, _slash, name = file.key.partition("/")
+            self._copy(source, file._replace(path=relayed or file.path), transfer.Machine(self), f"{state['staging'][part]}/{name}")
+        self._ask(plan=state["plan"], tag=state["tag"])
+        size = sum(file.size for file in files)
+        self._say([f"transferred and verified {format_byte_size(size)}"] if files else [])
+        return {"changed": bool(files), "transferred": size}
+
+    def _copy(self, source: transfer.End, file: Transfer, receiver: transfer.End, path: str) -> None:
+        """Copy one file. The node's host verifies it afterwards, from its own disk."""
+        try:
+            tail = b"".join(source.read([transfer.Part(file.path, max(0, file.size - END_BYTES), min(END_BYTES, file.size))]))
+            piece = Piece(file.path, file.size, file.size, "", "", tail.hex())
+            has_changed = bool(receiver.put(source, {path: piece}, f"{self._label}: copying {file.key}"))
+        except transfer.Damaged:
+            has_changed = True
+        if has_changed:
+            raise ServiceError(f"{file.path} has changed since it was verified", where=file.host, remedies=[_AGAIN])
+
+    def _apply(self) -> Result:
+        state = self._state
+        needs_quorum = Plan.decode(state["plan"]).safety == QUORUM
+        if needs_quorum and not wait_until(self._list_leaders, bool, timeout_s=ELECTION_S).ok:
+            text = "the log was not cut, because the other nodes have lost quorum"
+            raise ServiceError(text, where=self._label, hint="The node stays stopped", remedies=[_AGAIN])
+        found = self._ask(plan=state["plan"], tag=state["tag"], hold_owner=runs.find_hold_owner(self.host))
+        self._say([f"repaired. The original files are in {found['originals']}"])
+        return {"changed": True}
+
+    def _sweep(self) -> ClusterView:
+        self._task.args["cluster"] = dict(self.plan["cluster"])
+        return election.await_election_end(Peers(self._inline_authorities()).sweep)
+
+    def _list_leaders(self) -> list[str]:
+        """List the nodes that may lead while this one is stopped; none if they have no quorum."""
+        cluster, machine = self._sweep(), self.plan["hosts"][self.host]
+        stopped = [f"{self.host}/{node['name']}" for node in machine["nodes"]] if machine["manager"] else [self._label]
+        left = [node.name for node in cluster.in_sync if node.name not in stopped]
+        if not cluster.master or len(left) < cluster.quorum_size:
+            return []
+        return [cluster.master.name] if cluster.master.name in left else left

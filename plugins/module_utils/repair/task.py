@@ -1,0 +1,86 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""The steps of es_repair that run on a host. ``request`` is what the action plugin sends."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import database
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import exchange, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.disk import LOCAL
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB, DataDirectories, locate_data_directories
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import SEE_STATUS, EventStoreError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.repair import applying, examining
+from ansible_collections.eventstore.cluster.plugins.module_utils.repair.types import Copy, Plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import diagnosis, planned
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import unfinished
+
+Request = t.Mapping[str, t.Any]
+Result = dict[str, t.Any]
+BUSY = "a restore or another repair of this node is in progress"
+
+
+def _locate(request: Request) -> DataDirectories:
+    return locate_data_directories(request["db"], request["index"])
+
+
+def _examine(request: Request, *, check: bool) -> Result:
+    data_dirs = _locate(request)
+    db = data_dirs[DB]
+    if db.is_dir():
+        with LOCAL.lock(db, BUSY):
+            was_interrupted = applying.resume(data_dirs, check=check)
+        if was_interrupted and check:
+            return {"changed": True, "own": None}
+    if not db.is_dir() or not database.is_database(path.name for path in db.iterdir()):
+        raise ServiceError("there is no database to repair", where=str(db), remedies=[SEE_STATUS])
+    own = examining.describe(request["host"], request["name"], data_dirs, has_archive=request["has_archive"])
+    is_whole = examining.examine(own, diagnosis.list_suspects(str(db), request["log"]))
+    is_held = unfinished.read_hold(request["config"]) is not None
+    return {"changed": was_interrupted, "own": own.encode(), "is_whole": is_whole, "is_held": is_held}
+
+
+def _offer(request: Request) -> Result:
+    own, host = Copy.decode(request["own"]), request["host"]
+    copies, warnings = [], []
+    for node in request["nodes"]:
+        place = planned.locate_data(node)
+        try:
+            peer = examining.describe(host, node["name"], locate_data_directories(place.db, place.index))
+            copies.append(examining.offer_node(peer, own, compares=request["compares"]))
+        except (OSError, EventStoreError) as error:
+            warnings.append(f"{host}/{node['name']} cannot be read: {error}")
+    try:
+        copies += examining.offer_backups(host, store.Store(request["backups"], request["cluster"]), own)
+    except (OSError, EventStoreError) as error:
+        warnings.append(f"the backups on {host} cannot be read: {error}")
+    return {"changed": False, "copies": [copy.encode() for copy in copies], "warnings": warnings}
+
+
+def run(step: str, request: Request, *, check: bool) -> Result:
+    """Do one step, and return the result of the module."""
+    if step == "examine":
+        return _examine(request, check=check)
+    if step == "offer":
+        return _offer(request)
+    data_dirs, plan = _locate(request), Plan.decode(request["plan"])
+    if step == "plan":
+        applying.require_space(data_dirs, plan)
+    if check:
+        return {"changed": True}
+    with LOCAL.lock(data_dirs[DB], BUSY):
+        if step == "plan":
+            staged = exchange.begin(data_dirs, applying.PURPOSE)
+            return {"changed": True, "tag": staged.tag, "staging": {part: str(path) for part, path in staged.staging.items()}}
+        staged = exchange.Exchange(data_dirs, request["tag"])
+        if staged.journal.purpose != applying.PURPOSE:
+            raise ServiceError(BUSY, where=str(data_dirs[DB]), hint="No file was replaced")
+        if step == "stage":
+            applying.check_staged(staged, plan, request["host"])
+            return {"changed": bool(plan.transfers)}
+        unfinished.require_own(request["config"], request["hold_owner"])
+        return {"changed": True, "originals": applying.apply(staged, plan, has_archive=request["has_archive"])}
+
+
+__all__ = ["run"]
