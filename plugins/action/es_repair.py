@@ -12,9 +12,14 @@ from ansible import constants
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import store
 from ansible_collections.eventstore.cluster.plugins.module_utils.delta.pieces import END_BYTES, Piece
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.types import index_own_nodes
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import SEE_STATUS, Again, Playbook, Remedy, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    SEE_STATUS,
+    Again,
+    Playbook,
+    Remedy,
+    ServiceError,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election
-from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import quorum
 from ansible_collections.eventstore.cluster.plugins.module_utils.repair.planning import Request, plan_repair
 from ansible_collections.eventstore.cluster.plugins.module_utils.repair.types import QUORUM, Copy, Plan, Transfer
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import planned
@@ -77,9 +82,18 @@ class ActionModule(HostAction):
     def _examine(self) -> Result:
         node = index_own_nodes({self.host: self.variables["preflight_look"]}).get(self._label)
         if not node or not node["db"]:
-            raise ServiceError("it is not deployed, or its configuration cannot be read", where=self._label, remedies=[SEE_STATUS])
+            raise ServiceError(
+                "it is not deployed, or its configuration cannot be read", where=self._label, remedies=[SEE_STATUS]
+            )
         known = {"host": self.host, "name": node["name"], "config": node["config"], "log": node["log"] or ""}
-        self._state = {"node": {**known, "db": node["db"], "index": node["index"] or "index", "has_archive": node["archive"] is not False}}
+        self._state = {
+            "node": {
+                **known,
+                "db": node["db"],
+                "index": node["index"] or "index",
+                "has_archive": node["archive"] is not False,
+            }
+        }
         found = self._ask()
         if found["changed"]:
             self._say([f"{'would finish' if self._task.check_mode else 'finished'} an interrupted repair"])
@@ -99,7 +113,9 @@ class ActionModule(HostAction):
             if f"{host}/{node['name']}" != self._label:  # the other options can be secret
                 options = {name: value for name, value in node["options"].items() if name in planned.WHERE}
                 environment = planned.select_data_variables(node["environment"])
-                nodes.append({"name": node["name"], "config": node["config"], "options": options, "environment": environment})
+                nodes.append(
+                    {"name": node["name"], "config": node["config"], "options": options, "environment": environment}
+                )
         backups = self.variables["hostvars"][host].get("eventstore_backup_dir") or store.DIRECTORY
         wanted = {"own": self._state["own"], "compares": self._state["is_named"]}
         found = self._ask(host=host, nodes=nodes, backups=str(backups), cluster=self.plan["cluster_name"], **wanted)
@@ -109,7 +125,9 @@ class ActionModule(HostAction):
     def _plan(self) -> Result:
         state, cluster = self._state, self.plan["cluster_name"]
         others = [Copy.decode(copy) for copies in state["offers"].values() for copy in copies]
-        self._say(f"the copies on {host} could not be read" for host in self.plan["hosts"] if host not in state["offers"])
+        self._say(
+            f"the copies on {host} could not be read" for host in self.plan["hosts"] if host not in state["offers"]
+        )
         may_discard = str(self.resolve(self.variables.get("repair_discard"))) == cluster
         request = Request(cluster, state["is_named"], may_discard, self._list_leaders())
         plan = plan_repair(Copy.decode(state["own"]), others, request)
@@ -121,7 +139,11 @@ class ActionModule(HostAction):
         found = self._ask(plan=plan.encode())
         state.update(plan=plan.encode(), tag=found.get("tag"), staging=found.get("staging"), relayed={})
         hosts = [] if self._task.check_mode else sorted({file.host for file in plan.transfers})
-        return {"changed": True, "lines": plan.lines, "relayed": [host for host in hosts if not transfer.reach(self, host)]}
+        return {
+            "changed": True,
+            "lines": plan.lines,
+            "relayed": [host for host in hosts if not transfer.reach(self, host)],
+        }
 
     def _relay(self) -> Result:
         # Ansible removes its temporary directory at the end of the run.
@@ -140,7 +162,12 @@ class ActionModule(HostAction):
             if not source:
                 raise ServiceError("can no longer be reached", where=file.host, remedies=[_AGAIN])
             part, _slash, name = file.key.partition("/")
-            self._copy(source, file._replace(path=relayed or file.path), transfer.Machine(self), f"{state['staging'][part]}/{name}")
+            self._copy(
+                source,
+                file._replace(path=relayed or file.path),
+                transfer.Machine(self),
+                f"{state['staging'][part]}/{name}",
+            )
         self._ask(plan=state["plan"], tag=state["tag"])
         size = sum(file.size for file in files)
         self._say([f"transferred and verified {format_byte_size(size)}"] if files else [])
@@ -149,7 +176,9 @@ class ActionModule(HostAction):
     def _copy(self, source: transfer.End, file: Transfer, receiver: transfer.End, path: str) -> None:
         """Copy one file. The node's host verifies it afterwards, from its own disk."""
         try:
-            tail = b"".join(source.read([transfer.Part(file.path, max(0, file.size - END_BYTES), min(END_BYTES, file.size))]))
+            tail = b"".join(
+                source.read([transfer.Part(file.path, max(0, file.size - END_BYTES), min(END_BYTES, file.size))])
+            )
             piece = Piece(file.path, file.size, file.size, "", "", tail.hex())
             has_changed = bool(receiver.put(source, {path: piece}, f"{self._label}: copying {file.key}"))
         except transfer.Damaged:

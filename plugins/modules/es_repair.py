@@ -73,14 +73,20 @@ class Module(AnsibleModule):
 def main() -> None:
     module = Module(
         argument_spec={
-            "step": {"type": "str", "required": True, "choices": ["examine", "offer", "plan", "relay", "stage", "apply"]},
+            "step": {
+                "type": "str",
+                "required": True,
+                "choices": ["examine", "offer", "plan", "relay", "stage", "apply"],
+            },
             "node": {"type": "str", "required": True},
             "request": {"type": "str", "default": "{}"},
         },
         supports_check_mode=True,
     )
     require_yaml(module)
-    finish(module, lambda: task.run(module.params["step"], json.loads(module.params["request"]), check=module.check_mode))
+    finish(
+        module, lambda: task.run(module.params["step"], json.loads(module.params["request"]), check=module.check_mode)
+    )
 
 
 if __name__ == "__main__":

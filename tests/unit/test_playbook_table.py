@@ -118,6 +118,7 @@ def test_the_rules_that_protect_data() -> None:
         "remove": "nothing",
         "start": "deployed",
         "recover": "deployed",
+        "repair": "deployed",
     }
 
 

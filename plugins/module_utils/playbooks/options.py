@@ -89,7 +89,9 @@ OPTIONS = {
     "renew_days": Option(
         NUMBER, "Also renews certificates from your own CA that expire within this many days.", 30, guesses="days"
     ),
-    "repair_discard": Option(CLUSTER, "Confirms that a torn log may be cut although no other node has its last events."),
+    "repair_discard": Option(
+        CLUSTER, "Confirms that a torn log may be cut although no other node has its last events."
+    ),
     "replace_lost": Option(HOSTS, "The former name of ``lost``. Here both also accept the address of a node."),
     "replay_from": Option(NUMBER, "Resumes at this message number, which an interrupted run has printed."),
     "replay_group": Option(STRING, "The subscription group.", guesses="group"),

@@ -23,7 +23,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     Remedy,
     ServiceError,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.space import format_byte_size
 from ansible_collections.eventstore.cluster.plugins.module_utils.identity import HEADER_BYTES
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import chunk_files, record, scanning, tail
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.chunk_files import ChunkFile
@@ -37,6 +36,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.repair.planning
     refuse,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.repair.types import CONFIRMED, QUORUM, Plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.space import format_byte_size
 
 PURPOSE = "repair"
 

@@ -15,7 +15,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     Remedy,
     ServiceError,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.space import format_byte_size
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.chunk_files import UNKNOWN, ChunkFile
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.survey import STREAM_FILTER, IndexFile
 from ansible_collections.eventstore.cluster.plugins.module_utils.repair import donors
@@ -27,6 +26,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.repair.types im
     Plan,
     Transfer,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.space import format_byte_size
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import advise_refill
 
 SCAVENGE_STATE, STREAM_FILTER_DIRECTORY = f"{INDEX}/scavenging", f"{INDEX}/stream-existence"

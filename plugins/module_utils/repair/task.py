@@ -9,7 +9,11 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils import database
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import exchange, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.disk import LOCAL
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB, DataDirectories, locate_data_directories
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import (
+    DB,
+    DataDirectories,
+    locate_data_directories,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import SEE_STATUS, EventStoreError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.repair import applying, examining
 from ansible_collections.eventstore.cluster.plugins.module_utils.repair.types import Copy, Plan
@@ -72,7 +76,11 @@ def run(step: str, request: Request, *, check: bool) -> Result:
     with LOCAL.lock(data_dirs[DB], BUSY):
         if step == "plan":
             staged = exchange.begin(data_dirs, applying.PURPOSE)
-            return {"changed": True, "tag": staged.tag, "staging": {part: str(path) for part, path in staged.staging.items()}}
+            return {
+                "changed": True,
+                "tag": staged.tag,
+                "staging": {part: str(path) for part, path in staged.staging.items()},
+            }
         staged = exchange.Exchange(data_dirs, request["tag"])
         if staged.journal.purpose != applying.PURPOSE:
             raise ServiceError(BUSY, where=str(data_dirs[DB]), hint="No file was replaced")

@@ -13,8 +13,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup import e
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import locate_data_directories
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import record
-from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import survey
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import record, survey
 from ansible_collections.eventstore.cluster.plugins.module_utils.repair import applying, examining
 from ansible_collections.eventstore.cluster.plugins.module_utils.repair.planning import Request, plan_repair
 from ansible_collections.eventstore.cluster.plugins.module_utils.repair.types import Copy, Plan
