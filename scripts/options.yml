@@ -3,6 +3,7 @@
 # The options of database nodes, by the groups of the server's own list and in its order (26.1).
 #   default       the one of the first version that has the option, on Linux; later: version -> the default from it on
 #   since         the version that brought the option; earlier: patches with which older series got it too
+#   also          single releases that had it before that
 #   after         the last version known to be without it, where ``since`` is only the first one seen with it
 #   until         the last series that has it; later ones refuse to start with it. No until: the newest has it
 #   more          version -> what is allowed, too, from it on
@@ -26,7 +27,7 @@ Default User Options:
   DefaultAdminPassword: {type: string, default: changeit, since: 23.6.0, environment_only: true, secret: true}
   DefaultOpsPassword: {type: string, default: changeit, since: 23.6.0, environment_only: true, secret: true}
 Dev Mode Options:
-  Dev: {type: bool, default: false, since: 22.10.0, earlier: [21.10.9]}
+  Dev: {type: bool, default: false, since: 22.10.0, also: [20.6.0], earlier: [21.10.9]}
   RemoveDevCerts: {type: bool, default: false, since: 22.10.0, earlier: [21.10.9]}
   DevCertPath: {type: string, default: null, since: 26.2.0, path: true}
 Application Options:

@@ -12,7 +12,7 @@ import json
 OPTIONS = json.loads("""[
 ["DefaultAdminPassword", "string", "changeit", {"since": "23.6.0", "environment_only": true, "secret": true}],
 ["DefaultOpsPassword", "string", "changeit", {"since": "23.6.0", "environment_only": true, "secret": true}],
-["Dev", "bool", false, {"since": "22.10.0", "earlier": ["21.10.9"]}],
+["Dev", "bool", false, {"since": "22.10.0", "also": ["20.6.0"], "earlier": ["21.10.9"]}],
 ["RemoveDevCerts", "bool", false, {"since": "22.10.0", "earlier": ["21.10.9"]}],
 ["DevCertPath", "string", null, {"since": "26.2.0", "path": true}],
 ["Help", "bool", false, {"change": "none"}],

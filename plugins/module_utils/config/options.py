@@ -42,7 +42,7 @@ class Option:
     it; ``until``: the last series with it; ``earlier``: patches with which older series got it too. ``default`` of a
     path is the one on Linux; ``later``: versions from which on it is another one; ``more``: versions from which on more
     is ``allowed``. ``renamed``: the name to write from the version ``deprecated`` on. ``environment_only``: a server
-    that finds it elsewhere does not start.
+    that finds it elsewhere does not start. ``also``: single releases that had it before ``since``.
     """
 
     name: str
@@ -54,6 +54,7 @@ class Option:
     after: str = ""
     until: str = ""
     earlier: tuple[str, ...] = ()
+    also: tuple[str, ...] = ()
     later: t.Mapping[str, object] = field(default_factory=dict, hash=False)
     more: t.Mapping[str, t.Sequence[str]] = field(default_factory=dict, hash=False)
     renamed: str = ""
@@ -162,6 +163,8 @@ def _freeze(value: t.Any) -> t.Any:
 
 
 def _has(option: Option, version: str) -> bool | None:
+    if version in option.also:
+        return True
     return server_traits.has(version, option.since, after=option.after, until=option.until, earlier=option.earlier)
 
 

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import stat
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, EventStoreError
@@ -117,6 +118,8 @@ def _replace(module: AnsibleModule, file: Desired) -> dict[str, t.Any]:
         wanted["mode"] = "0644"
     if file.has_secret and wanted["group"] is None:
         wanted["group"] = _choose_reader_group(file.path)
+    if wanted["mode"] == "o-rwx" and not any(map(module.params.get, ("mode", "owner", "group"))):
+        wanted["mode"] = _choose_secret_mode(module, file, wanted["group"])
     attributes: dict[str, t.Any] = {}
     result["changed"] = module.set_fs_attributes_if_different(wanted, result["changed"], diff=attributes)
     if module._diff:
@@ -125,6 +128,25 @@ def _replace(module: AnsibleModule, file: Desired) -> dict[str, t.Any]:
             header = f"{file.path} (owner and permissions)"
             result["diff"].append({"before_header": header, "after_header": header, **attributes})
     return result
+
+
+def _choose_secret_mode(module: AnsibleModule, file: Desired, new_group: str | None) -> str:
+    """Return the mode of an existing file with a secret. The server may be one of the "other" users who read it."""
+    status = os.stat(file.path)
+    if not status.st_mode & stat.S_IROTH:
+        return "o-rwx"
+    group = status.st_gid if new_group is None else int(new_group)
+    # A group that was chosen for the file is taken to be the server's.
+    if group and not status.st_uid and status.st_mode & stat.S_IRGRP:
+        return "o-rwx"
+    advice = "Set group to the group of the server's account, and mode to 0640"
+    if file.had_secret:
+        module.warn(
+            f"{file.path} contains a secret, but stays readable by all so that the server can read it. {advice}"
+        )
+        return "o-wx"
+    module.warn(f"{file.path} now contains a secret, so a server of another account can no longer read it. {advice}")
+    return "o-rwx"
 
 
 def _choose_reader_group(path: str) -> str | None:

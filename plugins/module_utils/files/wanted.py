@@ -43,6 +43,7 @@ class Desired:
     has_secret: bool = False
     warnings: list[str] = field(default_factory=list)
     instead_of: str = ""
+    had_secret: bool = False
 
     @property
     def diff(self) -> dict[str, str]:
@@ -148,6 +149,7 @@ def desire(params: Params, before: str | None, *, damaged: bool = False) -> Desi
         options = options.extended(name for name in names if not options.find(name))
     text = _render(params, options, before, checked.values)
     effective = _compute_effective(params, options, text)
+    warnings += _check_other_names(effective, checked.values, path)
     warnings += [*(f"{path}: {text}" for text in describe_suspicious_values(effective)), *effective.ignored]
     shown = {
         name: {"value": _mask(setting, values.plain(setting.value)), "source": setting.source}
@@ -170,6 +172,7 @@ def desire(params: Params, before: str | None, *, damaged: bool = False) -> Desi
         text=text,
         result=result,
         has_secret=document.has_secret(text),
+        had_secret=document.has_secret(before or ""),
         before=DAMAGED if damaged else document.mask(before or ""),
         after=document.mask(text),
         warnings=warnings,
@@ -196,7 +199,35 @@ def _render(params: Params, options: OptionSet, before: str | None, wanted: dict
         )
     if whole or before is None:
         return document.to_text(wanted, header=params["header"])
-    return writing.edit(before, wanted, options=options, where=params["path"])
+    # An option that the file has under its other name gets the value there too, as either name can win.
+    items = document.read_written(before, where=params["path"], keyed=options.keyed).items
+    present = {option.name for item in items if (option := options.find(item.key))}
+    others = {
+        other: wanted[name]
+        for pair in _list_renamed(options)
+        for name, other in (pair, pair[::-1])
+        if name in wanted and other in present
+    }
+    return writing.edit(before, {**others, **wanted}, options=options, where=params["path"])
+
+
+def _list_renamed(options: OptionSet) -> list[tuple[str, str]]:
+    """List the old and the new name of each option that this version reads under both."""
+    pairs = ((old, options.find(old.renamed)) for old in options if old.renamed)
+    return [(old.name, new.name) for old, new in pairs if new and new.type == old.type and not options.doubt(new)]
+
+
+def _check_other_names(effective: layers.Effective, wanted: dict[str, values.Value], path: str) -> t.Iterator[str]:
+    """Yield a warning for each value that the option's other name overrides; refuse an old name in the same task."""
+    for old, new in _list_renamed(effective.options):
+        winner = effective[new]
+        for name, other in ((old, new), (new, old)):
+            if name not in wanted or not wanted[name] != winner.value == effective.value(other):
+                continue
+            text = f"{name} has no effect: {other} is another name for it, and is {winner.raw} ({winner.source})"
+            if name == new and winner.source in layers.FILES:
+                raise ConfigError(text, where=path, hint=f"Nothing was written. Set only {new}")
+            yield f"{path}: {text}"
 
 
 def _compute_effective(params: Params, options: OptionSet, text: str) -> layers.Effective:

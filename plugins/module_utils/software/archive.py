@@ -3,7 +3,7 @@
 """An archive of software, zip, tar.gz or deb.
 
 Pure Python, so that a host needs neither unzip nor tar. An archive is refused that could write outside its
-directory, or that holds what software does not: devices, pipes, hard links, two files of one name.
+directory, or that holds what software does not: devices, pipes, two files of one name.
 """
 
 from __future__ import annotations
@@ -308,9 +308,18 @@ def _list_zip(where: str, opened: zipfile.ZipFile) -> t.Iterator[Entry]:
 
 
 def _list_tar(where: str, opened: tarfile.TarFile) -> t.Iterator[Entry]:
+    files: dict[tuple[str, ...], tarfile.TarInfo] = {}
     for info in opened:
-        if not (info.isreg() or info.isdir() or info.issym()):
-            raise _make_refusal(where, info.name, "is a device, a pipe or a hard link")
+        if info.islnk():  # unpacked as a copy of an earlier file of the archive
+            source = files.get(tuple(part for part in info.linkname.split("/") if part != "."))
+            if source is None:
+                raise _make_refusal(where, info.name, "is a hard link to a file that is not in the archive")
+            yield Entry(_split_name(where, info.name), "file", _limit_mode(source.mode), source.size, "", source)
+            continue
+        if info.isreg():
+            files[_split_name(where, info.name)] = info
+        elif not (info.isdir() or info.issym()):
+            raise _make_refusal(where, info.name, "is a device or a pipe")
         kind = "directory" if info.isdir() else "link" if info.issym() else "file"
         size = info.size if kind == "file" else 0
         yield Entry(_split_name(where, info.name), kind, _limit_mode(info.mode), size, info.linkname, info)

@@ -500,7 +500,7 @@ def test_a_file_with_a_secret_is_not_for_others(es_config, path):
     es_config(options={"CertificatePassword": SECRET})
     assert mode(path) == 0o640
     path.chmod(0o604)
-    assert es_config(options={"CertificatePassword": SECRET})["changed"]
+    assert es_config(options={"CertificatePassword": SECRET}, owner=str(os.getuid()))["changed"]
     assert mode(path) == 0o600
     assert es_config(options={"CertificatePassword": SECRET}, mode="0644")["changed"]
     assert mode(path) == 0o644
@@ -670,3 +670,41 @@ def test_a_staged_file_is_shown_against_the_one_that_it_replaces(es_config, path
     assert "\nNodePort: 2113\n" in shown["after"]
     other = es_config(check=True, path=f"{path}.23.10.6", version="24.10.4", options=options)["diff"][0]
     assert (other["before_header"], other["before"]) == (f"{path}.23.10.6", "")
+
+
+def test_a_file_that_the_server_reads_as_another_user_stays_readable(es_config, path):
+    path.write_text(f"CertificatePassword: {SECRET}\n")
+    result = es_config(exclusive=False, options={"WorkerThreads": 7})
+    assert mode(path) == 0o644
+    assert "stays readable by all" in str(result["warnings"])
+    assert not es_config(exclusive=False, options={"WorkerThreads": 7})["changed"]
+    path.write_text("WorkerThreads: 7\n")
+    assert "can no longer read it" in str(es_config(options={"CertificatePassword": SECRET})["warnings"])
+    assert mode(path) == 0o640
+
+
+@pytest.mark.parametrize(
+    ("text", "options"),
+    [
+        ("ExtIp: 0.0.0.0\nHttpPort: 21130\n", {"NodeIp": "127.0.0.1", "NodePort": 2113}),
+        ("NodeIp: 0.0.0.0\nnodePort: 21130\n", {"ExtIp": "127.0.0.1", "HttpPort": 2113}),
+    ],
+)
+def test_the_other_name_of_an_option_does_not_override_it(es_config, path, text, options):
+    path.write_text(f"Insecure: true\n{text}")
+    es_config(version="23.10.6", exclusive=False, options=options)
+    assert set(yaml.safe_load(path.read_text()).values()) == {True, "127.0.0.1", 2113}
+    assert not es_config(version="23.10.6", exclusive=False, options=options)["changed"]
+
+
+def test_an_old_name_that_wins_is_reported(es_config, path):
+    new = {"Insecure": True, "NodePort": 2113}
+    assert "NodePort has no effect" in es_config(version="23.10.6", options={**new, "HttpPort": 21130})["msg"]
+    assert not path.exists()
+    result = es_config(version="23.10.6", options=new, environment={"EVENTSTORE_HTTP_PORT": "21130"})
+    assert "NodePort has no effect" in str(result["warnings"])
+
+
+def test_dev_exists_in_20_6_0(es_config):
+    assert es_config(version="20.6.0", options={"Dev": True})["effective"]["Dev"]["value"] is True
+    assert es_config(version="20.6.1", options={"Dev": True})["failed"]

@@ -451,3 +451,15 @@ def test_a_tar_that_ends_with_a_zip_is_not_taken_for_that_zip(tmp_path, mode, op
         file.add(write_zip(tmp_path / "inner", [Item("index.html")]), "server/web.zip")
     with open_archive(str(path)) as opened:
         assert opened.top_level() == ["web.zip"]
+
+
+def test_a_hard_link_inside_the_archive_becomes_a_copy(tmp_path):
+    (tmp_path / "top").mkdir()
+    (tmp_path / "top/a").write_text("program")
+    os.link(tmp_path / "top/a", tmp_path / "top/b")
+    with tarfile.open(tmp_path / "a.tar.gz", "w:gz") as packed:
+        packed.add(tmp_path / "top", "./top")
+        assert packed.getmember("./top/b").islnk()
+    with open_archive(str(tmp_path / "a.tar.gz")) as opened:
+        opened.unpack(tmp_path / "out")
+    assert (tmp_path / "out/b").read_text() == "program"
