@@ -7,6 +7,7 @@
 
 from __future__ import annotations
 
+import re
 import typing as t
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
@@ -34,7 +35,7 @@ Cell = tuple[str, str]  # text and tone
 _EMPTY = ("", PLAIN)
 _IF_KNOWN = ("Free disk", "Certificate", "Manager")  # columns that are left out if they are empty
 BAR = 1000  # width of a bar's viewBox
-_AFTER, QUIET = "After the last restart", "nothing else happened"
+_AFTER, QUIET = "After the last restart", "no election and no loss of quorum"
 # The parts of a turn, as Watch marks them: name of the part, tone, and the mark with which it ends.
 _PARTS = (
     ("checks", PLAIN, "stopped_s"),
@@ -42,6 +43,8 @@ _PARTS = (
     ("catching up", DOUBTFUL, "in_sync_s"),
     ("in sync", GOOD, "seconds"),
 )
+_POINTER = re.compile(r" The (?:problems and their )?remedies are listed above\.")  # true in the terminal only
+_SYMPTOMS = ("no-answer", "not-looked-at")  # they have no hint where their cause is a problem of its own
 _TIME = "%Y-%m-%dT%H:%M:%SZ"
 
 
@@ -72,12 +75,14 @@ def view(
     failure: str = "",
     notes: t.Sequence[str] = (),
     backups: t.Sequence[t.Mapping[str, str]] = (),
+    operation: t.Mapping[str, t.Any] | None = None,
 ) -> View:
     """Return the content of the HTML report as plain data.
 
     ``turns``: machine and ``watched`` of each restart, in their order, and of the time after; ``failure``: of the play.
-    ``backups``: as es_jobs returns them.
+    ``backups``: as es_jobs returns them. ``operation``: ``title``, ``facts`` and ``to_do`` of one such as a restore.
     """
+    problems, to_do = _describe_problems(gossip), list(operation["to_do"]) if operation else []
     healthy = GOOD if gossip["healthy"] else DOUBTFUL
     rows = overview.build_overview_rows(gossip)
     names = {row.node["name"]: row.machine for row in rows if row.node}
@@ -86,13 +91,14 @@ def view(
     heads = [name for name in next(iter(cells), ()) if name not in _IF_KNOWN or any(row[name][0] for row in cells)]
     return {
         "name": plan["cluster_name"],
-        "verdict": overview.format_quorum_verdict(gossip).capitalize(),
+        "verdict": _choose_headline(gossip),
         "tone": healthy if gossip["has_quorum"] else BAD,
         "counts": overview.format_node_counts(gossip),
-        "facts": list(_list_facts(gossip, names, master, backups)),
-        "failure": failure.splitlines(),
-        "outcome": list(outcome),
-        "problems": _describe_problems(gossip),
+        "facts": list(_list_facts(gossip, names, master, _sum_up_work(problems, to_do, backups))),
+        "failure": _POINTER.sub("", failure).splitlines(),
+        "outcome": [_POINTER.sub("", line) for line in outcome if line not in to_do],
+        "operation": operation,
+        "problems": problems,
         "keys": [{"name": name, "tone": tone} for name, tone, _mark in _PARTS],
         "turns": _lay_out_timeline(turns),
         "groups": _group_by_leader(gossip, names, master),
@@ -111,9 +117,12 @@ def view(
     }
 
 
-def _list_facts(
-    gossip: ClusterFacts, names: Names, word: str, backups: t.Sequence[t.Mapping[str, str]]
-) -> t.Iterator[tuple[str, str, str]]:
+def _choose_headline(gossip: ClusterFacts) -> str:
+    verdict = overview.format_quorum_verdict(gossip).capitalize()
+    return "Degraded" if verdict == "Has quorum" and not gossip["healthy"] else verdict
+
+
+def _list_facts(gossip: ClusterFacts, names: Names, word: str, work: Cell) -> t.Iterator[tuple[str, str, str]]:
     """Yield (name, value, tone) for the strip under the verdict: leader, problems, standby, versions, clocks."""
     master = gossip["master"]
     is_hidden = overview.is_hidden(gossip)
@@ -122,7 +131,7 @@ def _list_facts(
         names[master["name"]] if master else "unknown" if is_hidden else "none",
         GOOD if master else BAD,
     )
-    yield "To do", *_sum_up_work(gossip, backups)
+    yield "To do", *work
     cost = overview.describe_standby(gossip)
     if cost:
         yield "A loss of the voters would cost", cost.text, cost.tone
@@ -133,11 +142,15 @@ def _list_facts(
         yield "Clocks", f"{skew:.1f} s apart", DOUBTFUL if skew > ALLOWED_SKEW_S else PLAIN
 
 
-def _sum_up_work(gossip: ClusterFacts, backups: t.Sequence[t.Mapping[str, str]]) -> Cell:
-    problems = gossip["problems"]
+def _sum_up_work(problems: t.Sequence[View], to_do: t.Sequence[str], backups: t.Sequence[t.Mapping[str, str]]) -> Cell:
     if problems:
         worst = BAD if any(problem["code"] not in ADVICE for problem in problems) else DOUBTFUL
-        return f"{len(problems)} problem{'s' if len(problems) != 1 else ''}", worst
+        return (
+            f"{len(problems)} problem{'s' if len(problems) != 1 else ''}{', and the next steps' if to_do else ''}",
+            worst,
+        )
+    if to_do:
+        return "see the next steps", DOUBTFUL
     return ("backups", DOUBTFUL) if any(fact["tone"] == DOUBTFUL for fact in backups) else ("nothing", GOOD)
 
 
@@ -151,6 +164,7 @@ def _describe_problems(gossip: ClusterFacts) -> list[View]:
             "tone": DOUBTFUL if code in ADVICE else BAD,
         }
         for (code, text, hint), where in group_problem_places(gossip["problems"]).items()
+        if hint or code not in _SYMPTOMS
     ]
 
 
@@ -174,7 +188,9 @@ def _group_by_leader(gossip: ClusterFacts, names: Names, word: str) -> list[View
         }
         for master in masters
     ]
-    title = f"{word.capitalize()} unknown" if overview.is_hidden(gossip) else f"No {word}"
+    title = (
+        f"{word.capitalize()} unknown" if overview.is_hidden(gossip) else "Not replicating" if masters else f"No {word}"
+    )
     return groups + ([{"name": title, "state": "", "tone": BAD, "followers": alone}] if alone else [])
 
 
@@ -236,10 +252,17 @@ def _lay_out_timeline(turns: t.Sequence[tuple[str, Watched]]) -> list[View]:
     began = [datetime.strptime(watched["began"], _TIME) for _who, watched in turns]
     end = max(time + timedelta(seconds=watched["seconds"]) for time, (_who, watched) in zip(began, turns))
     scale = BAR / max(1.0, (end - min(began)).total_seconds())
-    return [
+    restarts = [
         _describe_restart(who or _AFTER, watched, time, (time - min(began)).total_seconds(), scale)
         for time, (who, watched) in zip(began, turns)
     ]
+    # The switchover comes before the leader's restart is watched.
+    for (_first, before), (_second, after), restart in zip(turns, turns[1:], restarts[1:]):
+        old, new = before["masters"][-1:], after["masters"][:1]
+        if old and new and old != new:
+            moved = {"text": f"just before, the leader moved from {old[0]} to {new[0]}", "tone": PLAIN}
+            restart["lines"] = [moved, *(line for line in restart["lines"] if line["text"] != QUIET)]
+    return restarts
 
 
 def _describe_restart(who: str, watched: Watched, began: datetime, offset_s: float, scale: float) -> View:

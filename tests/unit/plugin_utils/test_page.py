@@ -115,7 +115,7 @@ def test_each_problem_has_its_code_and_what_to_do():
     text = " ".join(Reader(PAGES["nine"]).said)
     assert "Do: " in text
     for problem in shown:
-        assert " ".join(problem["hint"].split()) in text
+        assert all(" ".join(part.split()) in text for part in problem["hint"].split("`"))
 
 
 def test_the_same_problem_of_two_places_is_shown_once():
@@ -129,7 +129,7 @@ def test_followers_stand_under_the_master_that_they_name():
     groups = view(nine("es{}"), PLAN, asked=ASKED)["groups"]
     assert [(group["name"], [node["name"] for node in group["followers"]]) for group in groups] == [
         ("es1", ["es2", "es3", "es4", "es5", "es6"]),
-        ("No master", ["es7", "es8", "es9"]),
+        ("Not replicating", ["es7", "es8", "es9"]),
     ]
     behind = groups[0]["followers"][2]
     assert (behind["lag"], behind["lag_tone"], behind["bar"]) == ("71.5 MiB behind", "doubtful", 1000)
@@ -146,7 +146,7 @@ def test_two_masters_are_two_groups():
     assert [(group["name"], len(group["followers"])) for group in groups] == [("host1", 0), ("host2", 1)]
     next(answer for answer in facts["views"] if answer["name"] == "n3")["masters"] = ["n1", "n2"]
     *_masters, last = view(facts, PLAN, asked=ASKED)["groups"]
-    assert (last["name"], [node["name"] for node in last["followers"]]) == ("No master", ["host3"])
+    assert (last["name"], [node["name"] for node in last["followers"]]) == ("Not replicating", ["host3"])
 
 
 def test_the_timeline_has_the_parts_of_each_turn_on_one_axis():
@@ -229,3 +229,25 @@ def test_text_has_the_contrast_of_aa(theme):
     bars = {name: contrast(palette[name], palette["track"]) for name in palette if name.startswith("bar-")}
     assert len(bars) == 4
     assert {name: value for name, value in bars.items() if value < 3} == {}
+
+
+def test_one_dead_host_is_one_problem_of_a_degraded_cluster():
+    hints = {"machine-unreachable": "Run `ansible-playbook <b>`.", "no-answer": "", "not-looked-at": ""}
+    problems = [{"code": code, "text": "a.", "hint": hint, "where": "es1"} for code, hint in hints.items()]
+    page = render({**nine(), "problems": problems}, PLAN, asked=ASKED, failure="No. The remedies are listed above.")
+    said = Reader(page).said
+    assert (said[2], said[7], said.count("Do:")) == ("Degraded", "1 problem", 1)
+    assert "ansible-playbook <b>" in said
+    assert not re.search("`|listed above|No master", page)
+
+
+def test_a_restore_shows_what_was_dropped_and_what_clients_must_do():
+    operation = {"title": "Restore", "facts": ["Dropped: 19 events"], "to_do": ["Reset checkpoints"]}
+    said = Reader(render(healthy(), PLAN, asked=ASKED, operation=operation, outcome=operation["to_do"])).said
+    assert said[said.index("Restore") :][:4] == ["Restore", "Dropped: 19 events", "Next steps", "Reset checkpoints"]
+    assert (said[7], said.count("Reset checkpoints")) == ("see the next steps", 1)
+
+
+def test_the_timeline_shows_a_switchover_between_two_restarts():
+    turns = [(host, {**roll()[0][1], "masters": [leader]}) for host, leader in (("es1", "es2"), ("es2", "es3"))]
+    assert "the leader moved from es2 to es3" in render(healthy(), PLAN, asked=ASKED, turns=turns)
