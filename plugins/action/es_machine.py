@@ -297,14 +297,15 @@ class ActionModule(Action):
                 self._call("es_config", {"path": path, "state": "absent"})
         if self._machine["exporter"]:
             self._set_up_exporter(self._machine["exporter"], {**common, "version": EXPORTER_VERSION, "cluster": None})
+        started: Result = {"results": results}
         if results and self._read_schedules():
-            self._call("es_timers", {})
+            started["next_runs"] = self._call("es_timers", {}).get("next_runs", {})
         units = [result["item"] for result in results if result.get("unit")]
         if not units or all(result.get("is_protected") for result in results):
-            return {"results": results}
+            return started
         # Keep automatic updates from restarting these services.
         patched = self._call("es_patch", {"update": False, "services": units})
-        return {"results": results, "unattended_reboot": patched.get("unattended_reboot", "")}
+        return {**started, "unattended_reboot": patched.get("unattended_reboot", "")}
 
     def _build_common_arguments(self, cluster: Result | None) -> Result:
         """Return the arguments of es_service that all services of the machine share."""

@@ -14,6 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.action import es_drift
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.following import follow_addresses
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import format_problem_lines
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import default_password
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import ADVICE
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports import overview
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports.half_done import add_half_done_changes
@@ -28,6 +29,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns i
     format_restart_table,
     list_watched_restarts,
 )
+from ansible_collections.eventstore.cluster.plugins.plugin_utils import first_passwords
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import (
     USER,
     ControllerAction,
@@ -65,6 +67,7 @@ ARGUMENT_SPEC: Spec = {
     },
 }
 
+OPERATION = "__report_outcome"  # a variable of the task; see page.view
 SUPPORT_CODES = ("support-ends", "known-defect")
 
 # Names of ansible's settings, so that an operator's own colours hold; they are empty where NO_COLOR is set.
@@ -91,7 +94,14 @@ class ActionModule(ControllerAction):
             show(line.text, color=_choose_colour(line.tone))
         if params["path"]:
             failure = f"{params['failure']}: {params['cause']}" if params["cause"] else params["failure"]
-            page = render(params["gossip"], self.plan, failure=failure, **_collect_play_details(params, self.variables))
+            operation = self.resolve(self.variables[OPERATION]) if OPERATION in self.variables else None
+            page = render(
+                params["gossip"],
+                self.plan,
+                failure=failure,
+                operation=operation,
+                **_collect_play_details(params, self.variables),
+            )
             show(f"HTML report written to {_write(params['path'], add_group_to_text(page))}")
         if params["failure"]:
             raise TaskFailure(f"{params['failure']}. Its error is above." if params["cause"] else params["failure"])
@@ -121,13 +131,12 @@ class ActionModule(ControllerAction):
             "copying": True,  # a new or emptied node can take hours
             "fail": False,  # the table comes first, then an error of one sentence
         }
-        answer = self.run_step("es_gossip_facts", asked)
-        if answer.get("failed"):
-            raise TaskFailure(answer["msg"])
+        answer, users = self._await_cluster(asked, wait)
         known = self.variables
         known["ansible_facts"] = {**known["ansible_facts"], **answer["ansible_facts"]}
         looked = {name: wait[name] for name in ("user", "password", "enable") if wait[name]}
         result = self.run_step("es_health", {**looked, "support": wait["status"]})
+        result["changed"] = bool(result.get("changed") or users)
         gossip = result["ansible_facts"]["es_gossip"]
         if wait["status"]:
             jobs = self.run_step("es_jobs", {"registered": "status_services"})
@@ -153,7 +162,7 @@ class ActionModule(ControllerAction):
             version=wait["version"],
         )
         params["gossip"] = gossip
-        params["outcome"] = [*told["lines"], *params["outcome"]]
+        params["outcome"] = [*users, *told["lines"], *params["outcome"]]
         params["failure"] = params["failure"] or told["failure"]
         if not params["failure"] and wait["healthy"] and not gossip["healthy"]:
             codes = ", ".join(
@@ -163,6 +172,24 @@ class ActionModule(ControllerAction):
             verdict = f"{plan['cluster_name']} {overview.format_quorum_verdict(gossip)}, {counts}"
             params["failure"] = f"{verdict}. Not healthy: {codes}. The remedies are listed above."
         return result
+
+    def _await_cluster(self, asked: Result, wait: Result) -> tuple[Result, list[str]]:
+        """Return the result of es_gossip_facts, and a line about the passwords that a new cluster has been given."""
+        request = first_passwords.read_request(self, wait["user"], wait["password"])
+        answer = self.run_step("es_gossip_facts", asked)
+        if answer.get("failed"):
+            raise TaskFailure(answer["msg"])
+        if request and self._task.check_mode:
+            return answer, ["The passwords of the inventory would be set"]
+        gossip = answer["ansible_facts"]["es_gossip"]
+        if not request or not gossip["has_quorum"]:
+            return answer, []
+        done = first_passwords.set_passwords(self, request)
+        gossip["problems"] = [
+            *(problem for problem in gossip["problems"] if problem["code"] != default_password.CODE),
+            *(problem.facts() for problem in default_password.report_default_password(done["default_passwords"])),
+        ]
+        return answer, [f"Passwords set for {', '.join(done['diff']['after'])}"] if done["changed"] else []
 
     def _find_drift(self, gossip: Result, wait: Result) -> t.Iterator[Result]:
         """Yield a problem for each option of a running node that differs from the plan."""

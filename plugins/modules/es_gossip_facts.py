@@ -120,7 +120,7 @@ options:
     default: true
     version_added: 2.0.0
   try_default_password:
-    description: Whether to ask the leader once as user C(admin) with the password of new clusters, V(changeit). If that
+    description: Whether to try the default password, V(changeit), on the leader, once for C(admin) and C(ops). If that
       works, RV(ansible_facts.es_gossip.problems) has the advice C(default-password).
     type: bool
     default: false

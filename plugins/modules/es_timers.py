@@ -64,6 +64,11 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
+next_runs:
+  description: When each scheduled job runs next, in the time zone of the host.
+  returned: success
+  type: dict
+  version_added: 2.4.0
 timers:
   description: The timers of the machine.
   returned: success
@@ -126,7 +131,7 @@ def run(module: TimersModule) -> dict[str, t.Any]:
     """Write, enable or remove the timers, and return the result of the module."""
     params = module.params
     schedules = {job: str(when or "") for job, when in params["schedules"].items()}
-    _require_valid(schedules, module)
+    next_runs = _find_next_runs(schedules, module)
     is_outdated = bool(params["checksum"]) and module.sha256(params["program"]) != params["checksum"]
     if is_outdated and not module.check_mode:  # the program of an earlier release does not know all jobs
         return {"changed": False, "needs_program": True}
@@ -153,7 +158,13 @@ def run(module: TimersModule) -> dict[str, t.Any]:
         for path, (before, after) in changes.items()
     ]
     changed = bool(changes or idle or is_outdated)
-    return {"changed": changed, "timers": timers, "diff": diff, **({"was_lenient": True} if was_lenient else {})}
+    return {
+        "changed": changed,
+        "timers": timers,
+        "next_runs": next_runs,
+        "diff": diff,
+        **({"was_lenient": True} if was_lenient else {}),
+    }
 
 
 def _is_of_release_2_0(settings: str | None) -> bool:
@@ -167,7 +178,9 @@ def _find_changes(wanted: t.Mapping[str, str | None]) -> dict[str, Change]:
     return {path: change for path, change in changes.items() if change.before != change.after}
 
 
-def _require_valid(schedules: t.Mapping[str, str], module: DiscreetModule) -> None:
+def _find_next_runs(schedules: t.Mapping[str, str], module: DiscreetModule) -> dict[str, str]:
+    """Return when each job runs next; refuse a schedule that systemd does not understand."""
+    next_runs = {}
     if schedules and not BOOTED.is_dir():
         raise ServiceError(
             "this machine does not run systemd, so it has no timers", where="schedules", hint="Nothing was changed"
@@ -176,13 +189,15 @@ def _require_valid(schedules: t.Mapping[str, str], module: DiscreetModule) -> No
         if job not in units.JOBS:
             raise ConfigError(f"expected {', '.join(units.JOBS)}, got {job!r}", where="schedules")
         if when:
-            status, _output, errors = module.run_command(["systemd-analyze", "calendar", when])
+            status, output, errors = module.run_command(["systemd-analyze", "calendar", when])
             if status:
                 raise ConfigError(
                     f"{when!r} is not a valid time for systemd: {errors.strip().splitlines()[0]}",
                     where=f"eventstore_{job}_schedule",
                     hint="Nothing was changed. Write a time as in OnCalendar=, such as 02:30 or Sun 04:00",
                 )
+            next_runs[job] = output.partition("Next elapse: ")[2].partition("\n")[0]
+    return next_runs
 
 
 def _apply(changes: t.Mapping[str, Change], *, secret: str, module: DiscreetModule) -> None:

@@ -63,7 +63,7 @@ def test_the_collection_installs_and_its_playbooks_work_from_another_directory(t
     playbooks = {command[1]: command for command in find_commands("ansible-playbook")}
     assert "eventstore.cluster.site" in playbooks
     for command in playbooks.values():
-        succeed([*command, "--syntax-check"], tmp_path)
+        succeed([*(word for word in command if word != "-J"), "--syntax-check"], tmp_path)
     succeed(render, tmp_path)
     options = yaml.safe_load((tmp_path / "eventstore-rendered/es2/database.yaml").read_text())
     assert (options["ClusterSize"], options["NodeIp"]) == (3, "192.168.1.12")

@@ -14,7 +14,9 @@ if t.TYPE_CHECKING:
 
     from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import Target
 
+CODE = "default-password"
 USERS = ("admin", "ops")
+_VARIABLES = {"admin": "eventstore_admin_password", "ops": "a password for ops in eventstore_users"}
 PASSWORD = "changeit"  # noqa: S105  (known to everyone)
 CURRENT = "/users/$current"  # the cheapest check of a password; 404 where nodes run with Insecure and have no users
 
@@ -30,14 +32,26 @@ def accepts_default_password(target: Target, tls: ssl.SSLContext | None, user: s
 
 
 def check_default_password(target: Target, tls: ssl.SSLContext | None, timeout_s: float) -> t.Iterator[Problem]:
-    if accepts_default_password(target, tls, USERS[0], timeout_s):
+    return report_default_password([user for user in USERS if accepts_default_password(target, tls, user, timeout_s)])
+
+
+def report_default_password(users: t.Sequence[str]) -> t.Iterator[Problem]:
+    if users:
+        risk = "read and delete all data" if "admin" in users else "shut them down and start a scavenge"
         yield Problem(
-            "default-password",
-            f"user admin still has the password {PASSWORD}, so everyone who reaches the nodes can read and delete "
-            "all data",
-            "Set eventstore_admin_password, and the password of ops in eventstore_users",
+            CODE,
+            f"the password of {' and '.join(users)} is still {PASSWORD}, so anyone who reaches the nodes can {risk}",
+            f"The inventory needs {', and '.join(_VARIABLES[user] for user in users)}",
             remedies=[Remedy("Then", Playbook("users"))],
         )
 
 
-__all__ = ["CURRENT", "PASSWORD", "USERS", "accepts_default_password", "check_default_password"]
+__all__ = [
+    "CODE",
+    "CURRENT",
+    "PASSWORD",
+    "USERS",
+    "accepts_default_password",
+    "check_default_password",
+    "report_default_password",
+]

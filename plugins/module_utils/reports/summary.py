@@ -76,7 +76,7 @@ def summarise_play(
         if not check and not not_met:
             lines += _name_absent_nodes(gossip, left)
             if done == "deployed" and any(result.get("changed") for result in results.values()):
-                lines += describe_connection(plan)
+                lines += [*describe_connection(plan), *_list_next_runs(results)]
     failure = ""
     if not_met:
         why = not_met.splitlines()[0]
@@ -84,6 +84,16 @@ def summarise_play(
     elif version and not check:
         failure = "\n".join(format_problem_lines(check_running_versions(gossip, plan, started=True)))
     return {"lines": lines, "failure": failure}
+
+
+def _list_next_runs(results: t.Mapping[str, Facts]) -> list[str]:
+    """Say when each scheduled job runs next, and on which hosts unless they all agree."""
+    runs = group_by_statement(
+        (f"Next {job}{'' if job in ('backup', 'scavenge') else ' job'}: {time}", host)
+        for host, result in results.items()
+        for job, time in result.get("next_runs", {}).items()
+    )
+    return [line if len(hosts) == len(results) else f"{line} on {', '.join(hosts)}" for line, hosts in runs.items()]
 
 
 def _list_pending_restarts(results: t.Mapping[str, Facts]) -> list[str]:

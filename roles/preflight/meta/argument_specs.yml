@@ -216,7 +216,7 @@ argument_specs:
         description: Password of eventstore_admin_user.
         no_log: true
       eventstore_users:
-        description: Users of the database for the playbook C(users), as in O(eventstore.cluster.es_user#module:users).
+        description: Users of the database for the playbook C(users) and the first C(site), as in O(eventstore.cluster.es_user#module:users).
         type: list
         elements: dict
         default: []

@@ -135,9 +135,11 @@ def test_insecure_nodes_have_no_users() -> None:
         Cluster(nodes, "").bring()
 
 
-@pytest.mark.parametrize(("password", "expected"), [("changeit", ["default-password"]), (SECRET, [])])
-def test_the_default_password_is_tried_once(cluster: Cluster, run_module, password: str, expected: list[str]) -> None:
-    cluster.nodes.users["admin"].password = password
+@pytest.mark.parametrize("unchanged", ["admin", "ops", ""])
+def test_the_default_password_is_tried_once(cluster: Cluster, run_module, unchanged: str) -> None:
+    expected = ["default-password"] if unchanged else []
+    for user in {"admin", "ops"} - {unchanged}:
+        cluster.nodes.users[user].password = SECRET
     cluster.nodes.forget_history()
     access = {"tls": {"ca": cluster.ca}} if cluster.ca else {}
     found = run_module(
@@ -146,7 +148,10 @@ def test_the_default_password_is_tried_once(cluster: Cluster, run_module, passwo
     facts = found["ansible_facts"]["es_gossip"]
     assert [problem["code"] for problem in facts["problems"]] == expected
     assert facts["healthy"]  # as it was before the password was tried
-    assert [(each.ip, each.path) for each in cluster.nodes.asked if each.user] == [("127.0.116.2", "/users/$current")]
+    assert [(each.ip, each.path) for each in cluster.nodes.asked if each.user] == [
+        ("127.0.116.2", "/users/$current")
+    ] * 2
+    assert all(f"of {unchanged} is" in problem["text"] for problem in facts["problems"])
 
 
 def playbook(tmp_path: Path, book: str, *arguments: str, fails: bool = False, **inventory: object) -> str:
