@@ -42,7 +42,7 @@
     __backup_hosts: "{{ scavenge_scheduled | intersect(ansible_play_hosts) }}"
   tasks:
     - name: Keep the events that the scavenge removes
-      when: scavenge_scheduled | length > 0 and lookup('eventstore.cluster.es_option', 'scavenge_backup') is not false and eventstore_scavenge_backup | default(true) | bool
+      when: scavenge_scheduled | length > 0 and lookup('eventstore.cluster.es_option', 'scavenge_backup')
         and not lookup('eventstore.cluster.es_option', 'scavenge_stop')
       block:
         - name: Make the backup

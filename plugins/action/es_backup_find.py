@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import time
 import typing as t
+from dataclasses import replace
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import (
@@ -16,7 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup import (
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import collect_preflight_results
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ServiceError
-from ansible_collections.eventstore.cluster.plugins.plugin_utils import backups
+from ansible_collections.eventstore.cluster.plugins.plugin_utils import backups, internals
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import ControllerAction, Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.command_line import CommandLine
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.playbook_options import check_options, read_given
@@ -38,7 +39,8 @@ class ActionModule(ControllerAction):
 
     def work(self, params: Result) -> Result:
         # Copies of the playbook restore from 2.3.0 rely on this check.
-        for misnamed in check_options("restore", read_given(self.variables, self._templar), CommandLine()):
+        given = replace(read_given(self.variables, self._templar), passed=internals.list_extra_vars())
+        for misnamed in check_options("restore", given, CommandLine()):
             if isinstance(misnamed, Problem) and misnamed.code == "point-misnamed":
                 raise ServiceError.of(misnamed)
         machines = params["machines"]

@@ -150,7 +150,7 @@ def a_dead_host(company: Company) -> None:
         "hosts.yml", yaml.safe_dump({"eventstore": {"hosts": {f"es1.{DOMAIN}": {**CONNECTION, **cluster, **persist}}}})
     )
     company.write("own.yml", yaml.safe_dump([{"hosts": "all", "gather_facts": False, "tasks": [{"raw": "true"}]}]))
-    for opener in ("own.yml", "eventstore.cluster.clean_logs"):
+    for opener in ("own.yml", "eventstore.cluster.backups"):
         opened = company.ansible("playbook", "-i", "hosts.yml", opener)
         assert opened.status == 0, opened.text
         machine("freeze", "es1")
@@ -160,7 +160,7 @@ def a_dead_host(company: Company) -> None:
             played = company.play("hosts.yml", "rolling_restart", status=4)
         print(f"{played.seconds:.0f} s after {opener}", flush=True)
         assert played.says("UNREACHABLE"), played.text
-        assert played.seconds < 60
+        assert 20 < played.seconds < 60  # a new login, without a shared connection, would fail sooner
         machine("thaw", "es1")
 
 
