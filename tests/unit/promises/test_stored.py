@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, listing, mounts, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, exchange, listing, mounts, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.fence.record import read_fence
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate
@@ -238,6 +238,21 @@ def open_nssm_values(path: Path) -> None:
     )
 
 
+def open_exchange_journal(path: Path) -> None:
+    """An exchange that was interrupted after the old writer.chk had moved aside is finished."""
+    db, aside = path.parents[1], path.parents[1] / "before-restore-20261227T163351Z"
+    data_dirs, chunk = {"db": db, "index": db / "index"}, "chunk-000000.000000"
+    aside.mkdir()
+    for old in (aside / "writer.chk", db / chunk, db / "last-backup"):
+        old.write_text("old")
+    for name in ("writer.chk", chunk):
+        (path.parent / name).write_text("new")
+    journal = exchange.find_all(data_dirs)[0].journal
+    assert (journal.history, journal.shared) == ("log~2026-12-27T16:32:46Z@20261227T163340Z", 3157645)
+    assert exchange.settle(data_dirs) == str(aside)
+    assert [file.read_text() for file in (db / chunk, aside / chunk, db / "last-backup")] == ["new", "old", "old"]
+
+
 def open_fence(path: Path) -> None:
     fence = read_fence(str(path.parent))
     assert fence
@@ -279,6 +294,7 @@ OPENED: dict[str, t.Callable[[Path], None]] = {
     ".full-stop": open_full_stop_mark,
     "truncate.chk": open_interrupted_removal,
     ".yaml.staged": open_staged_file,
+    "exchange.json": open_exchange_journal,
     "fence.json": open_fence,
     "last-verification": open_verification,
     "last-verification-files": open_verified_files,
