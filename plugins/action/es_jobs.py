@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import old_data
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.lineage import find_promotion, is_before
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, format_problem_lines
@@ -47,6 +48,8 @@ class ActionModule(ControllerAction):
         summary += verification.summarize_stored(
             nodes, is_scheduled=any(units.VERIFY in jobs for jobs in scheduled.values())
         )
+        if held := old_data.describe({host: info["old_data"] for host, info in infos.items() if "old_data" in info}):
+            summary.append(backups.Fact("Old data", held, ""))
         facts = [problem.facts() for problem in problems]
         if params["table"]:
             for line in (*backups.tabulate(infos, params["away"]), *format_problem_lines(facts)):

@@ -135,6 +135,7 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import old_data
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish, require_yaml
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.payload import compile_once
@@ -175,6 +176,8 @@ def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
             node["replicated_until"] = date_replicas(voters[node["name"]], params["replicas"])
     try:
         noted = results.describe_jobs(nodes[0]["options"]["Db"]) if inspected else {}
+        if noted and (old := old_data.measure(nodes))["bytes"]:
+            noted["old_data"] = old
     except (OSError, EventStoreError):  # as without become: the jobs are unknown, and the rest still counts
         noted = {}
     return {
