@@ -32,6 +32,16 @@
     - name: Plan the restore
       ansible.builtin.import_tasks: tasks/restore_plan.yml
 
+    - name: Check that the services could restart
+      ansible.builtin.import_role: &services
+        name: eventstore.cluster.services
+        tasks_from: service
+      vars:
+        services_state: stopped
+        services_override: "{{ __restore_request.confirmed if __restore_others else preflight_plan.cluster_name }}" # a dry run needs no confirmation
+      check_mode: true
+      when: __restore_steps.replaces
+
     - name: End a dry run here
       ansible.builtin.meta: end_play
       when: ansible_check_mode
@@ -45,11 +55,9 @@
       ansible.builtin.include_tasks: tasks/restore_relay.yml
       when: __restore_steps.stages and ansible_play_hosts | map('extract', hostvars, ['__restore_staged', 'waits']) is any
 
-    # All machines stop at the same time, so one that refuses would leave the others down.
-    - name: Check that the services could start again
-      ansible.builtin.import_role: &services
-        name: eventstore.cluster.services
-        tasks_from: service
+    # All machines stop at the same time, so one that refuses would leave the others down. Staging can take hours.
+    - name: Check again that the services could restart
+      ansible.builtin.import_role: *services
       vars: &stopped
         services_state: stopped
       check_mode: true

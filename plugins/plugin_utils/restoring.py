@@ -134,16 +134,13 @@ class Restore:
             pieces, bad = Blueprint.unpack(packed).pieces, progress["corrupt"]
             missing = {key: pieces[key] for key in progress["missing"] if key not in verified}
             if origin != self.host:
-                source = transfer.reach(self.action, origin) if origin else transfer.Controller()
-                if source is None and not is_relayed:
-                    waiting = waiting or {origin: list(missing)}
-                    continue
-                if source is None:
-                    source, missing = transfer.Controller(), self._locate_relayed(origin, missing)
-                bad = self._receive(node, source, missing, None if how["only_kept"] else progress["staging"])
-            for key in bad:
-                corrupt.append(f"{pieces[key].path} on {origin or 'the controller'}")
-                show(f"{self.name(node)}: {corrupt[-1]} is corrupt or missing")
+                bad = self._receive(
+                    node, origin, missing, None if how["only_kept"] else progress["staging"], is_relayed
+                )
+            if bad is None:
+                waiting = waiting or {origin: list(missing)}
+                continue
+            corrupt += self._report_corrupt(node, origin, [pieces[key] for key in bad])
             verified |= missing.keys() - set(bad) if how["only_kept"] else set()
             if not bad and (how["only_kept"] or not self.run_delta(node, origin, packed)["progress"]["missing"]):
                 return {}
@@ -157,10 +154,24 @@ class Restore:
             remedies=[Remedy("To list the backups", Playbook("backups"))],
         )
 
+    def _report_corrupt(self, node: Result, origin: str, pieces: t.Iterable[Piece]) -> list[str]:
+        places = [f"{piece.path} on {origin or 'the controller'}" for piece in pieces]
+        if places:
+            show(f"{self.name(node)}: corrupt or missing: {gate.list_names(places)}")
+        return places
+
     def _receive(
-        self, node: Result, source: transfer.End, pieces: dict[str, Piece], staging: t.Mapping[str, str] | None
-    ) -> list[str]:
-        """Copy pieces to the staging directories, or without these only verify them. Return the corrupt keys."""
+        self, node: Result, origin: str, pieces: dict[str, Piece], staging: t.Mapping[str, str] | None, is_relayed: bool
+    ) -> list[str] | None:
+        """Copy pieces to the staging directories, or without these only verify them.
+
+        Return the corrupt keys, or None if the pieces must be relayed first.
+        """
+        source = transfer.reach(self.action, origin) if origin else transfer.Controller()
+        if source is None:
+            if not is_relayed:
+                return None
+            source, pieces = transfer.Controller(), self._locate_relayed(origin, pieces)
         if staging is None:
             meter = Meter(f"{self.name(node)}: verifying the backup", sum(it.used for it in pieces.values()), show)
             return [key for key, piece in pieces.items() if not _is_intact(source, piece, meter)]

@@ -143,9 +143,18 @@ class Exchange:
         """Remove the staging directories, writer.chk first."""
         with self.open() as staging:
             self._disk.remove_notes(staging[DB], [WRITER])
+        if self._disk.is_local:
+            self.remove_links()  # a running node has these files open
         for part in (INDEX, DB):
             self._disk.remove_scratch(self.staging[part])
         move_aside.look(self.data_dirs, self._disk)
+
+    def remove_links(self) -> None:
+        """Remove the staged files that are hard links to files elsewhere."""
+        with self.open() as staging:
+            for directory in staging.values():
+                links = [path.name for path in directory.iterdir() if path.is_file() and path.lstat().st_nlink > 1]
+                self._disk.remove_notes(directory, links)
 
     def _mark_partial(self) -> None:
         """Rename the old writer.chk, so that a few replaced files are not mistaken for a log to restore from."""

@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.lineage import find_promotion, is_before
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Again, Playbook, Problem, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.restore_name import RestoreName
 
 LATEST = "latest"
 SHOWN_NAMES = 5
@@ -99,7 +100,7 @@ def check_latest_is_own(latest: str, places: Places, nodes: t.Mapping[str, t.Map
     }
     histories = {name: str(node.get("history", "")) for name, node in related.items()}
     promotion = find_promotion(histories.values(), (each.get("history", "") for each in known))
-    began, (time, _dash, maker) = promotion.rpartition("@")[2], latest.partition("-")
+    began, (time, _dash, maker) = RestoreName.parse(promotion).time, latest.partition("-")
     if not promotion or time < began:
         return None
     if backup and is_before(backup.get("history", ""), promotion):

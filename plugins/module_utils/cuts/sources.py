@@ -14,6 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup import s
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import read_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Cache, Log
+from ansible_collections.eventstore.cluster.plugins.module_utils.restore_name import RestoreName
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data
 
 BACKUP, NODE, ASIDE = "backup", "node", "aside"
@@ -70,7 +71,7 @@ def _keep_known(name: str) -> str:
 
 def read_restore_time(name: str) -> int | None:
     """Return when the restore began that a history is named after; None for any other history."""
-    return read_time(name.rpartition("@")[2])
+    return read_time(RestoreName.parse(name).time)
 
 
 def list_forks(own: str, histories: t.Iterable[str]) -> list[int]:

@@ -110,8 +110,7 @@ def describe_cut(new: store.Backup, offer: Offer, sources: t.Iterable[Source]) -
     version = backups[donor.directory].version if donor.kind == BACKUP else mark.version if mark else new.version
     checkpoints = deriving.list_checkpoints(donor.log, cut, offer["proposal"])
     found = Blueprint(new.name, new.cluster, version, offer["kept"]["database"], checkpoints, kept=offer["kept"])
-    older = base.log if base and joining.needs_base(donor.log, cut) else None
-    for chunk in joining.list_chunks(older, donor.log, cut):
+    for chunk in _choose_chunks(base, donor, cut):
         key, backup = f"{DB}/{chunk.path.name}", backups.get(chunk.path.parent)
         is_active = chunk.path.parent == donor.directory and donor.log.is_active(chunk)
         piece = _take(backup, key) if backup else sample(chunk.path)._replace(is_final=True)
@@ -121,6 +120,17 @@ def describe_cut(new: store.Backup, offer: Offer, sources: t.Iterable[Source]) -
         found.pieces |= {key: _take(backup, key) for key in backup.files if key.startswith(f"{INDEX}/")}
         found.indexed = index.read_reach(backup.path / INDEX)
     return found
+
+
+def _choose_chunks(base: Source | None, donor: Source, cut: int) -> list[Chunk]:
+    """List the files of a cut: the donor's own, unless they lack events or are known to be corrupt."""
+    corrupt = checking.list_known_corrupt(donor.directory)
+    older = base.log if base and (corrupt or joining.needs_base(donor.log, cut)) else None
+    chunks = joining.list_chunks(older, donor.log, cut)
+    for chunk in chunks:
+        if chunk.end <= cut and chunk.path.parent == donor.directory and chunk.path.name in corrupt:
+            raise ServiceError("is corrupt, as its last verification has found", where=str(chunk.path))
+    return chunks
 
 
 def _take(backup: store.Backup, key: str, *, is_final: bool = True) -> Piece:

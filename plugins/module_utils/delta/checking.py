@@ -14,7 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils import meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import disk
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import INDEX_MAP
 from ansible_collections.eventstore.cluster.plugins.module_utils.delta.pieces import END_BYTES, NO_CRC, Piece, sample
-from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import checksums
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import checksums, record
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import open_file
 
 
@@ -42,6 +42,11 @@ class Check:
         if (self._md5 and not self._md5.is_valid) or (self._map and not checksums.is_valid_map(bytes(self._map))):
             return False
         return piece.crc32 in (NO_CRC, self._crc32) and self._tail.hex() == piece.tail
+
+
+def list_known_corrupt(db: Path) -> dict[str, int]:
+    """Map the files found corrupt by verify_data to their inodes. Of two nodes that differ, either can be right."""
+    return {name: fault.inode for name, fault in record.read(db).faults.items() if not fault.is_difference}
 
 
 def is_intact(piece: Piece) -> bool:
@@ -97,4 +102,4 @@ def _blame_file(error: OSError) -> bool:
     return False
 
 
-__all__ = ["Check", "copy", "is_equal", "is_intact"]
+__all__ = ["Check", "copy", "is_equal", "is_intact", "list_known_corrupt"]

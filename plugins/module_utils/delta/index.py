@@ -155,7 +155,6 @@ def trim(rewind: Rewind, target: t.BinaryIO) -> None:
         write(reader.header)
         for block in reader.read_blocks():
             write(reader.select(block, rewind.limit, rewind.uncommitted))
-            meter.advance(len(block))
         write(reader.footer[:2].ljust(len(reader.footer), b"\0"))
     target.write(md5.digest())
 
@@ -188,6 +187,7 @@ class _TableReader:
         for start in range(_HEADER_BYTES, self._md5_at, step):
             block = os.pread(self._descriptor, min(step, self._md5_at - start), start)
             md5.update(block)
+            meter.advance(len(block))
             yield block[: max(0, self._end - start)]
         if md5.digest() != os.pread(self._descriptor, _MD5_BYTES, self._md5_at):
             raise self._error

@@ -13,7 +13,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils import database
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB, INDEX, DataDirectories
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import losses
-from ansible_collections.eventstore.cluster.plugins.module_utils.delta import index
+from ansible_collections.eventstore.cluster.plugins.module_utils.delta import checking, index
 from ansible_collections.eventstore.cluster.plugins.module_utils.delta.blueprint import Blueprint
 from ansible_collections.eventstore.cluster.plugins.module_utils.delta.pieces import END_BYTES, NO_CRC, Piece, sample
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
@@ -53,20 +53,29 @@ class _Database(t.NamedTuple):
 
 def compare(data_dirs: DataDirectories, blueprint: Blueprint, *, verify: bool, keeps_index: bool = True) -> Delta:
     """Plan the restore of a node. ``verify``: no chunk is kept unread. Files of backups are never matched."""
-    asides = [path.name for path in data_dirs[DB].glob(f"{database.ASIDE}*") if not path.is_symlink()]
-    places = [data_dirs, *(move_aside.locate_subdirectories(data_dirs, name) for name in sorted(asides, reverse=True))]
-    databases = [_open(place, blueprint) for place in places]
-    # Only a backup has checksums of Bloom filters.
-    rewind = _choose_index(databases, blueprint) if keeps_index and not (verify and blueprint.indexed) else None
+    databases = [_open(place, blueprint) for place in _list_places(data_dirs)]
+    corrupt = checking.list_known_corrupt(data_dirs[DB])
+    keeps_index = keeps_index and not any(name.startswith(INDEX) for name in corrupt)
+    rewind = _choose_index(databases, blueprint, verify=verify) if keeps_index else None
     pieces = {key: piece for key, piece in blueprint.pieces.items() if not (rewind and key.startswith(INDEX))}
     matches: dict[str, Match] = {}
     for found in databases:
         wanted = {key: piece for key, piece in pieces.items() if piece.is_final and key not in matches}
-        matches |= _match(found, wanted, verify=verify) if wanted else {}
-    live, shared = databases[0], 0
-    with contextlib.suppress(FormatError, OSError):
-        shared = live.shared if live.log and not verify and index.is_unspoiled(live.log, live.shared) else 0
+        matches |= _match(found, wanted, corrupt.values(), verify=verify) if wanted else {}
+    shared = _find_filter_limit(databases[0]) if keeps_index and not verify else 0
     return Delta(pieces, matches, rewind, rewind.map.commit if rewind else blueprint.indexed, shared)
+
+
+def _list_places(data_dirs: DataDirectories) -> list[DataDirectories]:
+    asides = [path.name for path in data_dirs[DB].glob(f"{database.ASIDE}*") if not path.is_symlink()]
+    return [data_dirs, *(move_aside.locate_subdirectories(data_dirs, name) for name in sorted(asides, reverse=True))]
+
+
+def _find_filter_limit(live: _Database) -> int:
+    try:
+        return live.shared if live.log and index.is_unspoiled(live.log, live.shared) else 0
+    except (FormatError, OSError):
+        return 0
 
 
 def _open(directories: DataDirectories, blueprint: Blueprint) -> _Database:
@@ -82,12 +91,14 @@ def _open(directories: DataDirectories, blueprint: Blueprint) -> _Database:
         return _Database(directories)
 
 
-def _choose_index(databases: t.Iterable[_Database], blueprint: Blueprint) -> index.Rewind | None:
+def _choose_index(databases: t.Iterable[_Database], blueprint: Blueprint, *, verify: bool) -> index.Rewind | None:
     """Choose the index that leaves the least to rebuild; None if that is the blueprint's."""
 
     def reach(found: _Database) -> int:
         return min(found.shared, found.map.commit) if found.map else 0
 
+    if verify and blueprint.indexed:  # only a backup has checksums of Bloom filters
+        return None
     for found in sorted(databases, key=reach, reverse=True):
         if found.map and found.log and reach(found) >= max(1, blueprint.indexed):
             with contextlib.suppress(FormatError, OSError):
@@ -97,9 +108,14 @@ def _choose_index(databases: t.Iterable[_Database], blueprint: Blueprint) -> ind
     return None
 
 
-def _match(found: _Database, wanted: t.Mapping[str, Piece], *, verify: bool) -> dict[str, Match]:
+def _match(
+    found: _Database, wanted: t.Mapping[str, Piece], corrupt: t.Container[int], *, verify: bool
+) -> dict[str, Match]:
     """Match by content: nodes give the same table, or the same scavenged chunk, different names."""
-    own = {piece.likeness: piece for piece in _sample_files(found.directories, {it.size for it in wanted.values()})}
+    own = {
+        piece.likeness: piece
+        for piece in _sample_files(found.directories, {it.size for it in wanted.values()}, corrupt)
+    }
     matches = {}
     for key, piece in wanted.items():
         alike = own.get(piece.likeness)
@@ -117,12 +133,14 @@ def _match(found: _Database, wanted: t.Mapping[str, Piece], *, verify: bool) -> 
     return matches
 
 
-def _sample_files(directories: DataDirectories, sizes: t.Container[int]) -> t.Iterator[Piece]:
+def _sample_files(
+    directories: DataDirectories, sizes: t.Container[int], corrupt: t.Container[int]
+) -> t.Iterator[Piece]:
     for part, pattern in ((DB, database.CHUNK), (INDEX, database.INDEX_FILE)):
         for name in filter(pattern.fullmatch, os.listdir(directories[part]) if directories[part].is_dir() else ()):
             with contextlib.suppress(OSError):  # a running node has replaced it, or the disk cannot read it
-                size = (directories[part] / name).lstat().st_size
-                if size in sizes and size > 2 * END_BYTES:
+                status = (directories[part] / name).lstat()
+                if status.st_size in sizes and status.st_size > 2 * END_BYTES and status.st_ino not in corrupt:
                     yield sample(directories[part] / name)
 
 

@@ -64,7 +64,8 @@ class Stager:
 
     def measure(self) -> Cost:
         """Work out the cost, assuming that kept files pass their check. Changes nothing."""
-        delta = matching.compare(self._data_dirs, self._blueprint, verify=self._verify)
+        with meter.step("comparing the files", read_only=True):
+            delta = matching.compare(self._data_dirs, self._blueprint, verify=self._verify)
         return self._measure(delta, {} if self.is_staged else self._list_missing(delta))
 
     def _measure(self, delta: matching.Delta, missing: t.Mapping[str, Piece]) -> Cost:
@@ -122,7 +123,7 @@ class Stager:
         with found.open() as staging:
             LOCAL.remove_notes(staging[DB], [database.WRITER])
             if _is_stale(found):
-                _remove_links(staging)
+                found.remove_links()
             found.record(exchange.Journal(self._blueprint.name))
             delta, coming = self._keep(staging)
             missing = self._list_missing(delta)
@@ -263,11 +264,6 @@ def keep_filter(found: exchange.Exchange) -> None:
 def _is_stale(found: exchange.Exchange) -> bool:
     journal = found.staging[DB] / database.JOURNAL
     return not found.has_begun and journal.exists() and time.time() - journal.stat().st_mtime > FRESH_S
-
-
-def _remove_links(staging: DataDirectories) -> None:
-    for directory in staging.values():
-        LOCAL.remove_notes(directory, [path.name for path in directory.iterdir() if path.lstat().st_nlink > 1])
 
 
 def _locate(data_dirs: DataDirectories, key: str) -> Path:

@@ -19,6 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import tas
 from ansible_collections.eventstore.cluster.plugins.module_utils.delta import blueprint, deciding
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import record
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import format_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import restore
@@ -165,6 +166,21 @@ def test_a_corrupt_table_is_not_given_a_new_checksum(host: Host) -> None:
         flip(table, 130)
     host.restore(175961)
     assert read_index(host.db) == (-1, [])
+
+
+@pytest.mark.parametrize("has_backup", [False, True])
+def test_a_chunk_known_to_be_corrupt_is_not_kept(host: Host, has_backup: bool) -> None:
+    if has_backup:
+        host.back_up(real("26.1.0", "before"))
+    host.give(real("26.1.0", "after"))
+    intact = (host.db / FIRST).read_bytes()
+    flip(host.db / FIRST, intact.index(list(Log(host.db).read_events())[3].data))
+    record.write(host.db, record.Record(1, {FIRST: record.make_fault(host.db, host.db / "index", FIRST, "is corrupt")}))
+    if has_backup:
+        host.restore(BEFORE_DELETIONS["26.1.0"])
+        assert (host.db / FIRST).read_bytes() == intact
+    else:
+        assert "is corrupt" in host.describe(BEFORE_DELETIONS["26.1.0"])["errors"][0]
 
 
 def test_a_corrupt_chunk_is_not_cut(host: Host) -> None:
