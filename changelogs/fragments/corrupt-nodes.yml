@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+minor_changes:
+  - The new playbook ``repair`` replaces only the corrupt files of a node, from another node or a backup. It also resets wrong checkpoints and cuts a torn log.
 bugfixes:
   - "Data loss: a node with an empty ``truncate.chk`` was started, and deleted its log. Playbooks, the built-in manager and the systemd unit now keep it down.
     Run ``site`` to update the units; this change requires no restart."

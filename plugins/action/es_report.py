@@ -23,6 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.reports.summary
     summarise_play,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports.ways_back import add_ways_back
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import DAMAGED
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.support import check_vendor_support
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns import (
     REGISTERED,
@@ -143,6 +144,7 @@ class ActionModule(ControllerAction):
             params["backups"] = jobs.get("backups", [])
             gossip["problems"] += [*self._find_drift(gossip, wait), *jobs["problems"], *wait["problems"]]
             gossip["problems"] = add_ways_back(gossip, plan, self.read_looks())
+            gossip["healthy"] &= all(problem["code"] != DAMAGED for problem in gossip["problems"])
             gossip["problems"] = add_half_done_changes(gossip, plan, self.read_looks())
             # The causes come first, then their symptoms, and last what can wait.
             gossip["problems"].sort(key=lambda each: (each["code"] in SUPPORT_CODES, each["code"] == "no-answer"))

@@ -35,6 +35,7 @@ class ActionModule(HostAction):
     """Runs the module es_service, or on Windows does its work from here."""
 
     def run_on_posix(self) -> Result:
+        self.shows_progress = self._task.args.get("start_empty") is True  # which verifies the whole log
         return self._run_as_step(super().run_on_posix)
 
     def on_windows(self, host: WindowsHost) -> Result:

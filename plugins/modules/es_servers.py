@@ -144,13 +144,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.payload im
 def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     """Find the servers with an address, or inspect the planned nodes."""
     # Imported here, after compile_once.
+    from ansible_collections.eventstore.cluster.plugins.module_utils.checks.corruption import add_corruption
     from ansible_collections.eventstore.cluster.plugins.module_utils.checks.dotnet import get_planned_version
     from ansible_collections.eventstore.cluster.plugins.module_utils.checks.preflight import inspect_nodes
     from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.reading import read_record
     from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.types import follow_configs
     from ansible_collections.eventstore.cluster.plugins.module_utils.log.lacking import date_replicas
     from ansible_collections.eventstore.cluster.plugins.module_utils.operations import results
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service import diagnosis, lost_log
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service import lost_log
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.planned import find_second_services
     from ansible_collections.eventstore.cluster.plugins.module_utils.take_over.find_servers import (
         report_stopped_services,
@@ -170,7 +171,7 @@ def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     voters = {
         node["name"]: node["options"]["Db"] for node in nodes if params.get("replicas") and node["role"] == "voting"
     }
-    diagnosis.add_corruption(inspected, record)
+    add_corruption(inspected, record)
     for node in inspected:
         if node["name"] in voters:
             node["replicated_until"] = date_replicas(voters[node["name"]], params["replicas"])

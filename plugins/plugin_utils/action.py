@@ -81,7 +81,7 @@ class Action(internals.Base):
 
     variables: Result
     spec: t.ClassVar[Spec] = {}  # of the arguments, if the action works on the controller or logs in to a node
-    shows_progress: t.ClassVar[bool] = False  # its module can run for a long time
+    shows_progress: bool = False  # its module can run for a long time
     limits_time: t.ClassVar[bool] = False  # it gives up on a silent host by itself
 
     def run(self, tmp: str | None = None, task_vars: Result | None = None) -> Result:

@@ -1,0 +1,116 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Corrupt nodes are repaired or resynchronized. With ARCHIVE, this needs a server with chunks of 1 MiB at most."""
+
+from __future__ import annotations
+
+import json
+import typing as t
+import uuid
+from pathlib import Path
+
+import pytest
+
+from tests.doubles import corruption
+from tests.lab_site import HOSTS, Site, append, as_needed, changed, has_full_cluster, lose_power, stored, wait_for
+
+REPAIR, START = "playbooks/repair.yml", "playbooks/start.yml"
+FIRST = "chunk-000000.000000"
+
+
+@pytest.fixture(scope="module")
+def site(tmp_path_factory: pytest.TempPathFactory) -> t.Iterator[Site]:
+    made = Site(tmp_path_factory.mktemp("repair"), "127.0.219", eventstore_environment={"LAB_CHUNK_BYTES": "262144"})
+    try:
+        made.deploy()
+        wait_for(lambda: has_full_cluster(made.net))
+        for _event in range(100):
+            events = json.dumps([{"eventId": str(uuid.uuid4()), "eventType": "fill", "data": {"a": "MARKER" * 9000}}])
+            content = "Content-Type: application/vnd.eventstore.events+json"
+            as_needed(f"http://{made.nodes[0]}/streams/fill", "-d", events, "-H", content, "-H", "Expect:")
+            if len(list(made.lab.glob("node*/data/chunk-000003.*"))) == len(HOSTS):
+                break
+        else:
+            pytest.skip("the chunks of this server are too large")
+        yield made
+    finally:
+        made.remove()
+
+
+def write_event(site: Site) -> str:
+    wait_for(lambda: has_full_cluster(site.net))
+    event = str(uuid.uuid4())
+    wait_for(lambda: append(site.nodes[0], event) == 201)
+    wait_for(lambda: all(event in stored(address) for address in site.nodes))
+    return event
+
+
+def require_intact(site: Site, event: str) -> None:
+    write_event(site)
+    assert all(event in stored(address) for address in site.nodes)
+    assert len({(site.lab / host / "data" / FIRST).read_bytes()[128:-128] for host in HOSTS}) == 1
+
+
+def change_event(db: Path) -> str:
+    (db / FIRST).chmod(0o640)
+    return corruption.flip(db / FIRST, (db / FIRST).read_bytes().index(b"MARKER"))
+
+
+def test_one_chunk_of_a_running_node_is_replaced(site: Site) -> None:
+    event, db = write_event(site), site.lab / "node2/data"
+    change_event(db)
+    corrupt, inodes = (db / FIRST).read_bytes(), {path: path.stat().st_ino for path in db.glob("chunk-*")}
+    said = site.done(REPAIR, "--limit", "node2", "-v")
+    assert f"transferred: {len(corrupt)}" in said.replace('"', "")
+    assert [path.name for path in inodes if path.stat().st_ino != inodes[path]] == [FIRST]
+    assert corrupt in [path.read_bytes() for path in db.glob(f"before-restore-*/{FIRST}")]
+    require_intact(site, event)
+
+
+@pytest.mark.slow  # unit/module_utils/repair
+def test_two_nodes_are_repaired_the_stopped_one_first(site: Site) -> None:
+    event, db = write_event(site), site.lab / "node3/data"
+    lose_power(site, "node3")
+    corruption.tear(db)
+    (db / "truncate.chk").write_bytes(b"")
+    corruption.point(db / "epoch.chk", 7)
+    change_event(site.lab / "node1/data")
+    assert "no-majority" in site.refused(REPAIR, "--limit", "node1", "--check")
+    assert "truncate.chk is empty" in site.refused("playbooks/status.yml")
+    assert "cut the log at position" in site.done(REPAIR)
+    require_intact(site, event)
+    assert set(changed(site.play(REPAIR).stdout).values()) == {0}
+
+
+@pytest.mark.slow  # unit/module_utils/repair
+def test_a_killed_repair_finishes_in_the_next_run(site: Site) -> None:
+    event, db = write_event(site), site.lab / "node2/data"
+    change_event(db)
+    corruption.renew_checksum(db / FIRST)
+    with site.start(REPAIR, "--limit", "node2") as killed:
+        wait_for(lambda: killed.poll() is not None or (site.lab / "node2/config/database.yaml.hold").exists())
+        killed.kill()
+    assert "held by playbook repair" in " ".join(site.play(START, "--check").stdout.split())
+    site.done(REPAIR, "--limit", "node2")
+    require_intact(site, event)
+
+
+@pytest.mark.slow  # unit/module_utils/starting/test_joining.py
+@pytest.mark.parametrize("corrupt", [change_event, corruption.KINDS["writer-ahead"]], ids=["checksum", "writer"])
+def test_start_empty_heals_a_node_that_answers_before_it_exits(site: Site, corrupt: t.Callable[[Path], str]) -> None:
+    event, db = write_event(site), site.lab / "node3/data"
+    node = site.node("node3")
+    node.suspend()
+    corrupt(db)
+    node.kill()  # its manager starts it again and again
+    site.done(START, "-e", "start_empty=node3")
+    require_intact(site, event)
+
+
+@pytest.mark.slow
+def test_start_empty_heals_a_node_whose_files_show_no_fault(site: Site) -> None:
+    site.need_stand_in("only it has a ballot")
+    event = write_event(site)
+    lose_power(site, "node3")
+    corruption.flip(site.lab / "node3/data/ballot.chk", 0)
+    site.done(START, "-e", "start_empty=node3")
+    require_intact(site, event)
