@@ -72,11 +72,7 @@ class ActionModule(HostAction):
         if condition and not params["backup"]:
             found["warnings"] += inspecting.compare_hosts(params["located"], self.host, found["end"])
         place = f"{result['directory']} on {'the controller' if params['fetch'] else self.host}"
-        if params["stream"] is not None:
-            place += f", stream {params['stream']!r}"
-        place += "".join(
-            f", {name} {params[name].replace('.0000000', '')}" for name in ("since", "until") if params[name]
-        )
+        place += _describe_request(params)
         for line in (f"{params['cluster']}: {place}", *wording.format_summary(found, params["show"])):
             show(line)
         if params["report"]:
@@ -94,7 +90,7 @@ class ActionModule(HostAction):
         if params["fetch"]:
             return inspecting.inspect({**_locate_here(params), **more})
         result = self.run_module({**self._task.args, "located": {}, **more})
-        if result.get("failed"):
+        if result.get("failed") or result.get("unreachable"):
             raise TaskFailure(str(result.get("msg")), codes=result.get("codes"))
         return result
 
@@ -117,6 +113,13 @@ class ActionModule(HostAction):
                 raise exporting.explain_empty(params["stream"])
             gate.move(Path(unfinished), Path(path))
         return count
+
+
+def _describe_request(params: Result) -> str:
+    """Repeat the stream and the span as they were understood."""
+    stream = "" if params["stream"] is None else f", stream {params['stream']!r}"
+    span = (f", {name} {params[name].replace('.0000000', '')}" for name in ("since", "until") if params[name])
+    return stream + "".join(span)
 
 
 def _locate_here(params: Result) -> Result:

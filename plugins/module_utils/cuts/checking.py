@@ -6,9 +6,17 @@ from __future__ import annotations
 
 import os
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import CHUNK
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import record
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.checksums import Md5Check
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import BLOCK_BYTES, Chunk, open_file
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
+
+
+def list_known(log: Log) -> list[str]:
+    """Name the chunks that the last verification of this node found corrupt."""
+    faults = record.read_faults(log.directory)
+    return [f"{log.directory / name}: {text}" for name, text in faults.items() if CHUNK.fullmatch(name)]
 
 
 def check_range(log: Log, start: int, end: int) -> list[str]:
@@ -31,4 +39,4 @@ def _matches(chunk: Chunk) -> bool:
     return check.is_valid or not any(check.stored)  # without a checksum, nothing is known
 
 
-__all__ = ["check_range"]
+__all__ = ["check_range", "list_known"]

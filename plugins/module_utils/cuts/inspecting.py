@@ -16,7 +16,7 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils import database, meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import finding, listing, move_aside, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.lineage import find_promotion, read_beginning
-from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.checking import check_range
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.checking import check_range, list_known
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     ConfigError,
     FormatError,
@@ -90,6 +90,7 @@ def survey(params: Params) -> dict[str, t.Any]:
     try:
         log = open_log(Path(located["directory"]), for_inspection=True)
         found["end"], found["faults"] = log.end if log.truncate is None else min(log.end, log.truncate), log.faults
+        found["faults"] += list_known(log)
         found["removed"] = log.start
         for chunk in log.chunks:
             if chunk.is_scavenged:

@@ -45,15 +45,15 @@ def find_shared_end(log: Log, kept: Kept) -> int | None:
     return min(log.end, kept["end"], *(start for start in starts if start > common))
 
 
-def measure(directory: Path, kept: Kept, *, most: int | None = None, fork: int | None = None) -> Loss:
+def measure(directory: Path, kept: Kept, *, most: int | None = None) -> Loss:
     """Read what would be dropped of the log in a directory. An unreadable log does not prevent a restore.
 
-    ``most``: how many bytes to read at most. ``fork``: where the logs diverge, for when their epochs do not tell.
+    ``most``: how many bytes to read at most.
     """
     try:
         log = Log(directory, salvage=True)
         shared = find_shared_end(log, kept)
-        shared = fork if shared is None else shared
+        shared = kept.get("fork") if shared is None else shared
         if shared is None:
             return Loss(
                 shared=None, dropped=None, unknown="the last election that both logs have is archived or too old"
@@ -168,7 +168,7 @@ def advise_clients(shared: int | None) -> list[str]:
     place = f"at or after position {shared}" if shared else "after the last event that was kept"
     other = ["The nodes had another database before: reset each client that has read from that one too."]
     return [
-        "Positions and event numbers of dropped events are used again: a subscriber skips the new events in silence.",
+        "Positions and event numbers of dropped events are used again, so subscribers can silently skip new events.",
         f"Reset each client whose checkpoint is {place}, and rebuild its read model.",
         *(other if shared == 0 else []),
         "Persistent subscriptions and connectors deliver again. From 25.1 on, wait for the secondary indexes to be "

@@ -9,6 +9,7 @@ import functools
 import itertools
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.lineage import read_fork
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import checking, joining
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.sources import BACKUP, Source, share_cache
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import PROPOSAL
@@ -27,7 +28,10 @@ SEARCHED_RECORDS = 10_000  # for the last event of a client
 
 
 class Kept(t.TypedDict):
-    """A log after a restore: its ``end``, its ``last`` event, and the IDs of its first and its newest epochs."""
+    """A log after a restore: its ``end``, its ``last`` event, and the IDs of its first and its newest epochs.
+
+    ``fork``: where a failover began this history, for comparing it with a log whose epochs are archived.
+    """
 
     start: int
     end: int
@@ -35,6 +39,7 @@ class Kept(t.TypedDict):
     last_of_clients: EventFacts | None
     database: str
     epochs: dict[str, int]
+    fork: int | None
 
 
 class Offer(t.TypedDict):
@@ -102,7 +107,7 @@ def survey(sources: t.Sequence[Source], point: Point | None, named: str) -> Surv
     return found
 
 
-def describe_kept(log: Log, end: int) -> Kept:
+def describe_kept(log: Log, end: int, history: str = "") -> Kept:
     """Describe a log as it is when it is cut at ``end``."""
     last, epochs = log.find_last_event(end), [epoch for epoch in log.epochs if epoch.position < end]
     of_clients = None
@@ -110,6 +115,7 @@ def describe_kept(log: Log, end: int) -> Kept:
         recent = log.select_events(itertools.islice(log.walk_back(end), SEARCHED_RECORDS))
         of_clients = next(itertools.filterfalse(is_generated, recent), None) if last and is_generated(last) else last
     return Kept(
+        fork=read_fork(history),
         start=log.start,
         end=end,
         last=describe_event(last) if last else None,
@@ -143,7 +149,7 @@ def _make_offer(source: Source, sources: t.Sequence[Source], point: Point | None
         is_whole=joining.is_whole(base.log if base else None, log, cut),
         may_revive=joining.may_revive(base.log if base else None, log, cut),
         copied_at=source.copied_at,
-        faults=[*log.faults, *(checking.check_range(log, cut - 1, cut) if point else ())],
+        faults=[*log.faults, *checking.list_known(log), *(checking.check_range(log, cut - 1, cut) if point else ())],
         around="" if position == log.end else _name_neighbours(position, before, after),
         kept=describe_kept(log, cut),
     )

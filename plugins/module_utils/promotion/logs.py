@@ -78,7 +78,7 @@ def survey(config: str, db: str) -> LogFacts:
         facts["proposal"] = read_checkpoint(Path(db), database.PROPOSAL) or 0
         log = Log(Path(db))
         if log.epochs:
-            facts["epoch_number"], facts["kept"] = log.epochs[-1].number, describe_kept(log, log.end)
+            facts["epoch_number"], facts["kept"] = log.epochs[-1].number, describe_kept(log, log.end, facts["history"])
     return facts
 
 

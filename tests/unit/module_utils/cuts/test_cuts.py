@@ -15,6 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup import c
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import choosing, inspecting, spans, task
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.sources import Source
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import record
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import Point, format_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import open_log
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data
@@ -467,3 +468,11 @@ def test_only_the_offsite_backups_around_the_time_are_downloaded() -> None:
     assert choosing.pick_download(["point-not-in-log"], point, names, []) == names[2]
     assert choosing.pick_download(["point-not-in-log"], point, names, names[2:3]) == ""
     assert choosing.pick_download(["point-scavenged"], point, names, names[2:3]) == names[1]
+
+
+def test_a_log_that_failed_its_verification_is_the_last_choice(tmp_path: Path, forked: tuple[Path, Path, Path]) -> None:
+    corrupt, intact, name = Machine(tmp_path / "es1"), Machine(tmp_path / "es2"), "chunk-000000.000000"
+    for host in (corrupt, intact):
+        host.give(forked[1])
+    record.write(corrupt.db, record.Record(1, {name: record.make_fault(corrupt.db, corrupt.db, name, "differs")}))
+    assert corrupt.choose(at(7), intact)["offer"]["machine"] == "es2"

@@ -4,10 +4,12 @@
 from __future__ import annotations
 
 import json
+import os
 import typing as t
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils import meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import inspecting
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from tests.doubles import logs
@@ -51,3 +53,11 @@ def test_the_log_with_the_most_events_is_read(second: dict[str, t.Any], leader: 
     states = {"es1": first, "es2": first | second}
     surveys = {host: {"rank": [0, 0, state["end"]], "condition": state} for host, state in states.items()}
     assert inspecting.order_hosts({**surveys, "es3": {"unreachable": True}}, leader)[0] == chosen
+
+
+@pytest.mark.parametrize("stream", [None, "missing", "$$missing"])
+def test_reading_ends_with_the_playbook(monkeypatch: pytest.MonkeyPatch, stream: str | None) -> None:
+    monkeypatch.setenv(meter.VARIABLE, f"test-inspect-{os.getpid()}")
+    monkeypatch.setattr(meter, "_is_abandoned", lambda: True)
+    with pytest.raises(meter.Cancelled):
+        ask(stream=stream)

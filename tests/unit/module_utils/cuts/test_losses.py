@@ -46,6 +46,6 @@ def test_an_archived_beginning_does_not_make_it_another_database(tmp_path: Path)
         chunk.unlink()
     kept = describe_kept(Log(AFTER), 88091)
     assert losses.measure(db, kept)["shared"] is None
-    dropped = losses.measure(db, kept, fork=88091)["dropped"]
+    dropped = losses.measure(db, describe_kept(Log(AFTER), 88091, "promotion-88091@20261227T000000Z"))["dropped"]
     assert dropped
     assert dropped["events"] == 34
