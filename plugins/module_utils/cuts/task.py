@@ -51,6 +51,7 @@ def choose(params: Params, results: t.Mapping[str, Result]) -> Result:
             f"{params['target']} gets the log before {point}, which ends at position {offer['kept']['end']}",
             f"It comes from {choosing.describe_source(offer)}{base}",
             *([f"Warning: {point.value} was read as a position, not as a time"] if point.looks_like_time else []),
+            *_warn_of_corruption(surveys),
             *([losses.format_revival(offer["base"])] if offer["may_revive"] else []),
         ]
     elif offers := choosing.collect_offers(surveys):
@@ -66,6 +67,11 @@ def choose(params: Params, results: t.Mapping[str, Result]) -> Result:
         return {"changed": False, "offer": offer, "lines": [*lines, "Dropped: nothing, as no node has data"]}
     _epoch, _end, directory, machine = max(nodes)
     return {"changed": False, "offer": offer, "lines": lines, "longest": {"machine": machine, "directory": directory}}
+
+
+def _warn_of_corruption(surveys: t.Mapping[str, surveying.Survey]) -> list[str]:
+    faults = {offer["machine"]: offer["faults"][-1] for offer in choosing.collect_offers(surveys) if offer["faults"]}
+    return [f"Warning: corruption on {host or 'the controller'} in {fault}" for host, fault in faults.items()]
 
 
 def compare(params: Params) -> Result:

@@ -123,7 +123,8 @@ def list_equal_offers(chosen: Offer, survey: Survey, unfinished: str) -> list[Of
     for offer in survey["offers"]:
         is_same = (offer["epoch"], offer["kept"]["end"]) == (chosen["epoch"], chosen["kept"]["end"])
         is_exact = offer["is_whole"] and offer["may_revive"] <= chosen["may_revive"]
-        if is_same and is_exact and offer["history"] != unfinished:
+        is_as_intact = chosen["faults"] or not offer["faults"]
+        if is_same and is_exact and is_as_intact and offer["history"] != unfinished:
             equal.append({**offer, "proposal": chosen["proposal"], "time_before": chosen["time_before"]})
     return sorted(equal, key=lambda offer: ((NODE, ASIDE, BACKUP).index(offer["kind"]), -offer["base_end"]))[:_SOURCES]
 

@@ -14,6 +14,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import choosing, inspecting, spans, task
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.sources import Source
+from ansible_collections.eventstore.cluster.plugins.module_utils.delta import deciding
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import record
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import Point, format_time
@@ -476,3 +477,5 @@ def test_a_log_that_failed_its_verification_is_the_last_choice(tmp_path: Path, f
         host.give(forked[1])
     record.write(corrupt.db, record.Record(1, {name: record.make_fault(corrupt.db, corrupt.db, name, "differs")}))
     assert corrupt.choose(at(7), intact)["offer"]["machine"] == "es2"
+    own = task.survey(corrupt.params | {"until": at(7)})["survey"]
+    assert deciding.list_equal_offers(corrupt.choose(at(7), intact)["offer"], own, "") == []

@@ -185,10 +185,12 @@ def test_a_chunk_known_to_be_corrupt_is_not_kept(host: Host, has_backup: bool) -
 
 def test_a_corrupt_chunk_is_not_cut(host: Host) -> None:
     host.give(real("26.1.0", "after"))
-    intact, events = host.back_up(host.db), list(Log(host.db).read_events())
+    events = list(Log(host.db).read_events())
     flip(host.db / FIRST, (host.db / FIRST).read_bytes().index(events[3].data))
     (error,) = host.describe(events[5].position)["errors"]
     assert f"{host.db / FIRST}: is corrupt" in error
+    intact = host.back_up(real("26.1.0", "after"))
+    assert f"corruption on es1 in {host.db / FIRST}" in "".join(host.choose(events[5].position)["lines"])
     host.restore(events[5].position)
     assert (intact.path / "db" / FIRST).read_bytes().startswith((host.db / FIRST).read_bytes().rstrip(b"\0"))
 
