@@ -7,7 +7,7 @@
 #   -e lost=<hosts>                   the machines of a site that is lost; the replicas go on without them, behind a fence
 #   -e stop_cluster=<cluster name>    required after a loss, and for the return
 #   -e fence=firewall, -e fence=network   after a loss, if neither a new common name nor another port can be the fence
-#   -e archive_closed=<cluster name>  after a loss of the archiver: it can no longer write to the archive
+#   -e archive_closed=<cluster name>  after a loss: the lost machines can neither read nor write the archive
 #   -e start_empty=<hosts>            puts the data of these machines aside, although they have events that the others lack
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml

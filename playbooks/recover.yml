@@ -37,6 +37,12 @@
       failed_when: recover_checkpoints is failed and 'not found' not in recover_checkpoints.msg
       when: preflight_plan.hosts[inventory_hostname].platform == 'linux' # on Windows, preflight has read them
 
+    - name: Look for corrupt files
+      eventstore.cluster.es_servers:
+        nodes: "{{ preflight_plan.hosts[inventory_hostname].nodes }}"
+      when: preflight_plan.hosts[inventory_hostname].platform == 'linux' and not ansible_facts.es_gossip.has_quorum
+      register: __recover_files
+
     - name: Decide which machines are started first
       ansible.builtin.set_fact:
         recover_order: "{{ ansible_facts.es_gossip | eventstore.cluster.es_recovery(preflight_plan, recover_read, hostvars) }}"
@@ -109,3 +115,4 @@
         tasks_from: end
       vars:
         quorum_done: recovered
+        quorum_outcome: "{{ recover_order.corrupt | default([]) }}"

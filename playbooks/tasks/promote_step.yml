@@ -1,6 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # For playbook promote: one step. es_service checks the quorum before the stop, and that a voter has a place before the start.
+# A failover runs no hooks, because they may depend on the lost site.
+- name: Run the hooks before the role changes
+  ansible.builtin.include_tasks: "{{ [inventory_dir, services_file] | path_join }}"
+  loop: "{{ eventstore_turn.before | default([]) }}"
+  loop_control:
+    loop_var: services_file
+  when: inventory_hostname in promotion_step.starts and not promotion.is_full_stop
+
 # Included, not imported: only the variables of an include win over the fact preflight_plan.
 - name: Stop the node, write its file and start it
   when: inventory_hostname in promotion_step.starts
@@ -35,3 +43,10 @@
     follow: "{{ promotion_step.follow }}"
   when: promotion_step.follow | length > 0
   run_once: true
+
+- name: Run the hooks after the role has changed
+  ansible.builtin.include_tasks: "{{ [inventory_dir, services_file] | path_join }}"
+  loop: "{{ eventstore_turn.after | default([]) }}"
+  loop_control:
+    loop_var: services_file
+  when: inventory_hostname in promotion_step.starts and not promotion.is_full_stop

@@ -18,6 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report i
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ClusterView
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import SECOND, read_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import lost
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import list_voting_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.promotion import (
     machines,
     nodes,
@@ -78,7 +79,9 @@ class ActionModule(HostAction):
     def _tell(self) -> Result:
         hostvars = self.variables["hostvars"]
         found = {host: hostvars[host]["promotion_compared"].get("own") for host in self.variables["ansible_play_hosts"]}
-        for line in wording.format_own_events({host: own for host, own in found.items() if own}):
+        voters = {name.partition("/")[0] for name in list_voting_nodes(self.plan)}
+        voters -= set(self.variables.get("promotion", {}).get("returning", ()))
+        for line in wording.format_own_events({host: own for host, own in found.items() if own}, voters):
             show(line)
         return {"changed": False}
 

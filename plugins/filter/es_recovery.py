@@ -42,6 +42,7 @@ _value:
   description:
     - C(order), the machines to start until the cluster has quorum; C(last), those to start afterwards; and C(lines),
       which explain this.
+    - C(corrupt), if there are corrupt nodes, with the way to repair each.
     - C(problems), as P(eventstore.cluster.es_problems#filter) takes them. Start no machine if there are any.
   type: dict
 """
@@ -65,7 +66,13 @@ def es_recovery(
             for name, content in seen.get("checkpoints", {}).items():
                 checkpoints.setdefault(host, {}).setdefault(str(seen["name"]), {})[str(name)] = str(content or "")
     replicas = [name for name, node in index_own_nodes(looks).items() if node["role"] not in (None, "voting")]
-    return recovery.plan_recovery(gossip, plan, checkpoints, replicas)
+    corrupt = {
+        f"{host}/{node['name']}": node["corruption"]
+        for host in looks
+        for node in (hostvars or {})[host].get("__recover_files", {}).get("nodes", ())
+        if node.get("corruption")
+    }
+    return recovery.plan_recovery(gossip, plan, checkpoints, replicas, corrupt)
 
 
 class FilterModule:

@@ -15,7 +15,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import los
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.surveying import Kept, describe_kept
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic, gate
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.record import read_faults
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log, read_checkpoint
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import diagnosis
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data, unfinished
 
 Params = t.Mapping[str, t.Any]
@@ -39,6 +41,7 @@ class LogFacts(t.TypedDict):
     aside_history: str
     is_half_aside: bool
     free_bytes: int
+    corruption: list[str]
 
 
 class Own(t.TypedDict):
@@ -69,14 +72,17 @@ def survey(config: str, db: str) -> LogFacts:
         aside_history=last_data.read(config, os.path.join(db, aside)).history if aside else "",
         is_half_aside=is_half_aside,
         free_bytes=disk.f_bavail * disk.f_frsize,
+        corruption=[],
     )
     if not found or not found.log_end:
         return facts
     facts["end"], facts["epoch"] = found.log_end, found.epoch if found.epoch < found.log_end else -1
     facts["database"], facts["history"] = found.identity, last_data.read(config, db).history
+    # A failover cannot wait for all checksums, so only the files that are already suspect are read.
+    facts["corruption"] = diagnosis.find_corruption(db, read_faults(Path(db)), has_archive=True, seconds=0)
     with contextlib.suppress(FormatError):  # the checkpoints rank such a log
         facts["proposal"] = read_checkpoint(Path(db), database.PROPOSAL) or 0
-        log = Log(Path(db))
+        log = Log(Path(db), salvage=True)
         if log.epochs:
             facts["epoch_number"], facts["kept"] = log.epochs[-1].number, describe_kept(log, log.end, facts["history"])
     return facts

@@ -44,6 +44,10 @@ class Node:
         return self.state in members.MASTERS
 
     @property
+    def is_corrupt(self) -> bool:
+        return bool(self.log.get("corruption"))
+
+    @property
     def process_votes(self) -> bool:
         """True if it runs as a voter, or may: only its answer tells with which file a process was started."""
         return self.runs and self.state not in members.READ_ONLY

@@ -189,7 +189,9 @@ def _the_old_site_gets_no_vote(sites: Sites, request: Request) -> Problems:
 
 def _no_old_node_replaces_an_absent_voter(sites: Sites, request: Request) -> Problems:
     old = join_hosts(node for node in sites.returning if node.is_to_vote)
-    if old and request.absent_voters:
+    # A failover fences the lost machines before any node starts.
+    fenced = request.lost if not sites.leader and list_promoted(sites) else ()
+    if old and set(request.absent_voters) - set(fenced):
         text = f"the inventory gives a vote to {old}, and {', '.join(request.absent_voters)} may return as a voter too"
         hint = f"{UNCHANGED}. Leave the vote with that machine, and let {old} return as a replica first"
         yield Problem("promote-leader-alive", text, hint, remedies=[Remedy("Then", repeat(request))])
@@ -286,6 +288,21 @@ def _the_old_site_has_no_archive(sites: Sites, request: Request) -> Problems:
         )
 
 
+def _the_best_log_is_intact(sites: Sites, request: Request) -> Problems:
+    """Let the operator choose between a corrupt log and a shorter one. If all are corrupt, the best one is tried."""
+    intact = next((node for node in sites.current if node.log["end"] and not node.is_corrupt), None)
+    better = sites.current[: sites.current.index(intact)] if intact else []
+    if intact and better:
+        repair = Remedy("To keep its events", Playbook("repair", limit=[better[0].host]), repeat(request))
+        yield Problem(
+            "promote-better-log",
+            f"{better[0].host} has the best log, but it is corrupt: {better[0].log['corruption'][0]}. The best intact "
+            f"log, on {intact.host}, ends at position {intact.log['end']} instead of {better[0].log['end']}",
+            "No node was started",
+            remedies=[repair, advise_to_give_up(request, better)],
+        )
+
+
 def _the_best_log_votes(sites: Sites, request: Request) -> Problems:
     first = next((node for node in sites.current if node.is_to_vote), None)
     better = [node for node in sites.current[: sites.current.index(first) if first else None] if node.log["end"]]
@@ -308,6 +325,7 @@ WITHOUT_A_LEADER: tuple[t.Callable[[Sites, Request], Problems], ...] = (
     _the_voters_cannot_go_on,
     _the_lost_have_no_vote,
     _the_old_site_has_no_archive,
+    _the_best_log_is_intact,
     _the_best_log_votes,
 )
 

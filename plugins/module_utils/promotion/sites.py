@@ -43,19 +43,31 @@ def divide(nodes: t.Sequence[Node], given_up: t.Container[str]) -> Sites:
     current = [
         node for node in kept if not _is_from_before(node, witness) and not (has_leader and _has_left(node, witness))
     ]
+    if not has_leader:
+        replaced = _list_replaceable(rank(current))
+        current = [node for node in current if node not in replaced]
     return Sites(rank(current), [node for node in nodes if node not in current])
 
 
-def rank(nodes: t.Sequence[Node]) -> list[Node]:
-    """Sort nodes as an election does, by the number of the last epoch and then by length. Planned voters win ties.
+def _list_replaceable(ranked: t.Sequence[Node]) -> list[Node]:
+    """List the corrupt nodes that a failover refills: an intact log is at least as good, and they have room for it."""
+    best = ranked[0] if ranked else None
+    if not best or best.is_corrupt or not best.is_to_vote or (best.has_its_role and not best.is_held):
+        return []
+    return [node for node in ranked if node.is_corrupt and node.log["free_bytes"] > best.log["end"]]
 
-    Where a log cannot be read, the positions of the epochs stand for their numbers.
+
+def rank(nodes: t.Sequence[Node]) -> list[Node]:
+    """Sort nodes as an election does, by the number of the last epoch and then by length.
+
+    Intact logs win ties, and then planned voters. Where a log cannot be read, the positions of the epochs
+    stand for their numbers.
     """
     are_readable = all(node.log["epoch_number"] is not None for node in nodes if node.log["end"])
 
-    def rate(node: Node) -> tuple[int, int, bool]:
+    def rate(node: Node) -> tuple[int, int, bool, bool]:
         epoch = node.log["epoch_number"] if are_readable else node.log["epoch"]
-        return -1 if epoch is None else epoch, node.log["end"], node.is_to_vote
+        return -1 if epoch is None else epoch, node.log["end"], not node.is_corrupt, node.is_to_vote
 
     return sorted(nodes, key=rate, reverse=True)
 

@@ -86,6 +86,7 @@ def plan_first_election(sites: Sites, request: Request) -> list[Step]:
     """Return the starts after a full stop. The best log is that of a planned voter."""
     nodes = [*sites.current, *sites.returning]
     best, *voters = (node for node in nodes if node.is_to_vote)
+    voters.sort(key=lambda node: node.is_corrupt and node in sites.current)  # such a node may not start
     others = voters[: quorum(request.size) - 1]
     rest = [node for node in nodes if node is not best and node not in others]
     steps = [_start(f"start {best.host}, which has the best log", [best], () if others else [best])]

@@ -7,7 +7,7 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import SEE_STATUS, Problem, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import REPLICA
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import COPYING, REPLICA
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import format_byte_size
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
@@ -16,6 +16,8 @@ if t.TYPE_CHECKING:
 
 Roles = t.Mapping[str, bool]  # machine -> whether its node votes
 TELL_S = 10.0
+# A scavenged chunk counts only once all of it has arrived, which takes half an hour at 1.2 Mbit/s.
+WHOLE_CHUNK_PATIENCE, _MIB = 15, 2**20
 
 
 def list_stragglers(cluster: ClusterView, roles: Roles, position: int) -> list[str]:
@@ -49,11 +51,17 @@ def await_log(
             return
         reached = sum(min(node.own.writer_checkpoint, position) for node in cluster.asked if node.own)
         copied, idle_s = max(copied, reached), 0.0 if reached > copied else idle_s + waited.elapsed_s
-        if idle_s >= patience_s:
+        if idle_s >= patience_s * (WHOLE_CHUNK_PATIENCE if _may_receive_chunk(cluster, position) else 1):
             text = f"for {idle_s:.0f} s no node has come nearer to the leader: {'; '.join(waited.last)}"
             hint = "The run has ended between two steps, and the same command goes on from there"
             raise ServiceError.of(Problem("not-back", text, hint, remedies=[SEE_STATUS]))
         tell("; ".join(waited.last))
+
+
+def _may_receive_chunk(cluster: ClusterView, position: int) -> bool:
+    """Tell whether a replicating node is far behind, at a position where a chunk can begin."""
+    ends = (node.own.writer_checkpoint for node in cluster.asked if node.own and node.own.state in (REPLICA, *COPYING))
+    return cluster.has_quorum and any(end % _MIB == 0 and position - end >= _MIB for end in ends)
 
 
 def _describe_lack(cluster: ClusterView, node: ServerView, votes: bool, position: int) -> str:

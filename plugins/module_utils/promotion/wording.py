@@ -31,7 +31,11 @@ def format_logs(sites: Sites) -> list[str]:
         epoch = "-" if log["epoch_number"] is None else str(log["epoch_number"])
         state = node.state or ("silent" if node.runs else "stopped")
         rows.append((node.host, state, "voter" if node.is_to_vote else "replica", epoch, str(log["end"]), event))
-    return align_columns(rows)
+    corrupt = [node for node in (*sites.current, *sites.returning) if node.is_corrupt]
+    return [
+        *align_columns(rows),
+        *(f"The log of {node.host} is corrupt: {node.log['corruption'][0]}" for node in corrupt),
+    ]
 
 
 def format_steps(sites: Sites, steps: t.Sequence[Step], *, is_full_stop: bool, forks: bool) -> list[str]:
@@ -53,23 +57,25 @@ def format_steps(sites: Sites, steps: t.Sequence[Step], *, is_full_stop: bool, f
     return [*numbered, room] if tight else numbered
 
 
-def format_own_events(found: t.Mapping[str, Own]) -> list[str]:
+def format_own_events(found: t.Mapping[str, Own], voters: t.Container[str] = ()) -> list[str]:
     """Say how many events only the old site has, and how to export them once they are aside.
 
     ``found``: by machine. The best log has each write that a majority of these machines has acknowledged.
+    ``voters``: the planned ones, which are no longer the old site.
     """
     if not found:
         return []
     host = max(found, key=lambda name: found[name]["rank"])
     loss, aside = found[host]["loss"], found[host]["aside"]
     shared, dropped = loss["shared"], loss["dropped"]
+    owner = f"former log of {host}" if host in voters else "old site"
     if dropped is None:
         lines = [f"How many events only {host} has is not known: {loss['unknown'] or 'it has another database'}"]
     elif dropped["first"] and dropped["last"]:
         span = f"from {dropped['first']['time']} to {dropped['last']['time']}"
-        lines = [f"Only the old site has {wording.format_amount(dropped)}, {span}. The cluster does not get them"]
+        lines = [f"Only the {owner} has {wording.format_amount(dropped)}, {span}. The cluster does not get them"]
     else:
-        lines = ["The old site has no event that the cluster lacks"]
+        lines = [f"The {owner} has no event that the cluster lacks"]
     if not aside:
         return lines
     if dropped is None or dropped["events"]:

@@ -17,7 +17,12 @@ from dataclasses import dataclass
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import EPOCH, TRUNCATE, WRITER, find_log_end
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    Playbook,
+    Problem,
+    Remedy,
+    format_problem_lines,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import READ_ONLY
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.promote_advice import (
@@ -35,6 +40,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.starting.condit
     EMPTY,
     RECOVER_FIRST,
     check_empty_nodes,
+    report_corruption,
 )
 
 # Machine -> node -> file -> its content in base64.
@@ -115,12 +121,17 @@ def _report_outvoting(plan: Plan, with_data: t.Sequence[str], empty: t.Sequence[
 
 
 def plan_recovery(
-    gossip: ClusterFacts, plan: Plan, checkpoints: Checkpoints, replicas: t.Collection[str] = ()
+    gossip: ClusterFacts,
+    plan: Plan,
+    checkpoints: Checkpoints,
+    replicas: t.Collection[str] = (),
+    corrupt: t.Mapping[str, t.Sequence[str]] | None = None,
 ) -> dict[str, t.Any]:
     """Plan a recovery from the ``checkpoints`` of all machines that could be reached.
 
     The result has ``lines`` that explain it, the machines to start before there is quorum (``order``) and after it
     (``last``), and ``problems``, with which none is started. ``replicas``: the nodes that are deployed without a vote.
+    ``corrupt``: the corrupt files, by node.
     """
     name = plan["cluster_name"]
     answer: dict[str, t.Any] = {"lines": [], "order": [], "last": [], "problems": []}
@@ -145,8 +156,14 @@ def plan_recovery(
         return {**answer, "lines": lines, "problems": [_report_replicas(plan, promoted, checkpoints).facts()]}
     if len(full) < needed:
         return {**answer, "lines": lines, "problems": [_report_writes_at_risk(plan, survey, size).facts()]}
+    later = [*survey.empty, *survey.replicas]
+    if corrupt:
+        full, later = _prefer_intact(full, corrupt, needed), _prefer_intact(later, corrupt, 0)
+        found = [report_corruption(files, node.partition("/")[0], node).facts() for node, files in corrupt.items()]
+        answer["corrupt"] = format_problem_lines(found)
+        lines += answer["corrupt"]
     hosts = _list_hosts(full)
-    last = _list_hosts([*survey.empty, *survey.replicas])  # replicas have no part in the quorum
+    last = _list_hosts(later)  # replicas have no part in the quorum
     lines.append(
         f"{len(full)} {survey.voters_word} have data, so one of them has every acknowledged write. "
         f"Order: {', '.join(hosts)}" + (f"; with quorum: {', '.join(last)}" if last else "")
@@ -158,6 +175,12 @@ def plan_recovery(
             f"{Remedy('To see why', Playbook('status'))}"
         )
     return {**answer, "lines": lines, "order": hosts, "last": last}
+
+
+def _prefer_intact(ranked: t.Sequence[Position], corrupt: t.Container[str], needed: int) -> list[Position]:
+    """Leave out the corrupt nodes if enough are intact, as any majority has every acknowledged write."""
+    intact = [position for position in ranked if position.name not in corrupt]
+    return intact if len(intact) >= needed else sorted(ranked, key=lambda position: position.name in corrupt)
 
 
 def _survey_nodes(plan: Plan, checkpoints: Checkpoints) -> Survey:

@@ -105,3 +105,11 @@ def test_data_that_a_killed_run_has_half_moved_come_together(node: t.Any, monkey
     assert (read_files(db), read_files(db / "before-restore-20261218T140500Z")) == ({}, before)
     assert not run(node, "aside")["changed"]
     assert not Path(f"{node['config']}.data").exists()
+
+
+def test_a_log_that_ends_in_zeros_is_corrupt_and_keeps_its_rank(node: t.Any) -> None:
+    intact = run(node, "seen")["log"]
+    Path(node["data"], "writer.chk").write_bytes(struct.pack("<q", intact["end"] + 20))
+    torn = run(node, "seen")["log"]
+    assert (intact["corruption"], bool(torn["corruption"])) == ([], True)
+    assert torn["epoch_number"] == intact["epoch_number"]

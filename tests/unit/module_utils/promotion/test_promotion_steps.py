@@ -60,6 +60,7 @@ def ask(**given: t.Any) -> steps.Request:
 HEALTHY = [make(host) for host in (*OLD, *NEW)]
 ORPHANS = [orphan(host) for host in NEW]
 TWO_SITES = [*(make(host, end=2000, epoch=9) for host in OLD), *map(promoted, NEW)]
+CORRUPT = {"corruption": ["chunk-000000.000000 is torn"], "free_bytes": 10**6}
 AFTER_A_LOSS = ask(lost=OLD, absent_voters=OLD)
 
 
@@ -261,6 +262,11 @@ REFUSED: dict[str, tuple[list[Node], steps.Request, str]] = {
         AFTER_A_LOSS,
         "promote-archive",
     ),
+    "_the_best_log_is_intact": (
+        [orphan("es4", end=600, log=CORRUPT), *ORPHANS[1:]],
+        AFTER_A_LOSS,
+        "promote-better-log",
+    ),
     "_the_best_log_votes": ([*ORPHANS, stop(make("es3", end=501))], ask(lost=OLD[:2]), "promote-better-log"),
     "_there_is_a_leader": ([orphan(host, is_to_vote=False) for host in NEW], ask(), "promote-no-leader"),
     "_the_size_stays": (HEALTHY[:4], ask(size=1), "cluster-size-changes"),
@@ -326,3 +332,16 @@ def test_a_slip_is_refused_before_any_node_is_asked(variables: t.Any, given: t.A
     made = plan({host: {**usual, "eventstore_int_ip": f"10.0.0.{host[2:]}"} for host in OLD})
     refusal = refusals.check_request(made, ask(**given), hosts)
     assert (refusal and refusal.code) == code
+
+
+@pytest.mark.parametrize(("free", "aside"), [(10**6, ["es4"]), (100, [])])
+def test_a_corrupt_log_starts_last_and_is_refilled_if_there_is_room(free: int, aside: list[str]) -> None:
+    nodes = [orphan("es4", log={**CORRUPT, "free_bytes": free}), orphan("es5"), orphan("es6", end=400)]
+    assert [step["starts"] for step in decide(nodes, AFTER_A_LOSS)] == [["es5"], ["es6"], ["es4"]]
+    assert [node.host for node in divide(nodes, ()).returning] == aside
+
+
+def test_a_corrupt_log_with_more_events_is_given_up_only_on_request() -> None:
+    nodes = [orphan("es4", end=600, log=CORRUPT), *ORPHANS[1:]]
+    assert not divide(nodes, ()).returning
+    assert decide(nodes, replace(AFTER_A_LOSS, given_up=["es4"]))[0]["starts"] == ["es5"]

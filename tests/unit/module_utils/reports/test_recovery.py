@@ -242,3 +242,11 @@ def test_a_majority_of_new_machines_is_led_to_the_restore():
 def test_a_new_cluster_beside_a_node_with_data_says_that_it_can_discard_those_too():
     problem = check_empty_nodes(["a", "b"], {"c": True}, "cluster1")
     assert "those of c, if the empty nodes elect" in problem.remedies[-1].discards
+
+
+@pytest.mark.parametrize(("third", "order"), [((10, 500), ["b", "c"]), (None, ["b", "a"])])
+def test_a_corrupt_node_is_started_only_if_the_majority_needs_it(third, order):
+    found = checkpoints(a=(10, 700), b=(10, 600), c=third)
+    answer = plan_recovery(gossip(), PLAN, found, corrupt={"a/database": ["chunk-000000.000000 is torn"]})
+    assert answer["order"] == order
+    assert "repair --limit a" in text(answer)
