@@ -541,7 +541,8 @@ codes:
   default-password:
     severity: [warning]
     meaning: >-
-      The user `admin` still has the password `changeit`. Anyone who can reach the nodes can read and delete all data.
+      The user `admin` or `ops` still has the password `changeit`. Anyone who can reach the nodes can shut them down, and
+      as `admin` read and delete all data.
     remedy: >-
       Set `eventstore_admin_password`, and a password for `ops` in `eventstore_users`. Then run playbook `users`.
 
@@ -1711,16 +1712,18 @@ codes:
   promote-archive:
     severity: [refusal]
     meaning: >-
-      The nodes have an archive, and its archiver may be on a lost machine. At each start a node takes from the archive
+      The nodes have an archive, which both sites can use. At each start a node takes from the archive
       what its log lacks.
     remedy: >-
-      Take the right to write to the archive from the lost machines, and add `-e archive_closed=<cluster name>`.
+      Revoke the lost machines' permission to read and write the archive, and add `-e archive_closed=<cluster name>`.
+      Such a failover cannot be abandoned.
   promote-better-log:
     severity: [refusal]
     meaning: >-
-      A node that is not to vote has a better log than each planned voter, and would delete the difference.
+      A node that is not to vote has a better log than each planned voter, and would delete the difference. Or the best
+      log is corrupt.
     remedy: >-
-      Give it a vote in place of another node, or give up its data with `start_empty`.
+      Give it a vote in place of another node, repair it, or give up its data with `start_empty`.
   promote-leader-alive:
     severity: [refusal]
     meaning: >-

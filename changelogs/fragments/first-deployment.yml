@@ -5,7 +5,16 @@ minor_changes:
   - >-
     The HTML report of a restore shows the target, the dropped events and what clients must do. A cluster that has quorum but is not healthy is shown as "Degraded",
     and one dead host is one problem.
+  - >-
+    ``eventstore_admin_password`` is stored on a host only for a scheduled scavenge. Without one, a scheduled backup writes its test event only if the nodes accept
+    anonymous writes over HTTP.
+  - promote - runs the ``before`` and ``after`` hooks of ``eventstore_turn``, except in a failover.
 bugfixes:
+  - promote, recover - start the nodes with an intact log first, so that one corrupt node does not prolong an outage.
+  - promote - waits for a returning node that receives a scavenged chunk over a slow link.
+  - es_service - does not restart a node whose account cannot read its configuration file.
+  - rolling_restart - says when options in the inventory have not been deployed yet.
+  - scavenge - a failure quotes the error in the node's log.
   - status - also warns if ``ops`` still has the default password, and names a full disk in the summary when its node is down.
   - es_config - no longer makes a file that already contains a secret unreadable to the server. It warns instead.
   - >-

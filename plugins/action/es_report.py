@@ -11,8 +11,9 @@ from datetime import datetime, timezone
 from ansible import constants
 
 from ansible_collections.eventstore.cluster.plugins.action import es_drift
+from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.changes import list_undeployed_options
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.following import follow_addresses
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import format_problem_lines
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Remedy, format_problem_lines
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import default_password
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import ADVICE
@@ -164,7 +165,7 @@ class ActionModule(ControllerAction):
             version=wait["version"],
         )
         params["gossip"] = gossip
-        params["outcome"] = [*users, *told["lines"], *params["outcome"]]
+        params["outcome"] = [*users, *self._note_undeployed(), *told["lines"], *params["outcome"]]
         params["failure"] = params["failure"] or told["failure"]
         if not params["failure"] and wait["healthy"] and not gossip["healthy"]:
             codes = ", ".join(
@@ -192,6 +193,17 @@ class ActionModule(ControllerAction):
             *(problem.facts() for problem in default_password.report_default_password(done["default_passwords"])),
         ]
         return answer, [f"Passwords set for {', '.join(done['diff']['after'])}"] if done["changed"] else []
+
+    def _note_undeployed(self) -> list[str]:
+        """Tell an operator who restarts after editing the inventory that a restart writes no files."""
+        known, plan, notes = self.variables, self.plan, {}
+        for host in known["ansible_play_hosts"] if known.get("preflight_playbook") == "rolling_restart" else ():
+            record = known["hostvars"][host].get("preflight_look", {}).get("deployed")
+            names = list_undeployed_options(plan["hosts"][host], record, plan["version"]) if record else []
+            if names:
+                deploy = Remedy("To apply the change", Playbook("site"), Playbook("rolling_restart"))
+                notes[host] = [f"changed in the inventory, but not deployed: {', '.join(names)}. {deploy}"]
+        return format_machine_notes(notes)
 
     def _find_drift(self, gossip: Result, wait: Result) -> t.Iterator[Result]:
         """Yield a problem for each option of a running node that differs from the plan."""

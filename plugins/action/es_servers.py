@@ -108,7 +108,8 @@ class ActionModule(HostAction):
         is_hopeless = self.is_on_windows or failure.get("is_late") or _NO_LOGIN in message
         output = None if is_hopeless else self._ask_shell()
         problem = shell_look.explain_failed_look(find_last_reason(message), output or "")
-        return {"problems": [problem.facts()], "is_silent": output is None and failure.get("is_silent")}
+        problems = [each.facts() for each in (problem, *shell_look.report_full_disk(output or ""))]
+        return {"problems": problems, "is_silent": output is None and failure.get("is_silent")}
 
     def _ask_shell(self) -> str | None:
         """Return what the machine's shell says, which needs neither Python nor a disk; None if it does not answer."""

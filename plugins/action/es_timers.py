@@ -31,7 +31,9 @@ class ActionModule(HostAction):
             "schedules": wanted,
             "program": settings.locate_program(machine),
             "config": join(machine["config_dir"], "jobs.json"),
-            "settings": settings.build_settings(self.plan, self.host, variables, self._find_peers()) if wanted else {},
+            "settings": settings.build_settings(self.plan, self.host, variables, self._find_peers(), wanted)
+            if wanted
+            else {},
             **self._task.args,
         }
         if wanted and "program" not in self._task.args:

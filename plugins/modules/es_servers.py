@@ -146,7 +146,10 @@ def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     # Imported here, after compile_once.
     from ansible_collections.eventstore.cluster.plugins.module_utils.checks.corruption import add_corruption
     from ansible_collections.eventstore.cluster.plugins.module_utils.checks.dotnet import get_planned_version
-    from ansible_collections.eventstore.cluster.plugins.module_utils.checks.preflight import inspect_nodes
+    from ansible_collections.eventstore.cluster.plugins.module_utils.checks.preflight import (
+        find_full_disks,
+        inspect_nodes,
+    )
     from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.reading import read_record
     from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.types import follow_configs
     from ansible_collections.eventstore.cluster.plugins.module_utils.log.lacking import date_replicas
@@ -175,6 +178,8 @@ def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     for node in inspected:
         if node["name"] in voters:
             node["replicated_until"] = date_replicas(voters[node["name"]], params["replicas"])
+    # A node that runs reports its own disk.
+    down = [node for node, seen in zip(nodes, inspected) if not seen["running"] or seen.get("reason")]
     try:
         noted = results.describe_jobs(nodes[0]["options"]["Db"]) if inspected else {}
         if noted and (old := old_data.measure(nodes))["bytes"]:
@@ -184,7 +189,7 @@ def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     return {
         **({"deployed": record} if record else {}),
         "changed": False,
-        "problems": [problem.facts() for problem in find_second_services(nodes)],
+        "problems": [problem.facts() for problem in (*find_second_services(nodes), *find_full_disks(down))],
         "lost_logs": [lost._asdict() for node in nodes for lost in lost_log.find_of_node(node["config"])],
         "nodes": inspected,
         "noted": noted,

@@ -21,7 +21,7 @@ MINUTE_S, HOUR_S, DAY_S = 60, 3600, 86400
 # The keys of ``last``, each with its title and the age from which the alerts take it for old.
 _KINDS = {
     "backup": ("Last backup", 2 * DAY_S),
-    "sent": ("Last copy", 2 * DAY_S),
+    "sent": ("Last off-site copy", 2 * DAY_S),
     "verified": ("Last verification", 60 * DAY_S),
 }
 
@@ -110,7 +110,7 @@ def describe_choice(name: str, backup: t.Mapping[str, t.Any] | None, machines: t
     facts = []
     with contextlib.suppress(ValueError):  # an operator's own program can give other names
         made = calendar.timegm(time.strptime(name.partition("-")[0], "%Y%m%dT%H%M%SZ"))
-        facts.append(f"made {format_age(time.time() - made)}")
+        facts.append(f"{'cut at a point' if '-cut-' in name else 'made'} {format_age(time.time() - made)}")
     if backup:
         facts += [f"up to position {backup['position']}", format_byte_size(backup["size"])]
     place = f"on {', '.join(machines) or 'the controller'}" if backup else "to be received from other storage"

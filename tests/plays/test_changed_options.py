@@ -66,7 +66,7 @@ def test_an_option_that_takes_a_restart_is_told_and_rolled_out_one_node_at_a_tim
     said = site.deploy(*changed)
     assert said.stdout.count(PENDING) == 3
     assert f"a restart of {site.service} {PENDING}" in said.stdout
-    assert "with another StatsPeriodSec" in " ".join(said.stdout.split())
+    assert "StatsPeriodSec changed" in " ".join(said.stdout.split())
     assert pids(site) == before
     with Watcher(NODES) as watcher:
         done = site.play("playbooks/rolling_restart.yml", *changed)

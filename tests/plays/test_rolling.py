@@ -61,7 +61,7 @@ def test_a_changed_option_is_rolled_out_under_appends_with_the_master_last(clust
     cluster.change(eventstore_database_options={"StatsPeriodSec": 77})
     told = cluster.deploy().stdout
     assert told.count(f"a restart of {cluster.service} is pending") == 3, told
-    assert "with another StatsPeriodSec" in " ".join(told.split())
+    assert "StatsPeriodSec changed" in " ".join(told.split())
     assert cluster.pids() == before
     with Watcher(cluster.nodes) as watcher, Writer(cluster.nodes) as writer:
         done = cluster.play("playbooks/rolling_restart.yml")

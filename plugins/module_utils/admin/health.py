@@ -5,7 +5,7 @@
 from __future__ import annotations
 
 import typing as t
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits, space
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin import group_health, projections
@@ -124,7 +124,16 @@ def check_health(
         version = versions.get(str(leader.address), "")
         if server_traits.is_supported(version) and not server_traits.traits(version).managers:
             _check_subscriptions(health, Groups(leader, admin), watch)
+    if plan.get("cluster_size") == 1:
+        health.problems = [_advise_single_node(problem, plan["cluster_name"]) for problem in health.problems]
     return health
+
+
+def _advise_single_node(problem: Problem, cluster: str) -> Problem:
+    """Advise a restart in place of a switchover, for which there is no other node."""
+    restart = Remedy("If it persists, restart the node", Playbook("stop", {"stop_cluster": cluster}), Playbook("start"))
+    remedies = [restart if each.commands == projections.ELECT.commands else each for each in problem.remedies]
+    return replace(problem, remedies=remedies)
 
 
 def _plans_only_system_projections(plan: Plan) -> bool:

@@ -14,6 +14,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import re
 import time
 import typing as t
 from pathlib import Path
@@ -30,7 +31,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
 from ansible_collections.eventstore.cluster.plugins.module_utils.log import undeleted, wording
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import format_second
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable, parse_json
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
 if t.TYPE_CHECKING:
@@ -56,6 +57,7 @@ STOP_ANSWER_S, STOP_S = 5.0, 120.0
 RUNNING, SUCCESS, STOPPED, FAILED, CUT_OFF = "running", "success", "stopped", "failed", "cut off"
 ENDED = "ended"  # and the node does not say how
 _RESULTS = {"InProgress": RUNNING, "Success": SUCCESS, "Stopped": STOPPED}
+_ERROR_LEVEL, _TAIL_BYTES = re.compile(rb'"Error"|\bERR(?:OR)?\b'), 256 * 1024
 _END_LINE, _ERROR_LINE = b"scavenging: total time taken", b"scavenging: error while scavenging"
 
 
@@ -270,6 +272,15 @@ class Scavenge:
         if self._files.has_temporary_file():
             self._seen = now
         return RUNNING if now - self._seen < QUIET_S else ENDED
+
+    def read_last_error(self) -> str:
+        """Return the last error about a scavenge near the end of the node's logs; empty if there is none."""
+        errors: list[bytes] = []
+        with contextlib.suppress(OSError):
+            for path, size in sorted(self._files.measure_logs().items()):
+                lines = self._files.read_lines(path, max(0, size - _TAIL_BYTES))
+                errors += (line for line in lines if b"scaveng" in line.lower() and _ERROR_LEVEL.search(line))
+        return make_printable(errors[-1].decode(errors="replace").strip(), 500) if errors else ""
 
     def _read_new_lines(self) -> bytes:
         """Return the log lines about scavenges, in lower case, that were written since the run began."""

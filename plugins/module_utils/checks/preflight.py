@@ -93,7 +93,7 @@ def inspect(machine: InspectedMachine, *, controller_time: float | None = None) 
     record = read_record(machine, dotnet.get_planned_version(machine), last_versions)
     account = list(_check_account(machine, absent_user, absent_group))
     as_deployed = follow_configs(machine, record)
-    tight, nodes = list(_find_tight_disks(machine)), list(inspect_nodes(as_deployed))
+    tight, nodes = list(_find_tight_disks(machine["nodes"])), list(inspect_nodes(as_deployed))
     problems = [
         *_check_clock(machine, now, controller_time),
         *_check_provider(machine),
@@ -411,11 +411,14 @@ def _has_data(node: NodePlan) -> bool:
     return any(map(database.CHUNK.match, _list_directory(str(node["options"]["Db"]))))
 
 
-def _find_tight_disks(machine: InspectedMachine) -> Problems:
+def find_full_disks(nodes: t.Iterable[NodePlan]) -> Problems:
+    with contextlib.suppress(OSError):  # as without become
+        yield from (problem for problem in _find_tight_disks(nodes) if problem.code == space.FULL)
+
+
+def _find_tight_disks(nodes: t.Iterable[NodePlan]) -> Problems:
     """Yield the disks on which databases soon cannot grow. They are advice, and do not stop a play."""
-    for place, free, count in _measure_disks(
-        str(node["options"]["Db"]) for node in machine["nodes"] if _has_data(node)
-    ):
+    for place, free, count in _measure_disks(str(node["options"]["Db"]) for node in nodes if _has_data(node)):
         found = space.check_free_space(free, place, count)
         if found:
             yield found
@@ -522,4 +525,4 @@ def _read_text(path: str) -> str | None:
         return None
 
 
-__all__ = ["inspect", "inspect_nodes"]
+__all__ = ["find_full_disks", "inspect", "inspect_nodes"]

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import group_by_statement
+from ansible_collections.eventstore.cluster.plugins.module_utils.space import FULL
 
 # It writes nothing. Ansible needs the first two directories, and playbooks the third.
 SCRIPT = (
@@ -38,4 +39,10 @@ def explain_failed_look(reason: str, output: str) -> Problem:
     return Problem("not-looked-at", text, hint, remedies=[Remedy("Then, if its node is down", Playbook("start"))])
 
 
-__all__ = ["SCRIPT", "explain_failed_look"]
+def report_full_disk(output: str) -> list[Problem]:
+    """Report a full disk as a fault of its own, as a machine that was not inspected is only advice."""
+    places = [line.strip().removeprefix("full ") for line in output.splitlines() if line.startswith("full ")]
+    return [Problem(FULL, f"no space is left for {', '.join(places)}", "Free space there")] if places else []
+
+
+__all__ = ["SCRIPT", "explain_failed_look", "report_full_disk"]

@@ -150,6 +150,17 @@ def _describe_values(what: str, old: object, new: object) -> str:
     return f"has {what} {old or 'unset'}, and the inventory has {new or 'none'}"
 
 
+def list_undeployed_options(machine: MachinePlan, record: Record, version: str) -> list[str]:
+    """List the options of the inventory that the files of a machine's nodes do not have yet."""
+    deployed = {node["name"]: node["options"] for node in record["nodes"] if node["is_ours"] and not node["unknown"]}
+    names: set[str] = set()
+    for node in apply_to_machine(machine, record.get("fence"))["nodes"]:
+        now, planned = deployed.get(node["name"]), describe_planned("database", node["name"], node, version)["options"]
+        if now and planned:
+            names.update(name for name in {*now, *planned} if now.get(name) != planned.get(name))
+    return sorted(names)
+
+
 def list_stop_all_options(host: str, machine: MachinePlan, record: Record, version: str) -> list[str]:
     """List the options of a machine's running servers that the plan changes, and that all must change together."""
     servers = (*record["nodes"], *record["managers"])
@@ -287,5 +298,6 @@ __all__ = [
     "compare_machine",
     "find_changes",
     "list_stop_all_options",
+    "list_undeployed_options",
     "report_other_addresses",
 ]

@@ -8,6 +8,7 @@ import contextlib
 import grp
 import os
 import pwd
+import subprocess
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
@@ -41,6 +42,17 @@ def get_own_account() -> pwd.struct_passwd:
     except KeyError:
         home = os.environ.get("HOME", "/")
         return pwd.struct_passwd((str(uid), "*", uid, os.getegid(), "", home, "/bin/sh"))
+
+
+def is_denied(path: str, user: str, group: str | None) -> bool:
+    """Tell whether a private file is known to be unreadable to an account. The kernel decides, so ACLs count."""
+    with contextlib.suppress(KeyError, OSError):
+        account = pwd.getpwnam(user)
+        if os.geteuid() == 0 and not os.stat(path).st_mode & 0o004:
+            gid = grp.getgrnam(group).gr_gid if group else account.pw_gid
+            command, groups = ["/usr/bin/test", "-r", path], os.getgrouplist(user, gid)
+            return subprocess.call(command, user=account.pw_uid, group=gid, extra_groups=groups) == 1
+    return False
 
 
 def open_home(user: str | None) -> str:
@@ -78,4 +90,4 @@ def _look_up_id(option: str, name: str | None, look_up: t.Callable[[str], int], 
         ) from None
 
 
-__all__ = ["get_group_name", "get_own_account", "get_user_name", "resolve_ids"]
+__all__ = ["get_group_name", "get_own_account", "get_user_name", "is_denied", "resolve_ids"]

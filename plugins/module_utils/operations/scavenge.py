@@ -82,8 +82,10 @@ def run(params: t.Mapping[str, t.Any], *, check: bool, machine: Machine | None =
 
         outcome = work.run(keep, sync_only=bool(params.get("sync_only")))
     if outcome in (scavenge.FAILED, scavenge.CUT_OFF):
+        error = work.read_last_error()
         raise ServiceError(
-            f"the scavenge has {outcome if outcome == scavenge.FAILED else 'been interrupted by restarts of the node'}",
+            f"the scavenge has {outcome if outcome == scavenge.FAILED else 'been interrupted by restarts of the node'}"
+            + (f". The last error in its log is: {error}" if error else ""),
             where=node.name,
             hint="Read the log of the node; the old chunks are as they were. Then run this again",
         )

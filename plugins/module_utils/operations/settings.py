@@ -58,11 +58,15 @@ def build_unit_prefix(machine: MachinePlan) -> str:
 
 
 def build_settings(
-    plan: Plan, host: str, variables: Variables, peers: t.Iterable[str] | None = None
+    plan: Plan,
+    host: str,
+    variables: Variables,
+    peers: t.Iterable[str] | None = None,
+    jobs: t.Container[str] = units.JOBS,
 ) -> dict[str, t.Any]:
     """Return the settings that es_manager/jobs.py reads.
 
-    ``peers``: the machines with the same backup schedule, by default all.
+    ``peers``: the machines with the same backup schedule, by default all. ``jobs``: those that get a timer.
     """
     machine = plan["hosts"][host]
     backup_first = str(variables.get("eventstore_scavenge_backup")).lower()
@@ -95,7 +99,8 @@ def build_settings(
         "send": variables.get("eventstore_backup_send"),
         "list": variables.get("eventstore_backup_list"),
         "user": variables.get("eventstore_admin_user") or "admin",
-        "password": variables.get("eventstore_admin_password"),
+        # Only a scavenge cannot do without it, and it is stored in plain text.
+        "password": variables.get("eventstore_admin_password") if units.SCAVENGE in jobs else None,
     }
 
 

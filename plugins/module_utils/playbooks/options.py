@@ -28,7 +28,7 @@ OPTIONS = {
     "allow_skipped_events": Option(
         LIST, "Persistent subscription groups that may skip events when the leader changes."
     ),
-    "archive_closed": Option(CLUSTER, "Confirms that a lost archiver can no longer write to the archive."),
+    "archive_closed": Option(CLUSTER, "Confirms that the lost hosts can neither read nor write the archive."),
     "aside": Option(STRING, "Reads data that a restore or failover has set aside, such as ``before-restore-TIME``."),
     "backup_name": Option(
         STRING, "The backup to use, as ``backups`` lists it.", guesses="backup|backup_id|restore_(backup|name)"

@@ -17,7 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     Shell,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import locations
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import process_tree, readiness
 
 if t.TYPE_CHECKING:
@@ -41,6 +41,15 @@ def find(running: ServiceProcesses, *, stops: bool, check_mode: bool, has_files:
     problems += _check_other_processes(running, own)
     for node in nodes:
         problems += readiness.find_other_writers(node.db, config=node.config, own=own)
+        if (
+            stops
+            and has_files
+            and definition.user
+            and accounts.is_denied(node.config, definition.user, definition.group)
+        ):
+            problems.append(
+                f"the account {definition.user} cannot read {node.config}; give the file that account's group"
+            )
         if node.effective and has_files:
             problems += filter(None, [readiness.check_certificate(node.effective)])
     return [*problems, *_check_other_options(running)]

@@ -119,7 +119,7 @@ class ServiceProcesses:
                 if changed is None:
                     reasons.append(reason)
                 elif names:
-                    reasons.append(f"{reason}, with another {', '.join(names)}")
+                    reasons.append(f"{', '.join(names)} changed ({reason})")
         return reasons
 
     def find_reload_reasons(self, pid: int) -> list[str]:

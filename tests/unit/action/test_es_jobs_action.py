@@ -28,7 +28,11 @@ def test_ages_and_failures_are_shown_without_a_manager_or_an_exporter() -> None:
     jobs = {"send": {"code": "failed", "text": "access denied"}, "scavenge": {"code": "failed", "text": "no timer"}}
     ahead = {"last": {"backup": {"name": "a", "age": -1e6}}, "jobs": {}}
     result = run({"es1": {**SCHEDULE, "found": ahead}, "es2": {**SCHEDULE, "found": {"last": last, "jobs": jobs}}})
-    assert list_facts(result) == ["Last backup: 5 h ago on es2", "Last copy: never", "Last verification: never"]
+    assert list_facts(result) == [
+        "Last backup: 5 h ago on es2",
+        "Last off-site copy: never",
+        "Last verification: never",
+    ]
     assert [problem["code"] for problem in result["problems"]] == ["backup-failed", "job-failed"]
     assert "access denied" in result["problems"][1]["text"]
 

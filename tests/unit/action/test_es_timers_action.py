@@ -68,3 +68,11 @@ def test_a_command_of_release_2_0_with_several_steps_is_named_once(tmp_path: Pat
     (tmp_path / "etc/jobs.json").write_text(json.dumps({"send": given["eventstore_backup_send"]}))
     assert [warning.split()[0] for warning in run(**given)["warnings"]] == ["eventstore_backup_send"]
     assert not run(**given).get("warnings")
+
+
+def test_the_password_is_stored_only_for_a_scavenge(tmp_path: Path, run: Run) -> None:
+    given = {"eventstore_admin_password": "hush-1"}
+    run(**given)
+    assert "hush-1" not in (tmp_path / "etc/jobs.json").read_text()
+    run(**given, eventstore_scavenge_schedule="Sun 04:00")
+    assert "hush-1" in (tmp_path / "etc/jobs.json").read_text()
