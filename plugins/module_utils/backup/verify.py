@@ -34,9 +34,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Again, FormatError, Remedy, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import Target
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import activity, procfs, programs
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.sweep import Access, Request, Result, Sweeper
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import activity
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable, parse_json
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 

@@ -14,10 +14,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client im
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import store
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import LAST_SCAVENGE
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Again, Remedy, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import activity, procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import record
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.verifying import Verification
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import activity
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import exclusive
 
 REFUSED = "not scavenged"

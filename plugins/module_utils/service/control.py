@@ -13,9 +13,8 @@ from dataclasses import replace
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret import mask_command
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import activity, procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import (
-    activity,
     data,
     exit_reasons,
     lost_log,

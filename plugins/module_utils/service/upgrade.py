@@ -19,7 +19,8 @@ from pathlib import Path, PurePath
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, HostError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import activity, readiness
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import activity
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import readiness
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.control import Control
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import is_release
 

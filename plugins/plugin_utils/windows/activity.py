@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Measures how much the processes of a Windows service read and write, for the waits of ``service/activity.py``."""
+"""Measures how much the processes of a Windows service read and write, for the waits of ``host/activity.py``."""
 
 from __future__ import annotations
 
 import time
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.activity import STEP_BYTES
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.activity import STEP_BYTES
 from ansible_collections.eventstore.cluster.plugins.module_utils.windows import network, script
 
 if t.TYPE_CHECKING:

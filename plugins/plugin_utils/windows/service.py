@@ -26,8 +26,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     Remedy,
     ServiceError,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.activity import wait_while_working
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import order, readiness, states, upgrade
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.activity import wait_while_working
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import Occasion
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.joining import NodeExited
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import permission

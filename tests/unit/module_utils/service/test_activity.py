@@ -6,7 +6,7 @@ from __future__ import annotations
 import itertools
 import os
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import activity
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import activity
 
 
 def test_reading_counts_as_work() -> None:

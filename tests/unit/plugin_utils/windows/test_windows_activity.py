@@ -8,7 +8,7 @@ import typing as t
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.activity import STEP_BYTES, wait_while_working
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.activity import STEP_BYTES, wait_while_working
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import activity
 
 
