@@ -17,7 +17,7 @@
 
     - name: Use the directories of the node, also before or during a move
       ansible.builtin.set_fact:
-        preflight_plan: "{{ preflight_plan | eventstore.cluster.es_deployed_plan(preflight_playbook, [__backup_host], hostvars) }}"
+        preflight_plan: "{{ preflight_plan | eventstore.cluster.es_deployed_plan(preflight_playbook | default('scavenge'), [__backup_host], hostvars) }}"
         backup_node: "{{ __backup_choice.name }}"
       run_once: true
       no_log: true # the plan holds every option, secret ones too
