@@ -15,6 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types im
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import record
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import scaling
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import report_corrupt_leader
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import OTHER_VERSION
 
 Hosts = t.Sequence[str]
@@ -85,7 +86,7 @@ def es_steps(
     leader = gossip["master"]["name"] if gossip["master"] else ""
     is_joined = any(node.get("has_data") is False for node in identity.index_seen_nodes(staying).values())
     if is_joined and record.has_corrupt_log(nodes.get(leader, {})):  # es_service would refuse only halfway
-        problems.append(record.report_leader(leader).facts())
+        problems.append(report_corrupt_leader(leader).facts())
     if problems:
         return {"problems": problems, "way": []}
     finish = Remedy("To finish the upgrade", Playbook("rolling_upgrade", {"upgrade_accept": plan["version"]}))

@@ -27,6 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types impo
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports import overview
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports.overview import BAD, DOUBTFUL, GOOD, PLAIN
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns import list_write_loss_alarms
+from ansible_collections.eventstore.cluster.plugins.plugin_utils import verification
 
 View = dict[str, t.Any]
 Names = t.Mapping[str, str]  # a node's name -> its name in the page: the machine's where that is enough
@@ -151,7 +152,8 @@ def _sum_up_work(problems: t.Sequence[View], to_do: t.Sequence[str], backups: t.
         )
     if to_do:
         return "see the next steps", DOUBTFUL
-    return ("backups", DOUBTFUL) if any(fact["tone"] == DOUBTFUL for fact in backups) else ("nothing", GOOD)
+    due = [fact["name"] for fact in backups if fact["tone"] == DOUBTFUL]
+    return ("verification" if due == [verification.TITLE] else "backups", DOUBTFUL) if due else ("nothing", GOOD)
 
 
 def _describe_problems(gossip: ClusterFacts) -> list[View]:

@@ -12,7 +12,7 @@ import typing as t
 from pathlib import Path
 
 from tests.doubles.hosts.machines import LabError
-from tests.soak import checks, directories, faults, losses, nights, restores, services, sites
+from tests.soak import checks, corrupting, directories, faults, losses, nights, restores, services, sites
 from tests.soak.cluster import Cluster
 from tests.soak.invariants import Broken, Undecided
 from tests.soak.steps import MACHINES, Step, parse
@@ -38,6 +38,7 @@ PERFORMERS: dict[str, t.Callable[[Cluster, Step], None]] = {
     "look": services.look,
     "night": nights.pass_night,
     "wrong-disk": faults.swap_disk,
+    "corrupt": corrupting.corrupt,
     "power-cut": faults.cut_power,
     "reboot": faults.reboot,
     "full-disk": faults.fill_disk,

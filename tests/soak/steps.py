@@ -57,6 +57,7 @@ KINDS = {
     "look": Kind(1),
     "night": Kind(7, 0, ("", "clock", "cut", "store-down", "unmounted", "one-timer", "damage", "scavenge")),
     "wrong-disk": Kind(2, 0, ("", "forked")),
+    "corrupt": Kind(3, 8, ("", "torn")),
     "power-cut": Kind(2, 0, ("", "all")),
     "reboot": Kind(1),
     "full-disk": Kind(1),

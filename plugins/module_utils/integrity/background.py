@@ -13,7 +13,6 @@ import fcntl
 import mmap
 import os
 import shutil
-import subprocess
 import time
 import typing as t
 from concurrent.futures import ThreadPoolExecutor
@@ -21,6 +20,7 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import programs
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import open_file
 
 MIB = 1024 * 1024
@@ -31,7 +31,7 @@ def lower_priority() -> None:
     """Let other processes go first. Python has no call for the I/O priority."""
     os.nice(19)
     if ionice := shutil.which("ionice"):
-        subprocess.run([ionice, "-c", "3", "-p", str(os.getpid())], check=False, capture_output=True)
+        programs.run([ionice, "-c", "3", "-p", str(os.getpid())])
 
 
 class Reader:

@@ -138,19 +138,6 @@ def report(node: str, faults: t.Mapping[str, str]) -> Problem:
     return Problem(CORRUPT, "; ".join(listed), "", node, [repair])
 
 
-def report_leader(node: str) -> Problem:
-    """Return the reason why no empty node may replicate from the leader HOST/NAME."""
-    return Problem(
-        "leader-corrupt",
-        f"the leader {node} has a corrupt chunk, which a node without data would copy and give a valid checksum",
-        "",
-        remedies=[
-            Remedy("To replicate from another node, first", Playbook("move_leader")),
-            Remedy("Or repair the leader", Playbook("repair", limit=[node.partition("/")[0]])),
-        ],
-    )
-
-
 __all__ = [
     "CORRUPT",
     "Fault",
@@ -164,7 +151,6 @@ __all__ = [
     "read_faults",
     "read_note",
     "report",
-    "report_leader",
     "write",
     "write_note",
 ]

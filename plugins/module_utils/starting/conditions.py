@@ -17,7 +17,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Again, Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ClusterView
 from ansible_collections.eventstore.cluster.plugins.module_utils.identity import NodeData
-from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import record
 from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import count_common_nodes, quorum
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import unfinished
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.last_data import LastData
@@ -424,7 +423,7 @@ def _check_source(case: Case, view: ClusterView) -> Problem | None:
     if case.cluster and view.master:
         for member in case.cluster.split(case.places)[1]:
             if member.name in case.cluster.corrupt and member.addresses & view.master.addresses:
-                return record.report_leader(member.name)
+                return report_corrupt_leader(member.name)
     return None
 
 
@@ -453,6 +452,19 @@ def check_refill(case: Case, view: ClusterView) -> Problem | None:
         f"{view.quorum_size} are needed: acknowledged writes could be lost",
         "",
         remedies=[Remedy("To restore the quorum of the nodes that have data first", Playbook("recover"))],
+    )
+
+
+def report_corrupt_leader(node: str) -> Problem:
+    """Return the reason why no empty node may replicate from the leader HOST/NAME."""
+    return Problem(
+        "leader-corrupt",
+        f"the leader {node} has a corrupt chunk, which a node without data would copy and give a valid checksum",
+        "",
+        remedies=[
+            Remedy("To replicate from another node, first", Playbook("move_leader")),
+            Remedy("Or repair the leader", Playbook("repair", limit=[node.partition("/")[0]])),
+        ],
     )
 
 
@@ -556,5 +568,6 @@ __all__ = [
     "list_kept_down",
     "list_new_voters",
     "needs_sweep",
+    "report_corrupt_leader",
     "report_corruption",
 ]
