@@ -128,5 +128,4 @@
     - name: Fail if a node was skipped
       eventstore.cluster.es_refuse:
         msg: "{{ __scavenge_refused | map(attribute='msg') | join(' ') }}"
-        remedies: "{{ __scavenge_refused | map(attribute='remedies', default=[]) | flatten }}"
       when: __scavenge_refused | length > 0

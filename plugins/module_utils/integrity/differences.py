@@ -14,6 +14,7 @@ import typing as t
 from dataclasses import dataclass, field
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.chunk_files import UNKNOWN, ChunkFile
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.record import UNDECIDED
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.sampling import (
     LAYOUT,
     History,
@@ -33,6 +34,7 @@ class Node:
     name: str
     found: Survey
     history: History
+    blamed: t.Collection[str] = ()  # files that an earlier comparison has reported
     samples: t.Mapping[str, int] = field(default_factory=dict)
     wanted: set[str] = field(default_factory=set)
 
@@ -55,6 +57,7 @@ class Comparison:
 
     def __init__(self, nodes: t.Sequence[Node]) -> None:
         self._nodes = nodes
+        self._blamed = {_Copy(node.name, file) for node in nodes for file in node.blamed}
         self._equal: dict[_Copy, list[_Copy]] = collections.defaultdict(list)
         self._unequal: dict[_Copy, list[_Copy]] = collections.defaultdict(list)
         self._tainted: dict[_Copy, str] = {}  # has the records of a chunk that fails its checksum on that node
@@ -105,9 +108,9 @@ class Comparison:
             relation[one].append(other)
             relation[other].append(one)
 
-    def _weigh(self, copy: _Copy) -> tuple[bool, int]:
+    def _weigh(self, copy: _Copy) -> tuple[bool, int, bool]:
         """Replication gives corruption a valid checksum and a majority, so numbers come second."""
-        return copy not in self._tainted, len(self._equal.get(copy, ()))
+        return copy not in self._tainted, len(self._equal.get(copy, ())), copy not in self._blamed
 
     def find_faults(self, node: Node) -> dict[str, str]:
         """Return the files of a node that differ from a copy that is at least as credible."""
@@ -119,7 +122,7 @@ class Comparison:
                 if copy in self._tainted:
                     text += f", and has the same records as the corrupt one on {self._tainted[copy]}"
                 elif best == self._weigh(copy):
-                    text += ", and nothing shows which is right"
+                    text += UNDECIDED
                 faults[copy.file] = text
         return faults
 

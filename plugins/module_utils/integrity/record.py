@@ -17,6 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks impo
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable, parse_json
 
 CORRUPT = "data-corrupt"
+UNDECIDED = ", and nothing shows which is right"
 FORMAT = 1
 MAX_NOTE_BYTES = 16 * 1024 * 1024
 LISTED_FILES = 10
@@ -134,12 +135,16 @@ def report(node: str, faults: t.Mapping[str, str]) -> Problem:
     listed = [f"{name} {text}" for name, text in sorted(faults.items())[:LISTED_FILES]]
     if len(faults) > LISTED_FILES:
         listed.append(f"and {len(faults) - LISTED_FILES} more")
-    repair = Remedy("To repair the node", Playbook("repair", limit=[node.partition("/")[0]]))
+    purpose = "To repair the node"
+    if any(text.endswith(UNDECIDED) for text in faults.values()):
+        purpose = "Only if a backup or another node shows that this copy is the wrong one"
+    repair = Remedy(purpose, Playbook("repair", limit=[node.partition("/")[0]]))
     return Problem(CORRUPT, "; ".join(listed), "", node, [repair])
 
 
 __all__ = [
     "CORRUPT",
+    "UNDECIDED",
     "Fault",
     "Record",
     "describe",

@@ -41,6 +41,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import 
     restore,
     scavenge,
     servers,
+    verification,
     work,
 )
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import open_mirror
@@ -412,6 +413,13 @@ def test_only_the_logs_of_old_days_are_removed(windows: Direct) -> None:
         assert result["warnings"][-1].startswith("d:\\absent cannot be read")
     assert sorted(content(top)) == staying
     assert not (top / "2020-01-01").exists()
+
+
+def test_verify_data_finds_a_missing_chunk_and_states_its_limits(stand_in: Direct, node: Database) -> None:
+    asked = {"data": DATA, "archive": False}
+    assert verification.scan(stand_in.host(), asked) == {"faults": {}, "notes": [verification.LIMITS]}
+    (node.path / "chunk-000001.000000").unlink()
+    assert verification.scan(stand_in.host(), asked)["faults"] == {"chunk-000001.000000": "is missing"}
 
 
 def test_a_scavenge_reads_only_the_new_lines_of_a_log(stand_in: Direct, node: Database) -> None:

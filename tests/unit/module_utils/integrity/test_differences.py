@@ -82,6 +82,7 @@ def test_a_valid_checksum_does_not_hide_a_changed_event(tmp_path: Path) -> None:
     assert blamed(verify(top)) == [f"node2/{corruption.CHUNK}"]
     verify(top, ["node2"])  # as the timer does
     assert record.read_faults(top / "node2") == {corruption.CHUNK: "differs from the copy on node1, node3"}
+    assert blamed(verify(top, ["node1", "node2"])) == [f"node2/{corruption.CHUNK}"]  # no tie without node3
     shutil.copyfile(top / "node1" / corruption.CHUNK, top / "node2" / corruption.CHUNK)
     assert blamed(verify(top)) == []
     assert record.read_faults(top / "node2") == {}
@@ -102,6 +103,7 @@ def test_two_scavenged_copies_that_differ_are_both_reported(tmp_path: Path) -> N
     results = verify(top)
     assert [name[:5] for name in blamed(results)] == ["node1", "node2"]
     assert results.find_faults("node1")[path.name].endswith("nothing shows which is right")
+    assert record.report("node1", results.find_faults("node1")).hint.startswith("Only if")
 
 
 def test_a_redaction_on_one_node_is_no_corruption(tmp_path: Path) -> None:
