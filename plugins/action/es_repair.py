@@ -118,7 +118,10 @@ class ActionModule(HostAction):
                 )
         backups = self.variables["hostvars"][host].get("eventstore_backup_dir") or store.DIRECTORY
         wanted = {"own": self._state["own"], "compares": self._state["is_named"]}
-        found = self._ask(host=host, nodes=nodes, backups=str(backups), cluster=self.plan["cluster_name"], **wanted)
+        try:
+            found = self._ask(host=host, nodes=nodes, backups=str(backups), cluster=self.plan["cluster_name"], **wanted)
+        except ModuleFailed as failure:  # another host may have a copy
+            return {"changed": False, "warnings": [f"{host} cannot be read: {failure.args[0].get('msg')}"]}
         self._state["offers"][host] = found["copies"]
         return {"changed": False, "warnings": found.get("warnings", [])}
 

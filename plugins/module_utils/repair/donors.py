@@ -74,6 +74,17 @@ def has_same_log(own: Copy, other: Copy) -> bool:
     return not NodeData(True, own.database, own.history).differs_from(NodeData(True, other.database, other.history))
 
 
+def may_have_diverged(own: Copy, peer: Copy, end: int) -> bool:
+    """Tell whether two intact logs can differ before ``end``.
+
+    A node that missed an election can end with writes that were never acknowledged, anywhere after its last epoch.
+    """
+    ours, theirs = own.files.tail, peer.files.tail
+    is_peer_behind = 0 <= theirs.epoch < min(ours.epoch, end)
+    is_other_epoch = len({ours.epoch_id, theirs.epoch_id} - {""}) > 1
+    return is_peer_behind or (is_other_epoch and max(ours.epoch, theirs.epoch) < end)
+
+
 def choose(own: Copy, bad: ChunkFile, others: t.Sequence[Copy]) -> Donor:
     """Choose the replacement for a chunk that is missing or fails its checksum."""
     distrusted = list_distrusted([own, *others])
@@ -116,9 +127,7 @@ def _check_files(donor: Donor, bad: ChunkFile) -> str:
 
 def _check_trust(own: Copy, donor: Donor, distrusted: t.Container[tuple[int, int]]) -> str:
     other = donor.copy
-    # A node that was down during an election can end with writes that were never acknowledged.
-    is_stale = not other.backup and 0 <= other.files.tail.epoch < min(own.files.tail.epoch, donor.files[-1].end)
-    if not has_same_log(own, other) or is_stale:
+    if not has_same_log(own, other) or (not other.backup and may_have_diverged(own, other, donor.files[-1].end)):
         return "may have another history of the log"
     if any((file.first, file.digest) in distrusted for file in donor.files):
         return "has the same records as a copy that fails its checksum"
@@ -167,4 +176,5 @@ __all__ = [
     "is_scavenge_unknown",
     "is_verified",
     "list_distrusted",
+    "may_have_diverged",
 ]

@@ -107,7 +107,6 @@ def _replace_corrupt(plan: Plan, own: Copy, file: ChunkFile, others: t.Sequence[
 def _add(plan: Plan, donor: donors.Donor, finding: str) -> None:
     source = donor.copy
     for file in donor.files:
-        # A name that ends with .000000 would say that nothing was erased from it.
         name = donor.replaced[0].name if donor.is_proven else file.name
         plan.transfers.append(
             Transfer(f"{DB}/{name}", source.host, str(source.files.db / file.name), file.size, file.digest)
@@ -134,7 +133,7 @@ def _replace_different(
     witnesses: dict[object, list[tuple[Copy, ChunkFile]]] = {}
     for peer in peers:
         for file in filter(donors.is_verified, peer.files.chunks):
-            if (file.first, file.digest) not in distrusted:
+            if (file.first, file.digest) not in distrusted and not donors.may_have_diverged(own, peer, file.end):
                 witnesses.setdefault(donors.get_shape(file), []).append((peer, file))
     for file in own.files.chunks:
         alike = witnesses.get(donors.get_shape(file), [])
@@ -157,8 +156,11 @@ def _plan_tail(plan: Plan, own: Copy, peers: t.Sequence[Copy], request: Request)
         raise refuse(own.host, f"{database.WRITER} {tail.faults[database.WRITER]}, and the log is encrypted")
     plan.lines += [f"{name} {fault}: reset it" for name, fault in tail.faults.items() if name.endswith(".chk")]
     torn = [f"{name} {fault}" for name, fault in tail.faults.items() if not name.endswith(".chk")]
-    digests = [peer.active_digest for peer in peers if peer.active_digest != UNKNOWN]
-    if request.is_named and active and _is_outvoted(own, active.name, own.active_digest, digests):
+    if (
+        request.is_named
+        and active
+        and _is_outvoted(own, active.name, own.active_digest, _list_active_digests(own, peers))
+    ):
         plan.cut, finding = min(tail.end, active.start), f"{active.name} {_DIFFERS}"
     elif torn or tail.end < tail.written:
         plan.cut, finding = tail.end, torn[0] if torn else "the last write is incomplete"
@@ -170,6 +172,11 @@ def _plan_tail(plan: Plan, own: Copy, peers: t.Sequence[Copy], request: Request)
         raise _refuse_loss(own, finding, loss, request)
     then = f"DISCARDING {loss}" if plan.safety == CONFIRMED else "and replicate the rest again"
     plan.lines.append(f"{finding}: cut the log at position {plan.cut}, {then}")
+
+
+def _list_active_digests(own: Copy, peers: t.Iterable[Copy]) -> list[int]:
+    comparable = (peer for peer in peers if not donors.may_have_diverged(own, peer, own.files.tail.end))
+    return [peer.active_digest for peer in comparable if peer.active_digest != UNKNOWN]
 
 
 def _find_safety(own: Copy, peers: t.Sequence[Copy], request: Request, cut: int) -> str:

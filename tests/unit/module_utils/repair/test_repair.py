@@ -177,6 +177,13 @@ def test_the_only_intact_node_is_not_outvoted(cluster: Cluster) -> None:
     assert cluster.plan().lines == []
 
 
+def test_peers_that_missed_an_election_do_not_outvote_a_newer_log(cluster: Cluster) -> None:
+    for host in cluster.peers:
+        cluster.launder(host)
+        corruption.point(cluster.root / host / "epoch.chk", 0)
+    assert cluster.plan().lines == []
+
+
 def test_peers_that_disagree_do_not_replace_a_missing_chunk(cluster: Cluster) -> None:
     (cluster.db / CHUNK).unlink()
     cluster.launder("node2")
