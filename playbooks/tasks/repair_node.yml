@@ -1,15 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Also hosts outside --limit are read. The plan names those that could not be.
-- name: Verify the copies on other nodes and in backups
-  eventstore.cluster.es_repair:
-    step: offer
-    node: "{{ __repair_node }}"
-  loop: "{{ preflight_plan.hosts | dict2items | selectattr('value.platform', 'eq', 'linux') | map(attribute='key') }}"
-  delegate_to: "{{ item }}"
-  ignore_unreachable: true
-
-- name: Plan the repair
+- name: Verify the copies on all hosts, and plan the repair
   eventstore.cluster.es_repair:
     step: plan
     node: "{{ __repair_node }}"
@@ -20,13 +11,6 @@
     __repair_host: "{{ preflight_plan.hosts[inventory_hostname] }}"
     services_only: ["{{ (__repair_host.manager or __repair_host.nodes | selectattr('name', 'eq', __repair_node) | first).service }}"]
   block:
-    - name: Fetch the new files to the controller, if the hosts have no OpenSSH connection
-      eventstore.cluster.es_repair:
-        step: relay
-        node: "{{ __repair_node }}"
-      loop: "{{ __repair_plan.relayed | default([]) }}"
-      delegate_to: "{{ item }}"
-
     - name: Transfer and verify the new files
       eventstore.cluster.es_repair:
         step: stage

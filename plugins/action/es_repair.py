@@ -3,11 +3,11 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
-import tempfile
 import typing as t
 
-from ansible import constants
+from ansible.errors import AnsibleError
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import store
 from ansible_collections.eventstore.cluster.plugins.module_utils.delta.pieces import END_BYTES, Piece
@@ -29,6 +29,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wai
 from ansible_collections.eventstore.cluster.plugins.plugin_utils import runs, transfer
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import notes
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.logins import Login
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
 
 if t.TYPE_CHECKING:
@@ -51,9 +52,7 @@ class ActionModule(HostAction):
     def run_on_posix(self) -> Result:
         steps = {
             "examine": self._examine,
-            "offer": self._offer,
             "plan": self._plan,
-            "relay": self._relay,
             "stage": self._stage,
             "apply": self._apply,
         }
@@ -101,14 +100,24 @@ class ActionModule(HostAction):
             return {"changed": True, "is_due": False}
         own = Copy.decode(found["own"])
         is_named = bool(self.variables.get("ansible_limit")) and len(self.variables["ansible_play_hosts_all"]) == 1
-        self._state.update(own=found["own"], is_whole=found["is_whole"], is_named=is_named, offers={})
+        self._state.update(own=found["own"], is_whole=found["is_whole"], is_named=is_named)
         is_due = bool(own.files.faults or own.reported or is_named or found["is_held"])
         self._say([] if is_due else ["no corruption found"])
         is_in_sync = any(node.name == self._label for node in self._sweep().in_sync)
         return {"changed": found["changed"], "is_due": is_due, "is_in_sync": is_in_sync}
 
-    def _offer(self) -> Result:
-        host, nodes = self.target, []
+    @contextlib.contextmanager
+    def _visit(self, host: str) -> t.Iterator[ActionModule]:
+        """Yield this action on any host of the cluster, also one outside --limit."""
+        login = Login(host, self.variables["hostvars"])
+        with login.visit(self) as visitor:
+            known = {"inventory_hostname": host, "ansible_python_interpreter": login.python or "auto_silent"}
+            visitor.variables = {**known, "hostvars": self.variables["hostvars"], "ansible_facts": {}}
+            yield visitor
+
+    def _collect_copies(self, host: str) -> list[Copy]:
+        """Let a host verify the copies of its nodes and backups. If it fails, another host may have one."""
+        nodes = []
         for node in self.plan["hosts"][host]["nodes"]:
             if f"{host}/{node['name']}" != self._label:  # the other options can be secret
                 options = {name: value for name, value in node["options"].items() if name in planned.WHERE}
@@ -117,20 +126,20 @@ class ActionModule(HostAction):
                     {"name": node["name"], "config": node["config"], "options": options, "environment": environment}
                 )
         backups = self.variables["hostvars"][host].get("eventstore_backup_dir") or store.DIRECTORY
-        wanted = {"own": self._state["own"], "compares": self._state["is_named"]}
+        request = {"host": host, "nodes": nodes, "backups": str(backups), "cluster": self.plan["cluster_name"]}
+        request.update(own=self._state["own"], compares=self._state["is_named"])
         try:
-            found = self._ask(host=host, nodes=nodes, backups=str(backups), cluster=self.plan["cluster_name"], **wanted)
-        except ModuleFailed as failure:  # another host may have a copy
-            return {"changed": False, "warnings": [f"{host} cannot be read: {failure.args[0].get('msg')}"]}
-        self._state["offers"][host] = found["copies"]
-        return {"changed": False, "warnings": found.get("warnings", [])}
+            with self._visit(host) as visitor:
+                found = visitor.run_module({**self._params, "step": "offer", "request": json.dumps(request)})
+        except AnsibleError as error:
+            found = {"msg": error.message}
+        self._say(found["unread"] if "copies" in found else [f"{host} cannot be read: {found.get('msg')}"])
+        return [Copy.decode(copy) for copy in found.get("copies", ())]
 
     def _plan(self) -> Result:
         state, cluster = self._state, self.plan["cluster_name"]
-        others = [Copy.decode(copy) for copies in state["offers"].values() for copy in copies]
-        self._say(
-            f"the copies on {host} could not be read" for host in self.plan["hosts"] if host not in state["offers"]
-        )
+        hosts = [host for host, machine in self.plan["hosts"].items() if machine["platform"] == "linux"]
+        others = [copy for host in hosts for copy in self._collect_copies(host)]
         may_discard = str(self.resolve(self.variables.get("repair_discard"))) == cluster
         request = Request(cluster, state["is_named"], may_discard, self._list_leaders())
         plan = plan_repair(Copy.decode(state["own"]), others, request)
@@ -140,37 +149,15 @@ class ActionModule(HostAction):
         if not plan.lines:
             return {"changed": False, "lines": []}
         found = self._ask(plan=plan.encode())
-        state.update(plan=plan.encode(), tag=found.get("tag"), staging=found.get("staging"), relayed={})
-        hosts = [] if self._task.check_mode else sorted({file.host for file in plan.transfers})
-        return {
-            "changed": True,
-            "lines": plan.lines,
-            "relayed": [host for host in hosts if not transfer.reach(self, host)],
-        }
-
-    def _relay(self) -> Result:
-        # Ansible removes its temporary directory at the end of the run.
-        folder = tempfile.mkdtemp(dir=constants.DEFAULT_LOCAL_TMP)  # type: ignore[attr-defined] # set at import
-        files = [file for file in Plan.decode(self._state["plan"]).transfers if file.host == self.target]
-        for number, file in enumerate(files):
-            self._copy(transfer.Machine(self), file, transfer.Controller(), f"{folder}/{number}")
-            self._state["relayed"][file.key] = f"{folder}/{number}"
-        return {"changed": False}
+        state.update(plan=plan.encode(), tag=found.get("tag"), staging=found.get("staging"))
+        return {"changed": True, "lines": plan.lines}
 
     def _stage(self) -> Result:
         state, files = self._state, Plan.decode(self._state["plan"]).transfers
         for file in files:
-            relayed = state["relayed"].get(file.key)
-            source = transfer.Controller() if relayed else transfer.reach(self, file.host)
-            if not source:
-                raise ServiceError("can no longer be reached", where=file.host, remedies=[_AGAIN])
             part, _slash, name = file.key.partition("/")
-            self._copy(
-                source,
-                file._replace(path=relayed or file.path),
-                transfer.Machine(self),
-                f"{state['staging'][part]}/{name}",
-            )
+            with self._visit(file.host) as visitor:
+                self._copy(transfer.Machine(visitor), file, transfer.Machine(self), f"{state['staging'][part]}/{name}")
         self._ask(plan=state["plan"], tag=state["tag"])
         size = sum(file.size for file in files)
         self._say([f"transferred and verified {format_byte_size(size)}"] if files else [])
@@ -182,7 +169,7 @@ class ActionModule(HostAction):
             tail = b"".join(
                 source.read([transfer.Part(file.path, max(0, file.size - END_BYTES), min(END_BYTES, file.size))])
             )
-            piece = Piece(file.path, file.size, file.size, "", "", tail.hex())
+            piece = Piece(file.path, file.size, file.size, "", "", tail.hex(), has_md5=False)
             has_changed = bool(receiver.put(source, {path: piece}, f"{self._label}: copying {file.key}"))
         except transfer.Damaged:
             has_changed = True

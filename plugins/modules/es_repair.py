@@ -23,9 +23,8 @@ options:
     required: true
     choices:
       examine: Finds the corrupt files of the node. It first finishes an exchange of files that was interrupted.
-      offer: Verifies the copies of these files on the host to which the task is delegated.
+      offer: Verifies the copies of these files on one host. V(plan) runs it on each.
       plan: Shows the repair or refuses it, and creates the staging directory.
-      relay: Copies files to the controller from a host that has no OpenSSH stream.
       stage: Transfers and verifies the new files, while the node runs.
       apply: Exchanges the files of the stopped node.
   node:
@@ -76,7 +75,7 @@ def main() -> None:
             "step": {
                 "type": "str",
                 "required": True,
-                "choices": ["examine", "offer", "plan", "relay", "stage", "apply"],
+                "choices": ["examine", "offer", "plan", "stage", "apply"],
             },
             "node": {"type": "str", "required": True},
             "request": {"type": "str", "default": "{}"},

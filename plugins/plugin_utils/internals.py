@@ -29,6 +29,7 @@ from ansible.vars.hostvars import HostVars, HostVarsVars
 from jinja2 import Undefined
 
 Result = dict[str, t.Any]
+_Action = t.TypeVar("_Action", bound="Base")
 
 # With 2.19, ansible-core got new templates, and strings with tags in place of its own types.
 HAS_TAGS = tuple(int(part) for part in __version__.split(".")[:2]) >= (2, 19)
@@ -66,6 +67,11 @@ class Base(ActionBase):
             shared_loader_obj=self._shared_loader_obj,
         )
         return _copy_warnings(action.run(task_vars=variables))
+
+    def copy_for(self: _Action, connection: t.Any) -> _Action:
+        """Make the same action with another connection."""
+        loaders = {"loader": self._loader, "templar": self._templar, "shared_loader_obj": self._shared_loader_obj}
+        return type(self)(task=self._task, connection=connection, play_context=connection._play_context, **loaders)
 
     def load_action(self, name: str, **given: t.Any) -> ActionBase:
         """Make the action plugin of this name, or the one that runs the module of this name."""

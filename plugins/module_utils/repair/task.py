@@ -47,19 +47,19 @@ def _examine(request: Request, *, check: bool) -> Result:
 
 def _offer(request: Request) -> Result:
     own, host = Copy.decode(request["own"]), request["host"]
-    copies, warnings = [], []
+    copies, unread = [], []
     for node in request["nodes"]:
         place = planned.locate_data(node)
         try:
             peer = examining.describe(host, node["name"], locate_data_directories(place.db, place.index))
             copies.append(examining.offer_node(peer, own, compares=request["compares"]))
         except (OSError, EventStoreError) as error:
-            warnings.append(f"{host}/{node['name']} cannot be read: {error}")
+            unread.append(f"{host}/{node['name']} cannot be read: {error}")
     try:
         copies += examining.offer_backups(host, store.Store(request["backups"], request["cluster"]), own)
     except (OSError, EventStoreError) as error:
-        warnings.append(f"the backups on {host} cannot be read: {error}")
-    return {"changed": False, "copies": [copy.encode() for copy in copies], "warnings": warnings}
+        unread.append(f"the backups on {host} cannot be read: {error}")
+    return {"changed": False, "copies": [copy.encode() for copy in copies], "unread": unread}
 
 
 def run(step: str, request: Request, *, check: bool) -> Result:

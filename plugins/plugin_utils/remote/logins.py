@@ -4,9 +4,11 @@
 
 from __future__ import annotations
 
+import contextlib
 import typing as t
 
 from ansible import constants
+from ansible.errors import AnsibleError
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.loader import become_loader
 
@@ -16,6 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.vaulted import 
 
 HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
 
+_Action = t.TypeVar("_Action", bound=internals.Base)
 _KEYWORDS = ("connection", "port", "remote_user")
 _BECOME_KEYWORDS = ("become_user", "become_flags", "become_exe")
 
@@ -81,6 +84,23 @@ class Login:
         keywords = {name: self._scope.keyword(name) or None for name in _BECOME_KEYWORDS}  # empty if not set
         self._set_options("become", plugin, {**keywords, "become_pass": self._scope.context.become_pass or None})
         return plugin
+
+    @contextlib.contextmanager
+    def visit(self, action: _Action) -> t.Iterator[_Action]:
+        """Yield a copy of an action that works on this host.
+
+        With delegate_to, inventory_hostname stays the first host's, so an address made from it leads back there.
+        """
+        connection = self.connection()
+        connection.set_become_plugin(self.become())
+        self._set_options("shell", internals.find_shell(connection), {})
+        visitor = action.copy_for(connection)
+        try:
+            yield visitor
+        finally:
+            with contextlib.suppress(AnsibleError):  # an unreachable host has raised its error already
+                visitor.cleanup()
+            connection.close()
 
     def _set_options(self, kind: str, plugin: t.Any, keywords: t.Mapping[str, t.Any], **fixed: object) -> None:
         variables = {name: self.variable(name) for name in internals.list_plugin_variables(kind, plugin)}

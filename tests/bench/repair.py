@@ -1,0 +1,83 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Counts the bytes that a host receives over OpenSSH while one chunk is repaired: ``python tests/bench/repair.py``.
+
+It needs root, for machines. The stand-in reads its whole log at each start, which limits the size.
+"""
+
+from __future__ import annotations
+
+import base64
+import json
+import os
+import sys
+import urllib.request
+import uuid
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+sys.path[:0] = [str(ROOT), str(ROOT / "collections")]
+
+from tests.doubles import corruption
+from tests.doubles.hosts.company import ADDRESSES, DOMAIN, SUDO_PASSWORD, Company, in_a_box, on
+
+MIB = 2**20
+CHUNK_BYTES, CHUNKS, EVENT_BYTES = 16 * MIB, 4, MIB // 2
+RATIO = 1.5  # Ansible's modules travel too
+VERSION = "24.10.14"
+
+
+def deploy(company: Company) -> None:
+    package, checksum = company.package(VERSION, "files")
+    variables = {
+        "ansible_host": f"{{{{ inventory_hostname }}}}.{DOMAIN}",
+        "ansible_user": "deploy",
+        "ansible_ssh_common_args": f"-o ProxyJump=deploy@jump.{DOMAIN}",
+        "ansible_become": True,
+        "ansible_become_password": SUDO_PASSWORD,
+        "eventstore_version": VERSION,
+        "eventstore_archive": str(package),
+        "eventstore_archive_checksum": checksum,
+        "eventstore_discovery": "seeds",
+        "eventstore_tls": "insecure",
+        "eventstore_database_options": {"EnableAtomPubOverHttp": True},
+        "eventstore_environment": {"LAB_CHUNK_BYTES": str(CHUNK_BYTES)},
+    }
+    hosts = {name: {"eventstore_int_ip": address} for name, address in ADDRESSES.items()}
+    company.write("hosts.yml", json.dumps({"eventstore": {"hosts": hosts, "vars": variables}}))
+    company.play("hosts.yml", "site")
+
+
+def fill() -> None:
+    """Write random events, as ssh compresses."""
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    for _event in range(CHUNKS * CHUNK_BYTES // EVENT_BYTES):
+        data = base64.b85encode(os.urandom(EVENT_BYTES * 4 // 5)).decode()
+        body = json.dumps([{"eventId": str(uuid.uuid4()), "eventType": "fill", "data": {"a": data}}]).encode()
+        headers = {"Content-Type": "application/vnd.eventstore.events+json"}
+        opener.open(urllib.request.Request(f"http://{ADDRESSES['es1']}:2113/streams/a", body, headers)).close()
+
+
+def count_received() -> int:
+    rows = (line.split() for line in on("es2", "cat /proc/net/dev").splitlines()[2:])
+    return sum(int(row[1]) for row in rows if row[0] != "lo:")
+
+
+def main() -> int:
+    company = Company()
+    deploy(company)
+    fill()
+    chunk = Path("/run/lab-hosts/es2/data/chunk-000001.000000")
+    records = chunk.read_bytes()[128:-128]
+    corruption.flip(chunk, MIB)
+    before = count_received()
+    print(company.play("hosts.yml", "repair", "--limit", "es2").text)
+    received, size = count_received() - before, chunk.stat().st_size
+    is_met = chunk.read_bytes()[128:-128] == records and received <= RATIO * size
+    print(f"{received / MIB:.1f} MiB received for a chunk of {size / MIB:.1f} MiB, in a log of {CHUNKS} chunks")
+    print(f"Bar: {RATIO:g} times the chunk: {'met' if is_met else 'MISSED'}")
+    return 0 if is_met else 1
+
+
+if __name__ == "__main__":
+    status = main() if sys.argv[1:] == ["--in-box"] else in_a_box(__file__, "--in-box")
+    sys.exit(0 if status == 77 else status)
