@@ -192,7 +192,8 @@ class ActionModule(ControllerAction):
             *(problem for problem in gossip["problems"] if problem["code"] != default_password.CODE),
             *(problem.facts() for problem in default_password.report_default_password(done["default_passwords"])),
         ]
-        return answer, [f"Passwords set for {', '.join(done['diff']['after'])}"] if done["changed"] else []
+        names = ", ".join(dict.fromkeys(change.partition(": ")[0] for change in done["changes"]))
+        return answer, [f"Users and passwords set: {names}"] if names else []
 
     def _note_undeployed(self) -> list[str]:
         """Tell an operator who restarts after editing the inventory that a restart writes no files."""

@@ -14,6 +14,7 @@ description:
     where Ansible uses colours.
   - With O(path), writes the same as one HTML file that needs no other file and no script. This HTML report also shows
     which node follows which, how far nodes are behind, and the timeline of the restarts in this play.
+  - In the playbook C(site), first gives a cluster that the run has created the users and passwords of the inventory.
   - Reads the plan from the variable C(preflight_plan), and what the roles have registered from the hosts of the play.
 options:
   gossip:
