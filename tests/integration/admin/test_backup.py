@@ -89,7 +89,7 @@ def test_a_node_starts_with_a_backup_that_was_made_while_chunks_rolled_over(
         left, require = Path(made["directory"]).with_name(f"{store.UNFINISHED}killed"), copying.require_space
         left.mkdir()
         monkeypatch.setattr(
-            copying, "require_space", lambda path, size, _disk: require(path, size + left.exists() * 2**60)
+            copying, "require_space", lambda path, size, _disk=None: require(path, size + left.exists() * 2**60)
         )
         again = run_module("es_backup", task)
         assert again.get("changed"), again
