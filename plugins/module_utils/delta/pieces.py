@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import os
 import typing as t
 from pathlib import Path
@@ -12,7 +13,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import contents
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import open_file
 
-END_BYTES, MIDDLE_BYTES = identity.HEADER_BYTES, 48
+END_BYTES, INNER_BYTES = identity.HEADER_BYTES, 512
 _RANGE_BYTES = 18  # of a chunk's header: its format, its numbers and whether it is scavenged, but not its GUID
 NO_CRC = -1
 
@@ -20,8 +21,8 @@ NO_CRC = -1
 class Piece(t.NamedTuple):
     """A file of ``size`` bytes, of which the first ``used`` come from ``path`` and the rest are zeros.
 
-    ``head``, ``middle`` and ``tail`` are samples of those bytes, in hex. ``is_final``: a node never changes this file.
-    ``has_md5``: they include a checksum that the server wrote.
+    ``head`` and ``tail`` are the ends of those bytes in hex, and ``middle`` is a digest of samples between them.
+    ``has_md5``: they include a checksum that the server wrote. ``is_final``: a node never changes this file.
     """
 
     path: str
@@ -45,12 +46,16 @@ class Piece(t.NamedTuple):
 
 
 def sample(path: Path, used: int | None = None) -> Piece:
-    """Describe a file, or its first ``used`` bytes, with three small reads."""
+    """Describe a file, or its first ``used`` bytes, with four small reads."""
     with open_file(path) as descriptor:
         size = os.fstat(descriptor).st_size
         end = size if used is None else used
-        places = ((0, END_BYTES), (end // 2, MIDDLE_BYTES), (max(0, end - END_BYTES), END_BYTES))
-        head, middle, tail = (os.pread(descriptor, min(length, end - start), start).hex() for start, length in places)
+        head, tail = (os.pread(descriptor, min(END_BYTES, end), start).hex() for start in (0, max(0, end - END_BYTES)))
+        # Event data can repeat, but the first record has a unique ID.
+        inner = (
+            os.pread(descriptor, max(0, min(INNER_BYTES, end - END_BYTES - at)), at) for at in (END_BYTES, end // 2)
+        )
+        middle = hashlib.sha256(b"".join(inner)).hexdigest()[:16]
         has_md5 = end == size and contents.has_checksum(path, descriptor)
     return Piece(str(path), size, end, head, middle, tail, has_md5)
 

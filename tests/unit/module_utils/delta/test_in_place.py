@@ -225,6 +225,17 @@ def test_corruption_that_the_backup_has_copied_is_found_by_the_servers_checksum(
         host.run("restored")
 
 
+def test_chunks_of_another_database_with_the_same_event_data_do_not_count_as_kept(host: Host, tmp_path: Path) -> None:
+    for db, step in ((tmp_path / "other", 1), (host.db, 2)):
+        writer = logs.Writer(db, step=step)
+        writer.elect()
+        for _event in range(3):
+            writer.write(b"orders", data=bytes(60000))
+        writer.close()
+    packed = host.describe(backup=host.back_up(tmp_path / "other").name)["blueprint"]
+    assert host.run("copied", check=True, blueprint=packed, verify=True)["cost"]["keep"] == 0
+
+
 def test_a_refusal_for_space_leaves_nothing(host: Host, monkeypatch: pytest.MonkeyPatch) -> None:
     host.give(real("26.1.0", "after"))
     names = sorted(host.db.rglob("*"))
