@@ -8,6 +8,8 @@ minor_changes:
   - restore, clone - disk space and the open files limit are checked before anything is copied, also by ``--check``. The preview shows what each node keeps, reads
     and transfers. With ``restore_discard``, a backup that does not fit beside the old data replaces them.
   - restore, clone - the server's checksums are verified during the copy, and a corrupt file is taken from another copy of the backup.
+  - promote - returning nodes keep their log and index up to the promotion, and copy only what was written since.
+  - status - shows the disk space that ``before-restore-TIME`` directories hold, and how to free it.
 bugfixes:
   - restore - with ``--limit``, a corrupt chunk was left in place if the node had not written since the backup.
   - restore - ``--check`` no longer needs ``stop_cluster`` on a cluster of one node.

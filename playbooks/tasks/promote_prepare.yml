@@ -46,6 +46,14 @@
     parts: [certificates, files]
   when: inventory_hostname in promotion.stops + promotion.new
 
+# After the fence and the files: with its new mark, a node counts as one of the current site.
+- name: Keep the part of the old site's log that is still valid
+  eventstore.cluster.es_promotion:
+    state: rewound
+    kept: "{{ promotion.kept }}"
+    history: "{{ promotion.history }}"
+  when: inventory_hostname in promotion.rewound
+
 # A start compares the data of all nodes, as they were seen last.
 - name: Collect the state of each machine again
   ansible.builtin.import_role:

@@ -55,6 +55,7 @@ class ActionModule(HostAction):
     """Runs the module es_promotion for the node of the plan, or does on the controller what concerns all nodes."""
 
     _supports_async = False
+    shows_progress = True
 
     def run_on_posix(self) -> Result:
         params = self.read_arguments(ARGUMENTS, **RULES)
@@ -166,6 +167,8 @@ class ActionModule(HostAction):
             "stops": present if is_full_stop else _list_hosts(sites.returning),
             "current": _list_hosts(sites.current),
             "returning": _list_hosts(sites.returning),
+            "rewound": [] if fork else _list_hosts(steps.list_rewound(sites, request)),
+            "history": best.log["history"],
             "returned": [] if fork else _list_hosts(list_returned(sites)),
             "new": [node.host for node in everyone if node.file_votes is None],
             "is_full_stop": is_full_stop,

@@ -26,6 +26,7 @@ options:
       compared: Finds the events that only this node has. Register the result as C(promotion_compared).
       told: Once for all machines. Prints how many events only the old site has.
       aside: Moves the data of the stopped node aside.
+      rewound: After V(aside), gives the node the part of its old log that O(kept) has too, with O(history).
       marked: Gives the log of the stopped node a new history.
       awaited: Once for all machines. Waits until the nodes in O(follow) have the log of the leader.
   is_stopped:
@@ -155,7 +156,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "state": {
         "type": "str",
         "required": True,
-        "choices": ["seen", "decided", "compared", "told", "aside", "marked", "awaited"],
+        "choices": ["seen", "decided", "compared", "told", "aside", "rewound", "marked", "awaited"],
     },
     "kept": {"type": "dict"},
     "is_aside": {"type": "bool", "default": False},

@@ -75,6 +75,7 @@ def test_a_replica_takes_over_and_the_old_site_returns_with_its_own_event_counte
     give_votes(site, 1, 2, 3)
     returned = site.play(PROMOTE, *CONFIRMED)
     assert returned.returncode == 0, returned.stdout + returned.stderr
+    assert "copies the whole log" not in returned.stderr
     assert sorted(read_state(number, 2114) for number in (1, 2, 3, 4)) == [
         "follower",
         "follower",

@@ -13,10 +13,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils import database
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import losses
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.surveying import Kept, describe_kept
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, FormatError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic, gate
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.record import read_faults
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log, read_checkpoint
+from ansible_collections.eventstore.cluster.plugins.module_utils.promotion import rewinding
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import diagnosis
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data, unfinished
 
@@ -101,6 +102,7 @@ def compare(db: str, kept: Kept | None, *, is_aside: bool) -> Own | None:
 
 def put_aside(config: str, db: str, index: str) -> bool:
     """Move the data of a stopped node aside, so that it starts empty; return whether anything has changed."""
+    rewinding.undo(move_aside.locate_data_directories(db, index))
     is_noted = last_data.locate_directory_note(config).exists()
     if _is_half_aside(config, db):
         move_aside.put_aside(db, index, name=_find_newest_aside(db))
@@ -136,7 +138,18 @@ def run(params: Params, *, check: bool) -> dict[str, t.Any]:
     if state == "marked":
         mark(config, db, last_data.make_mark(params["history"], params["version"]), params["proposal"])
         return {"changed": True}
-    return {"changed": put_aside(config, db, params["index"] or os.path.join(db, "index"))}
+    index = params["index"] or os.path.join(db, "index")
+    return _rewind(params, index) if state == "rewound" else {"changed": put_aside(config, db, index)}
+
+
+def _rewind(params: Params, index: str) -> dict[str, t.Any]:
+    db, new = params["data"], last_data.make_mark(params["history"], params["version"])
+    data_dirs = move_aside.locate_data_directories(db, index)
+    try:
+        rewinding.rewind(params["config"], data_dirs, _find_newest_aside(db), params["kept"], new)
+    except EventStoreError as error:
+        return {"changed": False, "warnings": [f"A returning node starts empty and copies the whole log: {error}"]}
+    return {"changed": True}
 
 
 def _find_newest_aside(db: str) -> str:
@@ -145,6 +158,8 @@ def _find_newest_aside(db: str) -> str:
 
 def _is_half_aside(config: str, db: str) -> bool:
     """Tell whether writer.chk, which goes first, has gone aside, while the note of a held node still names its data."""
+    if rewinding.list_interrupted(move_aside.locate_data_directories(db, "")):
+        return True
     is_begun = not Path(db, database.WRITER).exists() and bool(_find_newest_aside(db))
     return is_begun and last_data.locate_directory_note(config).exists() and bool(unfinished.read_hold(config))
 

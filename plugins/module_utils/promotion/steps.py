@@ -69,6 +69,14 @@ def list_promoted(sites: Sites) -> list[Node]:
     return [node for node in sites.current if node.is_to_vote and not node.has_its_role]
 
 
+def list_rewound(sites: Sites, request: Request) -> list[Node]:
+    """List the returning nodes that keep the beginning of their log. Corrupt ones and those in start_empty do not."""
+    best = sites.best
+    if not best or not best.log["kept"] or best.log["history"] == ANY_HISTORY:
+        return []
+    return [node for node in sites.returning if node.host not in request.given_up and not node.is_corrupt]
+
+
 def plan_fork(sites: Sites, now: int) -> Fork | None:
     """Return the marks of a full stop; None if the logs have them, as all files are written after all marks."""
     best, nodes = sites.best, [*sites.current, *sites.returning]
@@ -112,7 +120,7 @@ def plan_swaps(sites: Sites, request: Request) -> list[Step]:
     if ready:
         add(f"start {join_hosts(ready)}", ready, stops=False)
     if sites.returning:
-        add(f"start {join_hosts(sites.returning)} without data, to copy the log", sites.returning, stops=False)
+        add(f"start {join_hosts(sites.returning)}, to copy what they lack of the log", sites.returning, stops=False)
     if not steps and (waiting or demoted):
         add("wait until all replicas have the leader's log", [], stops=False)
     while waiting or demoted:
@@ -162,6 +170,7 @@ __all__ = [
     "Request",
     "Step",
     "list_promoted",
+    "list_rewound",
     "needs_full_stop",
     "plan_first_election",
     "plan_fork",

@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Gives a returning node the part of its set-aside log that the leader has too, so that it copies only the rest.
+
+This is a restore in place from ``before-restore-TIME``, which stays as it is. If it is interrupted or not possible, the
+node is emptied again, and that is always correct.
+"""
+
+from __future__ import annotations
+
+from ansible_collections.eventstore.cluster.plugins.module_utils import database
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import exchange, move_aside
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.disk import LOCAL
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB, DataDirectories
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import deriving, losses, sources, surveying
+from ansible_collections.eventstore.cluster.plugins.module_utils.delta import blueprint, staging
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import Point
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data
+
+PURPOSE = "failback"
+
+
+def rewind(config: str, data_dirs: DataDirectories, aside: str, kept: surveying.Kept, mark: last_data.Mark) -> int:
+    """Fill an empty, stopped node with the beginning of the leader's log ``kept``, and return where that ends."""
+    if database.find(str(data_dirs[DB])):
+        raise ServiceError("expected a node without data", where=str(data_dirs[DB]))
+    wanted = _describe(sources.Source(sources.ASIDE, aside, data_dirs[DB] / aside, ""), kept)
+    # With the tag of the old data, no second directory is set aside.
+    found = exchange.Exchange(data_dirs, aside.removeprefix(database.ASIDE))
+    with LOCAL.lock(data_dirs[DB], move_aside.BUSY):
+        found.record(exchange.Journal(PURPOSE))
+        try:
+            missing = staging.Stager(data_dirs, wanted, is_local=True, verify=False).stage(mark.history)["missing"]
+            if missing:
+                raise ServiceError(f"{missing[0]} is corrupt", where=aside)
+            found.swap()
+            last_data.record(config, str(data_dirs[DB]), mark)
+        except (EventStoreError, OSError):
+            undo(data_dirs)
+            raise
+        found.drop()
+    return wanted.position
+
+
+def _describe(source: sources.Source, kept: surveying.Kept) -> blueprint.Blueprint:
+    shared = losses.find_shared_end(source.log, kept)
+    offers = surveying.survey([source], Point(shared, is_time=False), "")["offers"] if shared else []
+    if not (offers and offers[0]["epoch"]):
+        raise ServiceError("no part of its log is known to equal the leader's", where=source.name)
+    if not offers[0]["is_whole"]:
+        raise ServiceError("its log was scavenged or archived, and may lack events of the leader", where=source.name)
+    offers[0]["proposal"] = -1  # as on an empty node: the elections of the old site do not count
+    wanted = blueprint.describe_cut(deriving.plan_backup(offers[0], "", "", ""), offers[0], [source])
+    wanted.name = PURPOSE
+    return wanted
+
+
+def list_interrupted(data_dirs: DataDirectories) -> list[exchange.Exchange]:
+    """List the rewinds that have not finished."""
+    return [found for found in exchange.find_all(data_dirs) if found.journal.purpose == PURPOSE]
+
+
+def undo(data_dirs: DataDirectories) -> None:
+    """Empty a node whose rewind has not finished. It was held since, so it has only links and copies."""
+    for found in list_interrupted(data_dirs):
+        found.record(exchange.Journal(PURPOSE))  # no longer sealed
+        move_aside.clear(data_dirs, found.staging[DB].name, lambda _part, _name: False, LOCAL)
+        found.drop()
+
+
+__all__ = ["list_interrupted", "rewind", "undo"]

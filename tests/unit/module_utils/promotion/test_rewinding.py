@@ -1,0 +1,66 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A node of the old site returns with the part of its log that the new site has too."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import typing as t
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.surveying import describe_kept
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
+from ansible_collections.eventstore.cluster.plugins.module_utils.promotion import logs
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import unfinished
+from tests.doubles.logs import Writer
+from tests.kills import each_kill
+
+HISTORY = "promotion-1@20261218T140500Z"
+
+
+@pytest.fixture
+def params(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, t.Any]:
+    monkeypatch.setattr(os, "fsync", lambda _descriptor: None)
+    monkeypatch.setattr(procfs, "all_pids", lambda: iter(()))
+    old = Writer(tmp_path / "host/db", chunk_size=4096)
+    old.elect()
+    for _event in range(3):
+        old.write(b"both", data=bytes(1500))
+    new = old.fork(tmp_path / "new")
+    new.elect()
+    new.write(b"new site")
+    old.write(b"old site")
+    config = str(tmp_path / "host/node.yaml")
+    unfinished.acquire(config, "promote", "me")
+    given = {"config": config, "data": str(old.close()), "index": None, "version": "26.1.0", "hold_owner": "me"}
+    logs.run({**given, "state": "aside"}, check=False)
+    return {**given, "state": "rewound", "history": HISTORY, "kept": describe_kept(Log(new.close()), new.position)}
+
+
+def list_streams(db: Path) -> list[bytes]:
+    return [event.stream for event in Log(db).read_events()]
+
+
+def test_it_keeps_the_common_part_wherever_a_run_is_killed(tmp_path: Path, params: dict[str, t.Any]) -> None:
+    db = Path(params["data"])
+    shutil.copytree(db.parent, tmp_path / "template")
+    for kills in each_kill(lambda: logs.run(params, check=False)):
+        if not logs.survey(params["config"], str(db))["end"]:  # so it is still returning
+            logs.run({**params, "state": "aside"}, check=False)
+            logs.run(params, check=False)
+        (aside,) = db.glob("before-restore-*")
+        assert (list_streams(db), list_streams(aside)) == ([b"both"] * 3, [*[b"both"] * 3, b"old site"]), kills
+        assert (db / "chunk-000000.000000").samefile(aside / "chunk-000000.000000")
+        assert logs.survey(params["config"], str(db))["history"] == HISTORY
+        shutil.rmtree(db.parent)
+        shutil.copytree(tmp_path / "template", db.parent)
+    assert list_streams(db) == [b"both"] * 3
+
+
+def test_with_another_database_it_starts_empty(params: dict[str, t.Any]) -> None:
+    (warning,) = logs.run({**params, "kept": {**params["kept"], "epochs": {}, "database": ""}}, check=False)["warnings"]
+    assert "copies the whole log" in warning
+    assert [name[:14] for name in os.listdir(params["data"])] == ["before-restore"]
