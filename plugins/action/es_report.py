@@ -39,7 +39,6 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import (
     Spec,
     TaskFailure,
 )
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.own_group import add_group_to_text
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.page import render
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
 
@@ -104,7 +103,7 @@ class ActionModule(ControllerAction):
                 operation=operation,
                 **_collect_play_details(params, self.variables),
             )
-            show(f"HTML report written to {_write(params['path'], add_group_to_text(page))}")
+            show(f"HTML report written to {_write(params['path'], page)}")
         if params["failure"]:
             raise TaskFailure(f"{params['failure']}. Its error is above." if params["cause"] else params["failure"])
         return {**result, "lines": [line.text for line in lines]}

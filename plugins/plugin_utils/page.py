@@ -28,6 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.reports import 
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports.overview import BAD, DOUBTFUL, GOOD, PLAIN
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns import list_write_loss_alarms
 from ansible_collections.eventstore.cluster.plugins.plugin_utils import verification
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.own_group import add_group_to_text
 
 View = dict[str, t.Any]
 Names = t.Mapping[str, str]  # a node's name -> its name in the page: the machine's where that is enough
@@ -63,6 +64,7 @@ def fill_template(name: str, content: View) -> str:
         trim_blocks=True,
         lstrip_blocks=True,
     )
+    environment.filters["complete_commands"] = add_group_to_text
     return environment.get_template(name).render(content)
 
 
@@ -144,14 +146,12 @@ def _list_facts(gossip: ClusterFacts, names: Names, word: str, work: Cell) -> t.
 
 
 def _sum_up_work(problems: t.Sequence[View], to_do: t.Sequence[str], backups: t.Sequence[t.Mapping[str, str]]) -> Cell:
-    if problems:
-        worst = BAD if any(problem["code"] not in ADVICE for problem in problems) else DOUBTFUL
-        return (
-            f"{len(problems)} problem{'s' if len(problems) != 1 else ''}{', and the next steps' if to_do else ''}",
-            worst,
-        )
-    if to_do:
-        return "see the next steps", DOUBTFUL
+    warnings = sum(problem["code"] in ADVICE for problem in problems)
+    counts = {"problem": len(problems) - warnings, "warning": warnings}
+    work = [f"{count} {word}{'s' if count > 1 else ''}" for word, count in counts.items() if count]
+    work += ["see the next steps"] if to_do else []
+    if work:
+        return ", ".join(work), BAD if counts["problem"] else DOUBTFUL
     due = [fact["name"] for fact in backups if fact["tone"] == DOUBTFUL]
     return ("verification" if due == [verification.TITLE] else "backups", DOUBTFUL) if due else ("nothing", GOOD)
 

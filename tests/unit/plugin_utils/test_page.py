@@ -7,6 +7,7 @@ from html.parser import HTMLParser
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.own_group import use_group
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.page import render, view
 from tests.doubles import pages
 from tests.doubles.gossip.answers import AWAY, judge, node
@@ -251,3 +252,11 @@ def test_a_restore_shows_what_was_dropped_and_what_clients_must_do():
 def test_the_timeline_shows_a_switchover_between_two_restarts():
     turns = [(host, {**roll()[0][1], "masters": [leader]}) for host, leader in (("es1", "es2"), ("es2", "es3"))]
     assert "the leader moved from es2 to es3" in render(healthy(), PLAN, asked=ASKED, turns=turns)
+
+
+def test_a_command_names_the_group_of_its_cluster():
+    with use_group("staging"):
+        said = Reader(
+            render(healthy(), PLAN, asked=ASKED, notes=["Run `ansible-playbook eventstore.cluster.stop`"])
+        ).said
+    assert "ansible-playbook eventstore.cluster.stop -e eventstore_inventory_group=staging" in said
