@@ -149,7 +149,8 @@ def a_dead_host(company: Company) -> None:
     company.write(
         "hosts.yml", yaml.safe_dump({"eventstore": {"hosts": {f"es1.{DOMAIN}": {**CONNECTION, **cluster, **persist}}}})
     )
-    company.write("own.yml", yaml.safe_dump([{"hosts": "all", "gather_facts": False, "tasks": [{"raw": "true"}]}]))
+    task = {"raw": "true", "vars": {"ansible_become": False}}  # the wait for sudo has a timeout of its own
+    company.write("own.yml", yaml.safe_dump([{"hosts": "all", "gather_facts": False, "tasks": [task]}]))
     for opener in ("own.yml", "eventstore.cluster.backups"):
         opened = company.ansible("playbook", "-i", "hosts.yml", opener)
         assert opened.status == 0, opened.text
