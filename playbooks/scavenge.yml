@@ -37,6 +37,7 @@
   gather_facts: false
   any_errors_fatal: true # without the backup, no machine is scavenged
   vars:
+    preflight_playbook: scavenge
     scavenge_scheduled: "{{ preflight_plan.hosts | zip(preflight_plan.hosts | map('extract', hostvars)
       | map(attribute='eventstore_backup_schedule', default='')) | selectattr(1) | map('first') | list }}"
     __backup_hosts: "{{ scavenge_scheduled | intersect(ansible_play_hosts) }}"
