@@ -15,7 +15,7 @@ def test_only_the_first_site_sets_the_passwords(tmp_path: Path) -> None:
     site = Site(tmp_path, NET, eventstore_cluster_mode="nodes", eventstore_discovery="seeds")
     site.change(**given)
     try:
-        said = site.done("playbooks/site.yml")
+        said = site.deploy().stdout
         assert "Users and passwords set: admin, ops" in said
         assert "default-password" not in said
         site.change(eventstore_users=[{"name": "ops", "password": "another"}])

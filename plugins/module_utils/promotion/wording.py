@@ -43,7 +43,7 @@ def format_steps(sites: Sites, steps: t.Sequence[Step], *, is_full_stop: bool, f
     lines = []
     if is_full_stop or sites.returning:
         stopped = [*(sites.current if is_full_stop else ()), *sites.returning]
-        lines.append(f"stop {join_hosts(stopped)}, so that no boot starts them")
+        lines.append(f"stop {join_hosts(stopped)}, and keep them down, even after a reboot")
     if sites.returning:
         lines.append(f"put the data of {join_hosts(sites.returning)} aside")
     if forks and sites.best:
