@@ -102,6 +102,8 @@ class ActionModule(HostAction):
     def describe(self, result: Result) -> t.Iterator[str]:
         if result.get("previous"):
             yield f"restored up to position {result['position']}. The data that were there are in {result['previous']}"
+        elif "previous" in result and result["changed"]:
+            yield f"restored up to position {result['position']}"
 
     def _transfer(self, route: Route) -> Result | None:
         """Copy the backup from or to ``fetch`` on the controller; return the result if the module need not run."""

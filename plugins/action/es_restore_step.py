@@ -235,12 +235,12 @@ class ActionModule(Action):
             raise ServiceError(text, codes=["restore-corrupt"], remedies=remedies)
         choice, loss = (next(iter(restore.recall(what).values()), {}) for what in ("choice", "loss"))
         if not restore.asked["copy"]:
-            story = [*choice.get("lines", ()), *loss.get("lines", ())]
-            restore.note("story", {"lines": story, "shared": loss.get("shared")}, CONTROLLER)
+            story = [*choice.get("lines", ()), *loss.get("lines", ())] or self._explain_no_preview()
+            restore.note("story", {"lines": story, "shared": loss.get("shared", self._recall_shared())}, CONTROLLER)
         told, work = restore.recall("story")[CONTROLLER], restore.recall("costs")
         lines = [
             *(f"Not used: {error}" for error in errors),
-            *(() if restore.asked["copy"] else told["lines"] or self._explain_no_preview()),
+            *(() if restore.asked["copy"] else told["lines"]),
             *costs.format_costs(work),
         ]
         discards = deciding.approve(request, lines, work, is_backed_up=bool(restore.decision["backup"]))
@@ -254,6 +254,12 @@ class ActionModule(Action):
         outcome = {"title": "Clone" if request.clone_of else "Restore", "facts": told["lines"], "to_do": advice}
         worker = self._choose_worker(offer)
         return {"lines": lines, "outcome": outcome, "offer": offer, "discards": discards, "worker": worker}
+
+    def _recall_shared(self) -> int | None:
+        """Return the position at which an interrupted run has found the logs to part, if it is still known."""
+        journals = [journal for of_host in self._restore.recall("staged").values() for journal in of_host.values()]
+        history = self._restore.decision["history"]
+        return max((it["shared"] for it in journals if it["history"] == history), default=0) or None
 
     def _choose_worker(self, offer: Result | None) -> str:
         """Choose the host on which a clone prepares its copy; empty if this run prepares none."""

@@ -149,7 +149,7 @@ class Restore:
         raise ServiceError(
             f"no intact copy was found of {gate.list_names(corrupt) or 'a file that changed during the copy'}",
             where=self.name(node),
-            hint="Nothing was restored. Use another backup, and check the disk",
+            hint="The restore has not finished. Use another backup, and check the disk",
             codes=["restore-corrupt"],
             remedies=[Remedy("To list the backups", Playbook("backups"))],
         )

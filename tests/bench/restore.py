@@ -110,6 +110,8 @@ def play(transfers: Transfers, staged_on: t.Collection[str], **request: str) -> 
     cluster = {"version": VERSION, "cluster_name": "orders", "tls": "insecure", "discovery": "seeds", "data_dir": DATA}
     variables = {**transfers.variables, **{f"eventstore_{name}": value for name, value in cluster.items()}}
     hosts = {name: {"eventstore_int_ip": address} for name, address in ADDRESSES.items()}
+    for host in ADDRESSES:
+        on(host, f"echo 'Db: {DATA}' >/etc/eventstore/database.yaml; echo {DATA} >/etc/eventstore/database.yaml.data")
     transfers.company.write("play.yml", json.dumps(plays))
     transfers.company.write("hosts.yml", json.dumps({"eventstore": {"hosts": hosts, "vars": variables}}))
     played = transfers.company.ansible("playbook", "-i", "hosts.yml", "play.yml")

@@ -167,7 +167,9 @@ def _list_ready(target: Target) -> list[exchange.Exchange]:
 
 def _describe_staged(target: Target) -> dict[str, t.Any]:
     journals = [each.journal for each in _list_ready(target)] if target.backups.disk is LOCAL else []
-    return {"staged": {"purpose": journals[0].purpose, "history": journals[0].history}} if journals else {}
+    return (
+        {"staged": {name: getattr(journals[0], name) for name in ("purpose", "history", "shared")}} if journals else {}
+    )
 
 
 def _drop_arrived(target: Target) -> None:
@@ -210,7 +212,8 @@ def _put_staged(target: Target) -> dict[str, t.Any]:
                 directories = found.staging if found.is_sealed else found.data_dirs
                 position = read_checkpoint(directories[copying.DB], database.WRITER) or 0
                 require_stopped(target, position)
-                return {"position": position, "previous": put(found, params, LOCAL)}
+                aside = put(found, params, LOCAL)
+                return {"position": position, "previous": aside if database.find(aside) else ""}
     raise ServiceError("the staged files of this restore are gone", where=params["data"], hint="Run the playbook again")
 
 
