@@ -89,6 +89,7 @@ def test_the_scavenge_is_refused_unless_the_loss_is_accepted(tmp_path: Path, mon
     admin, machine = mock.Mock(version="26.1.0"), mock.MagicMock()
     monkeypatch.setattr(f"{operation.__name__}.Admin.of", lambda *_given: admin)
     machine.open_files.return_value = scavenge.NodeFiles(tmp_path, tmp_path, tmp_path)
+    machine.find_corruption.return_value = {}
     machine.stops.target.return_value.name = "es1/database"
     params = {"name": "es1/database", "user": "", "password": "", "state": "scavenged", "every": 0}
     with pytest.raises(ServiceError, match="in 1 stream: s") as raised:
