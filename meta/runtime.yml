@@ -34,8 +34,8 @@ action_groups:
     - es_projection
     - es_promotion
     - es_refuse
-    - es_replay
     - es_repair
+    - es_replay
     - es_report
     - es_restore
     - es_restore_step

@@ -58,6 +58,7 @@
       loop: "{{ __repair_found.results | selectattr('is_due') | sort(attribute='is_in_sync') | map(attribute='item') }}"
       loop_control:
         loop_var: __repair_node
+      when: inventory_hostname in groups[eventstore_inventory_group | default('eventstore')] # not of a cluster that the same run has repaired before
 
 - name: Show the cluster
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
@@ -73,4 +74,4 @@
         name: eventstore.cluster.quorum
         tasks_from: end
       vars:
-        quorum_done: repaired as needed
+        quorum_done: checked for corruption
