@@ -8,10 +8,10 @@ import contextlib
 import grp
 import os
 import pwd
-import subprocess
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.programs import Program
 
 # The number of an account that an earlier task would make, were this not check mode; no one's files have it.
 NOT_YET_MADE = -2
@@ -51,7 +51,7 @@ def is_denied(path: str, user: str, group: str | None) -> bool:
         if os.geteuid() == 0 and not os.stat(path).st_mode & 0o004:
             gid = grp.getgrnam(group).gr_gid if group else account.pw_gid
             command, groups = ["/usr/bin/test", "-r", path], os.getgrouplist(user, gid)
-            return subprocess.call(command, user=account.pw_uid, group=gid, extra_groups=groups) == 1
+            return Program(command, user=account.pw_uid, group=gid, extra_groups=groups).wait() == 1
     return False
 
 
