@@ -156,12 +156,13 @@ def fill_empty_hosts(transfers: Transfers) -> tuple[float, float]:
         on(host, "echo 'deploy ALL=NOPASSWD: /usr/bin/rsync' >/etc/sudoers.d/rsync")
     copy = "rsync -aHS --fsync --rsync-path='sudo rsync' -e 'ssh -o StrictHostKeyChecking=no'"
     copy += f" {BACKUPS}/ deploy@%s:{DATA}/r"
-    began = time.monotonic()
+    began, processor = time.monotonic(), count_processor_seconds()
     on("es1", f"{copy % ADDRESSES['es2']} & {copy % ADDRESSES['es3']}; wait $!")
-    theirs = time.monotonic() - began
+    theirs, between = time.monotonic() - began, count_processor_seconds()
     for host in EMPTY:
         on(host, f"rm -r {DATA}/r")
     _seconds, ours = play(transfers, EMPTY, backup=backup.name)
+    print(f"CPU with planning: {count_processor_seconds() - between:.1f} s, rsync {between - processor:.1f} s")
     wanted = on("es1", f"cd {BACKUPS}/*/db; cksum chunk-*")
     assert all(on(host, f"cd {DATA}; cksum chunk-*") == wanted for host in EMPTY)
     written = measure_disk("es2") / backup.size
