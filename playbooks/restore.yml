@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Takes all nodes back to a backup or a point in time. Each node keeps the files that are already right, and gets the others while it still runs. The servers then
-# stop, exchange the files and start. The old data stay in before-restore-TIME. After an interruption, run it again.
+# Takes all nodes back to a backup or a point in time. Each node keeps the files that are already right, and gets the others while it still runs.
+# The servers then stop, exchange the files and start. The old data stay in before-restore-TIME. After an interruption, run it again.
 #   eventstore_backup_receive        command that brings back a backup which no machine has any more
 #   eventstore_backup_list           command that prints the names of these backups
 #   eventstore_backup_fetch          directory on the controller with fetched backups (default: backups)
