@@ -223,10 +223,9 @@ class Admission:
         cluster = self._sweep(awaits_election=True).view
         problem = conditions.check_refill(case, cluster)
         self._refuse([problem] if problem else [])
-        if len(case.nodes) == 1:
-            return places
-        # The other nodes of a manager keep their data.
-        working = [node for node in cluster.nodes if node.answers and node.state != "Initializing"]
+        # A node that has recovered by itself keeps its data, and so do the other nodes of a manager.
+        answering = [node for node in cluster.nodes if node.answers and node.state != "Initializing"]
+        working = answering if len(case.nodes) > 1 else cluster.in_sync
         return [place for place in places if not any(place.addresses & node.addresses for node in working)]
 
     def counts_for_quorum(self) -> bool:

@@ -258,3 +258,17 @@ def test_data_with_a_damaged_mark_may_be_from_before_the_restore(tmp_path: Path,
     refusal = decide(Start(replace(SOUND, last=last_data.read(config, str(tmp_path))), {"data": {"n1": "one/b@1"}}))
     assert refusal
     assert refusal.codes == ("two-databases",)
+
+
+@pytest.mark.parametrize("is_back", [False, True])
+def test_a_node_that_is_in_sync_again_after_its_exits_keeps_its_data(
+    monkeypatch: pytest.MonkeyPatch, is_back: bool
+) -> None:
+    monkeypatch.setattr(query, "ask", lambda *_asked: [*ONE_DOWN[:2], node(3, HEALTHY if is_back else REFUSED)])
+    files = MagicMock(keeps_down=False, look=lambda _occasion: [SOUND])
+    peers = Peers({"name": "c", "endpoints": ENDPOINTS, "cluster_size": 3})
+    admission = Admission(
+        files, peers, service="es", version="4.1.4", is_manager=False, start_empty=True, check_mode=False
+    )
+    admission.decide(Occasion.RUNNING)
+    assert admission.list_damaged() == ([] if is_back else [SOUND.place])
