@@ -237,6 +237,7 @@ class Control:
             self._wait_until_ready(result, self._provider.pid(), fresh=True)
             result.warnings += self.admission.let_in_later()
             self._wait_for_nodes(result)
+            self._await_exit_if_corrupt()
             self._note_data(result, timeout_s=DATABASE_TIMEOUT_S)
         lost_log.refuse(self.running.pids(), self.name)
 
@@ -314,6 +315,14 @@ class Control:
         error = ServiceError if "is not started" in text else NodeExited
         raise self._diagnose(text) or error(text, where=self.name, hint="Fix this; the manager starts them")
 
+    def _await_exit_if_corrupt(self) -> None:
+        """Raise NodeExited if the only node of a manager that was down is corrupt: it listens before it exits."""
+        if self._main is not None or len(self.running.node_commands) != 1 or not self._diagnose("", is_quick=True):
+            return
+        exited = wait_until(lambda: " exited after " in self._provider.output(), bool, timeout_s=NODES_TIMEOUT_S)
+        if exited.ok and (corrupt := self._diagnose("the node exited")):
+            raise corrupt
+
     def refuse_other_version(self, answer: t.Mapping[str, t.Any]) -> None:
         """Raise ServiceError if the node answers in another version, which has other options and behaviour."""
         running_version, wanted = answer.get("version", ""), self.running.options.version
@@ -340,13 +349,16 @@ class Control:
             return self._diagnose(problem) or NodeExited(problem, where=self.name, hint=hint)
         return ServiceError(problem, where=self.name, hint=hint)
 
-    def _diagnose(self, problem: str, *codes: str) -> NodeExited | None:
+    def _diagnose(self, problem: str, *codes: str, is_quick: bool = False) -> NodeExited | None:
         """Return the error for a node that has exited, if its files are corrupt."""
         from ansible_collections.eventstore.cluster.plugins.module_utils.service import diagnosis  # rarely used
 
+        seconds = 0.0 if is_quick else diagnosis.SCAN_S
         said = "\n".join([*exit_reasons.select_last_lines(self._provider.output(), OUTPUT_LINES), problem])
         findings = [
-            text for place in self.running.places() for text in diagnosis.diagnose_service(self.running, place, said)
+            text
+            for place in self.running.places()
+            for text in diagnosis.diagnose_service(self.running, place, said, seconds)
         ]
         if not findings:
             return None

@@ -70,7 +70,9 @@ def diagnose_service(running: ServiceProcesses, place: Place, output: str = "", 
         running.options.version, place.config, definition.environment, home=home, arguments=definition.argv[1:]
     )
     has_archive = settings.is_on("Archive.Enabled") is not False
-    reported = record.read(Path(place.db)).faults
+    reported = {}
+    with contextlib.suppress(OSError):  # nothing is known then
+        reported = record.read(Path(place.db)).faults
     # Only verify_data can find these, and start_empty is the way out where a repair is not possible.
     differing = [name for name, fault in reported.items() if fault.is_difference and database.CHUNK.fullmatch(name)]
     if differing:
