@@ -3,11 +3,13 @@
 
 from __future__ import annotations
 
+import contextlib
 import shutil
 import subprocess
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.disk import lock_directory
 from tests.advice import read_advice
 from tests.lab_site import Site, has_full_cluster, lose_power, stored, wait_for
 from tests.plays.test_restore import RESTORE, added, back_up, works
@@ -43,13 +45,18 @@ def test_a_restore_that_was_killed_after_one_machine_is_abandoned_by_one_command
     there = {*cluster.lab.glob("node*/data/before-restore-*")}
     note = cluster.lab / "node1/config/database.yaml.history"
     before = note.read_text()  # which may be of another test's restore
-    with cluster.start(RESTORE, *backup, "-e", "stop_cluster=cluster1", "--forks", "1") as killed:
-        wait_for(lambda: before not in note.read_text())
-        killed.kill()
-    wait_for(lambda: not works("es_restore"))  # the module outlives its controller
+    with contextlib.ExitStack() as locks:
+        with cluster.start(RESTORE, *backup, "-e", "stop_cluster=cluster1", "--forks", "1") as killed:
+            wait_for((cluster.lab / "node1/config/database.yaml.hold").exists)
+            for host in ("node2", "node3"):  # so that they keep their data even if the kill comes late
+                locks.enter_context(lock_directory(cluster.lab / host / "data", "is still staging"))
+            wait_for(lambda: before not in note.read_text())
+            killed.kill()
+        wait_for(lambda: not works("es_restore"))  # the module outlives its controller
+        said = cluster.refused(STATUS)
     finish, abandon = (
         advice.commands[0]
-        for advice in read_advice(cluster.refused(STATUS))
+        for advice in read_advice(said)
         if advice.commands[0].playbook in ("restore", "start") and advice.commands[0].arguments
     )
     assert backup[3] in finish.arguments
