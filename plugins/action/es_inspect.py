@@ -66,7 +66,7 @@ class ActionModule(HostAction):
         condition = None if params["fetch"] else params["located"].get(self.host, {}).get("condition")
         if condition and condition["end"] > LARGE_BYTES and params["since"] is None:
             size, duration = format_byte_size(condition["end"]), meter.format_duration(condition["end"] / BYTES_PER_S)
-            show(f"Reading up to {size} on {self.host}, which can take {duration}. To read less, add -e since=2h")
+            show(f"Reading up to {size} on {self.host}, which can take {duration}. To read less, add `-e since=2h`")
         result = self._read(params, export=None if self._task.check_mode else params["export"])
         found, page = result["summary"], {key: result.pop(key, None) for key in ("page", "next")}
         if condition and not params["backup"]:

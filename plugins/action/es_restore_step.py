@@ -233,7 +233,8 @@ class ActionModule(Action):
             remedies = [Remedy("To list the backups", Playbook("backups"))]
             text = "\n".join([f"{request.refused} No usable source was found:", *errors])
             raise ServiceError(text, codes=["restore-corrupt"], remedies=remedies)
-        choice, loss = (next(iter(restore.recall(what).values()), {}) for what in ("choice", "loss"))
+        choice: Result = next(iter(restore.recall("choice").values()), {})
+        loss: Result = next(iter(restore.recall("loss").values()), {})
         if not restore.asked["copy"]:
             story = [*choice.get("lines", ()), *loss.get("lines", ())] or self._explain_no_preview()
             restore.note("story", {"lines": story, "shared": loss.get("shared", self._recall_shared())}, CONTROLLER)

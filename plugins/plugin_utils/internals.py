@@ -70,7 +70,11 @@ class Base(ActionBase):
 
     def copy_for(self: _Action, connection: t.Any) -> _Action:
         """Make the same action with another connection."""
-        loaders = {"loader": self._loader, "templar": self._templar, "shared_loader_obj": self._shared_loader_obj}
+        loaders: Result = {
+            "loader": self._loader,
+            "templar": self._templar,
+            "shared_loader_obj": self._shared_loader_obj,
+        }
         return type(self)(task=self._task, connection=connection, play_context=connection._play_context, **loaders)
 
     def load_action(self, name: str, **given: t.Any) -> ActionBase:

@@ -75,7 +75,7 @@ def check_groups(groups: Groups, names: t.Collection[Name], watch_s: float) -> t
         found = groups.sample(suspects)
         latest.update(found)
         unread.update(suspects - found.keys())
-        suspects.intersection_update(filter(is_suspect, found))
+        suspects.intersection_update(name for name in found if is_suspect(name))
         return not suspects
 
     wait_until(are_cleared, bool, timeout_s=watch_s, longest_pause_s=POLL_S)

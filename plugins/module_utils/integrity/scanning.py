@@ -106,7 +106,8 @@ def scan(
 
     After the suspects, it stops once ``is_enough``, which is told whether there is a fault. Return whether it read all.
     """
-    files: list[tuple[int, ChunkFile | IndexFile]] = [*enumerate(found.chunks)][::-1]
+    files: list[tuple[int, ChunkFile | IndexFile]] = [*enumerate(found.chunks)]
+    files.reverse()
     files += enumerate(found.index_files)
     has_fault = bool(found.faults)
     with meter.step("verifying checksums", sum(file.size for _number, file in files), read_only=True):

@@ -107,7 +107,8 @@ def _pair_records(
     overlapping = (copy for copy in copies if copy.first <= file.last and file.first <= copy.last)
     for new in itertools.chain.from_iterable(tail.read_records(staging[DB], it, file.start) for it in overlapping):
         while current and current.position < new.position:
-            current, reached = next(own, None), reached + current.length
+            reached += current.length
+            current = next(own, None)
         if new.position >= file.end or (current is None and reached != file.used):
             return
         yield current if current and current.position == new.position else None, new

@@ -77,7 +77,7 @@ def test_a_recent_backup_before_a_scavenge_is_not_repeated(
     made: list[object] = []
     then = json.loads((stored / "jobs/last-run-backup").read_text())["time"]
     monkeypatch.setattr(time, "time", lambda: then + hours * 3600)
-    monkeypatch.setattr(jobs, "back_up", lambda settings, **_options: made.append(settings))
+    monkeypatch.setattr(jobs, "back_up", lambda settings, **_options: made.append(settings) or "made")
     jobs._back_up_first({"nodes": [{"data": str(stored / "jobs")}]})
     assert len(made) == backups
 
