@@ -304,6 +304,7 @@ OPENED: dict[str, t.Callable[[Path], None]] = {
 TOGETHER = ("ballot.chk", "chaser.chk", "epoch.chk", "events.log", "chunk-000000.000000")
 FILES = sorted(path for path in STORED.rglob("*") if path.is_file() and path.name not in TOGETHER)
 FILES = [path for path in FILES if "2.3.0-recovery" not in path.parts]  # see test_stored_recovery.py
+FILES = [path for path in FILES if STORED / "2.4.0/backups" not in path.parents]  # see test_stored_backups.py
 
 
 @pytest.mark.parametrize("path", FILES, ids=lambda path: str(path.relative_to(STORED)))
