@@ -134,12 +134,6 @@ def _read_chunk(path: Path, writer: int) -> Chunk:
 def has_checksum(path: Path, descriptor: int) -> bool:
     """Tell whether an open file of a node or a backup must match an MD5 that the server wrote into it."""
     if path.name == database.INDEX_MAP or find_table_names(path.name) == [path.name]:
-        # The server uses no part of an index whose map has only a placeholder for its checksum.
-        with (
-            contextlib.suppress(FileNotFoundError),
-            open_without_links(path.with_name(database.INDEX_MAP)) as index_map,
-        ):
-            return index_map.read(32) != b"0" * 32
         return True
     if not database.CHUNK.fullmatch(path.name):
         return False
