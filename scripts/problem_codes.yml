@@ -192,14 +192,6 @@ codes:
     remedy: >-
       Stop no other node. Read the reason in the message and the log of the leader; playbook `fetch_logs` downloads it.
 
-  cannot-resign:
-    severity: [refusal]
-    meaning: >-
-      A switchover was requested from a leader of 5.x or earlier. These versions cannot resign.
-    remedy: >-
-      Restart the leader's services, so that another node is elected. Playbook `move_leader` does that for these
-      versions.
-
   cannot-repair:
     severity: [refusal]
     meaning: >-
@@ -208,6 +200,14 @@ codes:
     remedy: >-
       Bring back the hosts that could not be read, or scavenge the other nodes if they still have erased events. Otherwise
       let the node replicate from scratch with `start_empty`, or restore a backup.
+
+  cannot-resign:
+    severity: [refusal]
+    meaning: >-
+      A switchover was requested from a leader of 5.x or earlier. These versions cannot resign.
+    remedy: >-
+      Restart the leader's services, so that another node is elected. Playbook `move_leader` does that for these
+      versions.
 
   cannot-start:
     severity: [start]
@@ -1469,6 +1469,18 @@ codes:
       If the voters can run again, start them with playbook `start`; then nothing is lost. If they never return,
       exchange the roles in the inventory, and run playbook `promote` with `lost` and `stop_cluster`, as the message
       shows.
+  option-invalid:
+    severity: [refusal]
+    meaning: >-
+      A playbook option has a value of the wrong type, has no value, or was cut at a space.
+    remedy: >-
+      Correct the value as the message shows. Pass a value that contains spaces as JSON.
+  option-unknown:
+    severity: [refusal]
+    meaning: >-
+      An extra variable looks like a misspelling or a synonym of an option of this playbook.
+    remedy: >-
+      Use the name that the message suggests. If the variable is your own, set it in the inventory instead.
   options-unknown:
     severity: [warning]
     meaning: >-
@@ -1609,18 +1621,6 @@ codes:
       For a cluster without TLS, set `eventstore_tls: insecure`, or omit `tls` in the module. If only this node runs
       without TLS, correct its configuration: it cannot join nodes that use TLS.
 
-  option-invalid:
-    severity: [refusal]
-    meaning: >-
-      A playbook option has a value of the wrong type, has no value, or was cut at a space.
-    remedy: >-
-      Correct the value as the message shows. Pass a value that contains spaces as JSON.
-  option-unknown:
-    severity: [refusal]
-    meaning: >-
-      An extra variable looks like a misspelling or a synonym of an option of this playbook.
-    remedy: >-
-      Use the name that the message suggests. If the variable is your own, set it in the inventory instead.
   point-misnamed:
     severity: [refusal]
     meaning: >-
