@@ -110,6 +110,7 @@ rank:
   returned: with O(locate), if the machine has a log
   type: list
 condition:
+  version_added: 2.4.0
   description: The readable C(end) of the log, its C(faults), the bytes that scavenges C(removed), and C(is_running).
   returned: with O(locate), if the machine has a log
   type: dict
@@ -130,10 +131,22 @@ summary:
     size: {description: Their size., type: int}
     first: {description: "The C(position), C(time), C(stream), C(number) and C(type) of the first one.", type: dict}
     last: {description: The same of the last one., type: dict}
-    generated: {description: How many of the events were written by projections or the server., type: int}
-    first_of_clients: {description: The first of the other events., type: dict}
-    listed: {description: "With O(show=events), the first 1,000 events.", type: list}
-    warnings: {description: "What the summary leaves out, and what is wrong with the log.", type: list}
+    generated:
+      description: How many of the events were written by projections or the server.
+      type: int
+      version_added: 2.4.0
+    first_of_clients:
+      description: The first of the other events.
+      type: dict
+      version_added: 2.4.0
+    listed:
+      description: "With O(show=events), the first 1,000 events."
+      type: list
+      version_added: 2.4.0
+    warnings:
+      description: "What the summary leaves out, and what is wrong with the log."
+      type: list
+      version_added: 2.4.0
     stream_count: {description: The number of streams., type: int}
     is_stream_count_exact: {description: "False above 100,000 streams, where it is an estimate.", type: bool}
     streams:
@@ -145,7 +158,10 @@ summary:
     deletions: {description: "The last 1,000 of them, with C(position), C(time), C(stream) and C(how).", type: list}
     elections: {description: "The last 1,000 elections, with C(position), C(time) and C(epoch).", type: list}
     scavenged_until: {description: "The end of the last scavenged chunk in the span, or 0.", type: int}
-    scavenge_point: {description: "The last scavenge point, if it follows a listed deletion.", type: dict}
+    scavenge_point:
+      description: "The last scavenge point, if it follows a listed deletion."
+      type: dict
+      version_added: 2.4.0
     timeline: {description: The C(events) in each interval of C(seconds) from C(start) on., type: dict}
 """
 
