@@ -3,6 +3,7 @@
 # Shows what was written by stream and type, which streams were deleted, and what fills the disk. Reads the files of the node with the newest
 # log; choose another machine with --limit. Changes nothing there, and needs no running server.
 #   -e since=<point> -e before=<point> only this span; a point is a time with a zone, as 2026-12-18T14:05Z, or a position
+#   -e until=<point>                   the same as before; Ansible warns that this name is reserved
 #   -e backup_name=<name>              a backup in place of a node's log, or latest
 #   -e aside=before-restore-<time>     data that promote or restore has put aside, in place of a node's log
 #   -e show=deletions, -e show=sizes   one part in full
