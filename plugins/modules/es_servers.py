@@ -135,10 +135,24 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import old_data
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish, require_yaml
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.payload import compile_once
+
+
+def read_notes(nodes: list[t.Any]) -> dict[str, t.Any]:
+    """Return the results of the scheduled jobs, and the space that set-aside data holds."""
+    # Imported here, after compile_once.
+    from ansible_collections.eventstore.cluster.plugins.module_utils.backup import old_data
+    from ansible_collections.eventstore.cluster.plugins.module_utils.operations import results
+
+    try:
+        noted = results.describe_jobs(nodes[0]["options"]["Db"])
+        if noted and (old := old_data.measure(nodes))["bytes"]:
+            noted["old_data"] = old
+    except (OSError, EventStoreError):  # as without become: the jobs are unknown, and the rest still counts
+        return {}
+    return noted
 
 
 def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
@@ -153,7 +167,6 @@ def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.reading import read_record
     from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.types import follow_configs
     from ansible_collections.eventstore.cluster.plugins.module_utils.log.lacking import date_replicas
-    from ansible_collections.eventstore.cluster.plugins.module_utils.operations import results
     from ansible_collections.eventstore.cluster.plugins.module_utils.service import lost_log
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.planned import find_second_services
     from ansible_collections.eventstore.cluster.plugins.module_utils.take_over.find_servers import (
@@ -180,19 +193,13 @@ def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
             node["replicated_until"] = date_replicas(voters[node["name"]], params["replicas"])
     # A node that runs reports its own disk.
     down = [node for node, seen in zip(nodes, inspected) if not seen["running"] or seen.get("reason")]
-    try:
-        noted = results.describe_jobs(nodes[0]["options"]["Db"]) if inspected else {}
-        if noted and (old := old_data.measure(nodes))["bytes"]:
-            noted["old_data"] = old
-    except (OSError, EventStoreError):  # as without become: the jobs are unknown, and the rest still counts
-        noted = {}
     return {
         **({"deployed": record} if record else {}),
         "changed": False,
         "problems": [problem.facts() for problem in (*find_second_services(nodes), *find_full_disks(down))],
         "lost_logs": [lost._asdict() for node in nodes for lost in lost_log.find_of_node(node["config"])],
         "nodes": inspected,
-        "noted": noted,
+        "noted": read_notes(nodes) if inspected else {},
     }
 
 

@@ -25,7 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server imp
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import group_by_statement
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import configuration, matrix, routes
-from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.support import find_known_defects
+from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.support import describe_known_defects
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import Version
 
 HopFacts = t.Mapping[str, t.Any]
@@ -152,7 +152,7 @@ def _describe_hop(hop: routes.Hop, plan: Plan) -> dict[str, t.Any]:
             if crossing.one_way
         ],
         "notes": [
-            *(f"{defect.text}. {defect.hint}" for defect in find_known_defects(hop.end)),
+            *describe_known_defects(hop.end),
             *(crossing.note for crossing in passed if crossing.note),
             *(["No upgrade guide names this hop; it is known only from what was measured"] * hop.edge.is_only_measured),
         ],

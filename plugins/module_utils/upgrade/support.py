@@ -98,6 +98,14 @@ def find_known_defects(version: Version) -> t.Iterator[Problem]:
             yield Problem("known-defect", f"{version}: {defect.text}", f"Upgrade to {fixed} or later")
 
 
+def describe_known_defects(version: Version) -> list[str]:
+    """Describe the known defects of a version, grouped by the release that fixes them."""
+    by_fix: dict[str, list[str]] = {}
+    for defect in find_known_defects(version):
+        by_fix.setdefault(defect.hint, []).append(defect.text)
+    return [". ".join([*texts, fix]) for fix, texts in by_fix.items()]
+
+
 __all__ = [
     "DEFECTS",
     "LONG_TERM",
@@ -105,6 +113,7 @@ __all__ = [
     "RELEASED",
     "check_vendor_support",
     "find_end_of_support",
+    "describe_known_defects",
     "find_known_defects",
     "name_supported_releases",
 ]
