@@ -82,10 +82,10 @@ def es_upgrade_plan(
     if not found["lines"]:
         return found
     versions = [*(member["es_version"] for member in gossip["members"]), *(hop["to"] for hop in found["hops"])]
-    told = [note for hop in found["hops"] for note in hop["notes"]]  # among them the defects of what is to come
+    told = " ".join(note for hop in found["hops"] for note in hop["notes"])  # among them the defects of what is to come
     today = datetime.now(timezone.utc).date()
     advice = support.check_vendor_support(versions, today, hint=support.name_supported_releases(today))
-    new = format_problem_lines([problem.facts() for problem in advice if f"{problem.text}. {problem.hint}" not in told])
+    new = format_problem_lines([problem.facts() for problem in advice if problem.text not in told])
     # As the lines above them, which fit next to what Ansible puts before them.
     return {
         **found,

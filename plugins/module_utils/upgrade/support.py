@@ -112,8 +112,8 @@ __all__ = [
     "READ",
     "RELEASED",
     "check_vendor_support",
-    "find_end_of_support",
     "describe_known_defects",
+    "find_end_of_support",
     "find_known_defects",
     "name_supported_releases",
 ]
