@@ -71,7 +71,9 @@ FILLER = "sanity"
 SMALL_TABLE = '(echo 4096 >/proc/sys/net/ipv4/tcp_child_ehash_entries) 2>/dev/null; exec "$@"'
 APART = ["unshare", "--net", "sh", "-c", SMALL_TABLE, "sh"]
 APART += ["unshare", "--mount", "--pid", "--net", "--ipc", "--fork", "--kill-child", "--mount-proc"]
-APART += ["sh", "-c", 'ip link set lo up && "$@"; exit $?', "sh"]
+# The small table also limits how many closed connections the kernel remembers, and timers signal with those.
+KEEP_CLOSED = "(echo 65536 >/proc/sys/net/ipv4/tcp_max_tw_buckets) 2>/dev/null"
+APART += ["sh", "-c", f'{KEEP_CLOSED}; ip link set lo up && "$@"; exit $?', "sh"]
 
 
 def main() -> int:

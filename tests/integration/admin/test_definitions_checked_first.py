@@ -180,7 +180,7 @@ def test_what_status_makes_of_a_status(shown: str, codes: list[str]) -> None:
 
 def test_the_lines_of_a_reason_are_joined_by_spaces() -> None:
     found = projections.read({"projections": [{"name": "a", "status": "Faulted", "stateReason": "It failed.\r\nAt 3"}]})
-    assert found == [("a", "Faulted", "It failed. At 3")]
+    assert [(each.name, each.status, each.reason) for each in found] == [("a", "Faulted", "It failed. At 3")]
 
 
 @pytest.mark.parametrize("lingers", range(5))

@@ -21,6 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.service
 from tests.doubles.database import Database
 from tests.doubles.windows import services
 from tests.integration.windows import test_registration as simulated
+from tests.lab_site import wait_for
 
 OWN, OTHER = "7f3c1f0e-7e53-4a8e-9a60-4bd8e0f4a1f2", "1d1ebd7c-12dc-412a-a5b2-aa387e00598c"
 LAST_BYTES = itertools.count(1)
@@ -203,6 +204,7 @@ def test_a_running_node_is_held_only_with_its_stop(machine: Machine, monkeypatch
     if isinstance(machine, Linux):  # its stand-in makes no database
         machine.fill()
     assert machine.bring("started") == ()
+    wait_for(lambda: any((machine.db / "writer.chk").read_bytes()))  # an empty log may be left behind
     running = machine.list_processes()
 
     before = machine.config.read_text()
