@@ -5,7 +5,7 @@
 #   eventstore_admin_password     also compares this inventory with the options of the running nodes, and names the differences
 #   -e adopt_inventory=FILE.yml   file to write on this computer (default: adopted.yml); must not exist. A cluster of the vendor's package is named after it:
 #                                 orders.yml makes orders
-- name: Check that there are machines
+- name: Check that the inventory has hosts
   ansible.builtin.import_playbook: check_group.yml
   vars:
     check_playbook: adopt
@@ -35,7 +35,7 @@
         search: "{{ es_internal_ip is undefined and eventstore_int_ip is undefined }}"
       register: adopt_found
 
-    - name: Check that every node runs, and was found
+    - name: Check that a running node was found on every machine
       ansible.builtin.fail:
         msg: "{{ adopt_stopped if adopt_found.stopped else adopt_contained if adopt_containers else adopt_elsewhere if adopt_addresses
           else adopt_unset if adopt_found.elsewhere else adopt_none }}"
@@ -55,7 +55,7 @@
         or ansible_play_hosts | map('extract', hostvars, ['adopt_found', 'servers']) | flatten == []
 
     # Their certificates are public, and without them no playbook can ask the nodes.
-    - name: Create the folder of the CAs that the nodes trust
+    - name: Create the directory for trusted CAs
       ansible.builtin.file:
         path: "{{ adopt_certificates }}/ca"
         state: directory

@@ -26,7 +26,7 @@
       when: certificates_authority is not skipped
       run_once: true
 
-    - name: Try the certificates on the nodes that run
+    - name: Test the certificates against the running nodes
       eventstore.cluster.es_certificates:
         state: tried
       register: certificates_result

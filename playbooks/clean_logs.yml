@@ -24,7 +24,7 @@
       run_once: true
 
     # Nodes do not hold their log files open, so they need no signal (measured on 3.4.0 and 4.1.4).
-    - name: Remove the directories of days before
+    - name: Remove expired log directories
       eventstore.cluster.es_data:
         directories: "{{ clean_logs_paths }}"
         days: "{{ clean_logs_days | default(30) | int }}"

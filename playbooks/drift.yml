@@ -14,27 +14,27 @@
   vars:
     drift_found: "{{ drift_first if drift_again is skipped else drift_again }}"
   tasks:
-    - name: Ask every node for its options
+    - name: Read the options of every node
       eventstore.cluster.es_drift: &user
         user: "{{ eventstore_admin_user | default(omit) }}"
         password: "{{ eventstore_admin_password | default(omit) }}"
       register: drift_first
       run_once: true
 
-    - name: Ask again at the deployed addresses, if a node was not compared
+    - name: Retry unanswered nodes at their deployed addresses
       when: drift_first.compared | length < preflight_plan.endpoints | selectattr('kind', 'eq', 'database') | length
       block:
-        - name: Read where the nodes of each machine are deployed
+        - name: Read the deployed node addresses
           eventstore.cluster.es_servers:
             nodes: "{{ preflight_plan.hosts[inventory_hostname].nodes }}"
           register: status_services
 
-        - name: Ask every node for its options there
+        - name: Read the options of every node at its deployed address
           eventstore.cluster.es_drift: *user
           register: drift_again
           run_once: true
 
-    - name: Check that the nodes run as planned
+    - name: Check for configuration drift
       eventstore.cluster.es_refuse:
         problems: "{{ drift_found.problems }}"
       when: drift_found.problems | length > 0

@@ -13,7 +13,7 @@
   strategy: ansible.builtin.linear
   gather_facts: false
   tasks:
-    - name: Read where the nodes of each machine are deployed
+    - name: Read the deployed node addresses
       eventstore.cluster.es_servers:
         nodes: "{{ preflight_plan.hosts[inventory_hostname].nodes }}"
       register: status_services
@@ -26,7 +26,7 @@
         all: false
       register: fetch_logs_done
 
-    - name: Say where the file is
+    - name: Show the path of the file
       eventstore.cluster.es_report:
         outcome: ["{{ fetch_logs_found if fetch_logs_files | sum > 0 else fetch_logs_nothing }}"]
       vars:

@@ -13,7 +13,7 @@
   vars:
     check_playbook: full_stop_upgrade
 
-- name: Plan the hop, and install the new version next to the old one
+- name: Plan the upgrade and install the new version next to the old one
   hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_without_lost(hostvars | default({})) }}"
   strategy: ansible.builtin.linear
   gather_facts: false
@@ -29,7 +29,7 @@
       upgrade_shortest: "{{ 'true' if lookup('eventstore.cluster.es_option', 'upgrade_shortest') else '' }}"
       lost: "{{ preflight_plan.lost | default([]) | join(',') }}"
   tasks:
-    - name: Plan the hop
+    - name: Plan the upgrade
       ansible.builtin.import_role:
         name: eventstore.cluster.upgrade
         tasks_from: main.yml
@@ -39,7 +39,7 @@
         name: eventstore.cluster.upgrade
         tasks_from: stage.yml
 
-- name: Stop all nodes, the leader last, and start them in the new version, one machine first
+- name: Stop all nodes and start them with the new version
   hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_without_lost(hostvars | default({})) }}"
   strategy: ansible.builtin.linear
   gather_facts: false

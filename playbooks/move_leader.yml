@@ -41,7 +41,7 @@
       vars:
         quorum_until: healthy
 
-    - name: Check that the wanted node is leader
+    - name: Check that the requested node is the leader
       ansible.builtin.fail:
         msg: "{{ move_leader_now }} is leader, because its log was the longest when the old leader exited. Run this again when there are fewer writes."
       vars:

@@ -30,7 +30,7 @@
         name: eventstore.cluster.services
         tasks_from: service
 
-    - name: Look for updates, and for reasons to reboot
+    - name: Check for pending updates and reboots
       eventstore.cluster.es_patch:
         update: "{{ eventstore_turn.patch | default([]) | length == 0 }}"
       check_mode: true
@@ -86,7 +86,7 @@
   strategy: ansible.builtin.linear
   gather_facts: false
   tasks:
-    - name: Check that the machine runs what it has installed
+    - name: Check that the installed updates are in effect
       eventstore.cluster.es_patch:
         update: false
         verify: true

@@ -14,12 +14,12 @@
   vars:
     preflight_playbook: remove
   tasks:
-    - name: Check that no other service runs a node in the place of this cluster's
+    - name: Check that no other service runs this cluster's nodes
       ansible.builtin.import_role:
         name: eventstore.cluster.preflight
         tasks_from: others
 
-    - name: Ask the nodes where they are deployed
+    - name: Use the deployed addresses of the nodes
       ansible.builtin.import_role:
         name: eventstore.cluster.preflight
         tasks_from: follow

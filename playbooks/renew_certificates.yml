@@ -9,13 +9,13 @@
   vars:
     check_playbook: renew_certificates
 
-- name: Let all nodes trust the CAs of all certificates
+- name: Distribute the trusted CAs to all nodes
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   strategy: ansible.builtin.linear
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Check that no other service runs a node in the place of this cluster's
+    - name: Check that no other service runs this cluster's nodes
       ansible.builtin.import_role:
         name: eventstore.cluster.preflight
         tasks_from: others
@@ -25,7 +25,7 @@
         name: eventstore.cluster.certificates
         tasks_from: check
 
-    - name: Ask every node
+    - name: Query every node
       eventstore.cluster.es_gossip_facts:
         cluster: "{{ preflight_plan.cluster }}"
         await_election: true
@@ -40,7 +40,7 @@
       vars:
         certificates_part: "{{ 'authorities' if ansible_facts.es_gossip.has_quorum else 'all' }}"
 
-    - name: Check which nodes have other files than they have read
+    - name: Find the nodes that need a reload
       ansible.builtin.import_role:
         name: eventstore.cluster.services
         tasks_from: service
@@ -73,7 +73,7 @@
         services_state: reloaded
       when: certificates_result is changed and not ansible_check_mode
 
-- name: Let the nodes trust no other CA
+- name: Remove trust in the old CAs
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   strategy: ansible.builtin.linear
   gather_facts: false
@@ -89,7 +89,7 @@
         name: eventstore.cluster.services
         tasks_from: service
 
-    - name: Reload the nodes that do not
+    - name: Reload the nodes that serve an old certificate
       ansible.builtin.import_role:
         name: eventstore.cluster.services
         tasks_from: reload

@@ -13,7 +13,7 @@
   vars:
     check_playbook: rolling_upgrade
 
-- name: Plan the hop, and install the new version next to the old one
+- name: Plan the upgrade and install the new version next to the old one
   hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_without_lost(hostvars | default({})) }}"
   strategy: ansible.builtin.linear
   gather_facts: false
@@ -29,12 +29,12 @@
         preflight_other_version: true
         preflight_certificates: true
 
-    - name: Plan the hop, install the new version, and start stopped machines
+    - name: Plan the upgrade, install the new version, and start stopped machines
       ansible.builtin.import_role:
         name: eventstore.cluster.upgrade
         tasks_from: prepare.yml
 
-- name: Upgrade one machine after the other, the leader's last
+- name: Upgrade one machine at a time, the leader last
   hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_leader_last(groups, hostvars | default({}))
     | eventstore.cluster.es_without_lost(hostvars | default({})) }}"
   strategy: ansible.builtin.linear

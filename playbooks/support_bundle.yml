@@ -9,24 +9,24 @@
   vars:
     check_playbook: support_bundle
 
-- name: Collect what explains the cluster
+- name: Collect a support bundle
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   strategy: ansible.builtin.linear
   gather_facts: false
   tasks:
-    - name: Read where the nodes of each machine are deployed
+    - name: Read the deployed node addresses
       eventstore.cluster.es_servers:
         nodes: "{{ preflight_plan.hosts[inventory_hostname].nodes }}"
       register: status_services
 
-    - name: Collect what each machine knows
+    - name: Collect diagnostics from each machine
       eventstore.cluster.es_collect:
         path: "{{ support_directory | default(lookup('ansible.builtin.env', 'PWD')) }}"
         user: "{{ eventstore_admin_user | default(omit) }}"
         password: "{{ eventstore_admin_password | default(omit) }}"
       register: support_done
 
-    - name: Say where the file is
+    - name: Show the path of the file
       eventstore.cluster.es_report:
         outcome: ["Collected in {{ support_done.archive }}. Secrets are masked; read it before you give it away"]
       run_once: true

@@ -11,7 +11,7 @@
   vars:
     check_playbook: take_over
 
-- name: Check all machines, and prepare them without a stop
+- name: Check and prepare all machines while the nodes run
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   gather_facts: false
   strategy: ansible.builtin.linear
@@ -37,7 +37,7 @@
         name: eventstore.cluster.preflight
         tasks_from: look.yml
 
-    - name: Ask every node
+    - name: Query every node
       eventstore.cluster.es_gossip_facts:
         cluster: "{{ preflight_plan.cluster }}"
         await_election: true
@@ -62,7 +62,7 @@
       when: take_over_plan.lines | length > 0
       run_once: true
 
-    - name: Install the software, as the package has it
+    - name: Copy the software from the installed package
       ansible.builtin.import_role:
         name: eventstore.cluster.distribution
         tasks_from: install.yml
@@ -85,15 +85,15 @@
       loop: "{{ take_over_plan.order }}"
       changed_when: false
 
-- name: Take over the nodes, one machine after the other
+- name: Take over the nodes one machine at a time
   hosts: take_over_turns
   gather_facts: false
   strategy: ansible.builtin.linear
   serial: 1
   tasks:
-    - name: Work on this machine
+    - name: Take over this machine
       block:
-        - name: Let the other service run the node
+        - name: Switch the node to the other service
           ansible.builtin.import_role:
             name: eventstore.cluster.services
             tasks_from: service.yml
@@ -115,7 +115,7 @@
   gather_facts: false
   strategy: ansible.builtin.linear
   tasks:
-    - name: Keep updates that no one asked for away from the services
+    - name: Protect the services from automatic updates
       eventstore.cluster.es_patch:
         update: false
         services: "{{ preflight_plan.hosts[inventory_hostname].nodes | map(attribute='service') }}"

@@ -17,18 +17,18 @@
         cluster: "{{ preflight_plan.cluster }}"
       run_once: true
 
-    - name: Plan the hops
+    - name: Plan the upgrade path
       ansible.builtin.set_fact:
         upgrade_plan: "{{ ansible_facts.es_gossip | eventstore.cluster.es_upgrade_plan(preflight_plan, upgrade_to | default('')) }}"
       run_once: true
 
-    - name: Check that there is a route to the version
+    - name: Check that an upgrade path exists
       eventstore.cluster.es_refuse:
         problems: "{{ upgrade_plan.problems }}"
       when: upgrade_plan.problems | length > 0
       run_once: true
 
-    - name: Show the hops
+    - name: Show the upgrade path
       eventstore.cluster.es_report:
         outcome: "{{ upgrade_plan.lines }}"
       run_once: true

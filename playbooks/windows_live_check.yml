@@ -3,7 +3,7 @@
 # Tests the collection on a real Windows host, which its authors did not have. Removes everything that it creates.
 #   ansible-playbook eventstore.cluster.windows_live_check -i inventory -e windows_live_check=yes --limit HOST
 # Reserves one URL, writes one file in C:\Windows\Temp, and unpacks a small archive there twice. Installs, starts and stops no service.
-- name: Check that there are machines
+- name: Check that the inventory has hosts
   ansible.builtin.import_playbook: check_group.yml
   vars:
     check_playbook: windows_live_check

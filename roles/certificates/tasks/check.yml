@@ -7,7 +7,7 @@
   run_once: true
   register: certificates_checked
 
-- name: Check that this machine has the key that the controller does not have
+- name: Check that the private key exists on this machine
   eventstore.cluster.es_certificates:
     part: authorities # the present certificate stays
   check_mode: true

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # In the last turn, more than one machine is left only if another node became leader in the meantime.
-- name: Work on this machine
+- name: Take over this machine
   block:
     - name: Restart this machine
       ansible.builtin.import_role:

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Find pending restarts, if no play before has
+- name: Find pending restarts, unless already known
   ansible.builtin.include_tasks: check.yml
   when: services_results is undefined
 
-- name: Restart this machine if a restart is pending and it need not wait
+- name: Restart this machine if required, unless it must go last
   ansible.builtin.import_role:
     name: eventstore.cluster.services
     tasks_from: in_turn

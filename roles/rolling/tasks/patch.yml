@@ -1,28 +1,28 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # For a play with serial: 1, as its last role.
-- name: Skip this machine if it needs nothing, or is done
+- name: Skip this machine if it is up to date
   ansible.builtin.meta: end_batch
   when: not rolling_patch | bool or inventory_hostname in __rolling_patched
 
-- name: Work on this machine
+- name: Take over this machine
   block:
     - name: Ask which node is leader
       eventstore.cluster.es_gossip_facts:
         cluster: "{{ preflight_plan.cluster }}"
         await_election: true
 
-    - name: Leave the machine of the leader until last
+    - name: Defer the leader's machine
       when:
         - not rolling_last_turn | bool
         - (ansible_facts.es_gossip.master or {}).host | default('') == inventory_hostname
       block:
         # The name is that under which role services registers a machine's turn.
-        - name: Note that the machine of the leader is left until last # noqa: var-naming[no-role-prefix]
+        - name: Record that the leader's machine is deferred # noqa: var-naming[no-role-prefix]
           ansible.builtin.set_fact:
             services_patched: {postponed: true}
 
-        - name: Skip the machine of the leader
+        - name: Skip the leader's machine
           ansible.builtin.meta: end_batch
 
     - name: Update this machine

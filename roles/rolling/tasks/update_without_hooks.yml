@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Work on this machine
+- name: Take over this machine
   block:
     - name: Update this machine
       ansible.builtin.import_role:

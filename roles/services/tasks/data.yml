@@ -11,7 +11,7 @@
   when: database_remove_data | default('') not in ['', preflight_plan.cluster_name]
   run_once: true
 
-- name: Check that the removal has failed on no machine
+- name: Check that the removal succeeded on every machine
   ansible.builtin.fail:
     msg: >-
       No data were removed, because the removal failed before on {{ services_failed | join(', ') }}. Fix the cause and run it again, or exclude these

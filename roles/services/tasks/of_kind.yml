@@ -4,10 +4,10 @@
 - name: Plan the cluster
   ansible.builtin.import_tasks: plan.yml
 
-- name: Work on the services of this machine, if they are of this kind
+- name: Manage this machine's services of the requested kind
   when: (__services_host.manager is mapping) == ('eventstore.cluster.manager' in ansible_parent_role_names)
   block:
-    - name: Write, start, stop, restart or remove them
+    - name: Apply the requested state
       ansible.builtin.include_tasks: "{{ services_entry | default('service') }}.yml"
 
     - name: Return the results

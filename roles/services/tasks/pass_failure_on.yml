@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # The end of a rescue that only cleans up. Ansible has shown the error, so it is not repeated; quorum/tasks/failed.yml reads the note.
-- name: Note the failure
+- name: Record the failure
   ansible.builtin.set_fact:
     services_failure:
       task: "{{ ansible_failed_task.name }}"
@@ -9,7 +9,7 @@
       codes: "{{ ansible_failed_result.results | default([ansible_failed_result]) | map(attribute='codes', default=[]) | flatten | unique }}"
   when: ansible_failed_task.name != 'Pass the failure on'
 
-- name: Pass the failure on
+- name: Fail with the original error
   ansible.builtin.fail:
     msg: "The task '{{ services_failure.task }}' has failed. Its error is above.{{ services_where | default('') }}{{ services_codes }}"
   vars:

@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # In place of the restart in a turn. services_work: the tasks for which the services are stopped; they register services_patched.
-- name: Check that the sources of packages answer, and that no other update runs
+- name: Check that the package repositories are reachable and no other update is running
   eventstore.cluster.es_patch:
   check_mode: true
   changed_when: false
   when: services_work is undefined and eventstore_turn.patch | default([]) | length == 0
 
-- name: Work on the machine without its services
+- name: Run maintenance while the services are stopped
   block:
     - name: Stop the services of this machine, if all other nodes are in sync
       ansible.builtin.import_tasks: service.yml
@@ -15,7 +15,7 @@
         services_state: stopped
         services_whole: true
 
-    - name: Do what the machine was stopped for
+    - name: Run the maintenance tasks
       ansible.builtin.include_tasks: "{{ services_work | default('update.yml') }}"
   rescue:
     - name: Start the services again, and report the failure

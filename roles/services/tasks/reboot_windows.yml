@@ -7,7 +7,7 @@
     installed: "{{ services_patched.updates }}"
     reboot_timeout: "{{ patch_reboot_timeout | default(1800) }}" # it installs a part of the updates while it boots
 
-- name: Check that the reboot has let the updates through
+- name: Check that no update is pending after the reboot
   ansible.builtin.fail:
     msg: "Windows still asks for a reboot before it installs {{ services_patched.after_reboot | join(', ') }}. Read the history of Windows Update."
   when:

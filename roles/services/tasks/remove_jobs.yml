@@ -6,13 +6,13 @@
     schedules: {}
   when: __services_has_timers or __services_may_have_timers
 
-- name: Remove the exceptions of needrestart
+- name: Remove the needrestart exceptions
   ansible.builtin.file:
     path: /etc/needrestart/conf.d/{{ item }}.conf
     state: absent
   loop: "{{ __services_names }}"
   when: __services_host.platform == 'linux'
 
-- name: Remove the exporter of metrics
+- name: Remove the metrics exporter
   ansible.builtin.include_tasks: exporter_absent.yml
   when: __services_host.exporter is mapping

@@ -6,7 +6,7 @@
   loop_control:
     loop_var: services_file
 
-- name: Install the updates of the distribution, and ask whether the machine must reboot
+- name: Install operating system updates and check whether a reboot is required
   eventstore.cluster.es_patch:
     update: "{{ eventstore_turn.patch | default([]) | length == 0 }}"
   register: services_patched

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # The steps of patch.yml and update.yml in two tasks, for a machine without hooks. The reboot ends a task, because it ends the task's connection.
-- name: Work on the machine without its services
+- name: Run maintenance while the services are stopped
   block:
     - name: Stop the services, install the updates, and reboot if needed
       eventstore.cluster.es_machine:

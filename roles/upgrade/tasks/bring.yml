@@ -3,7 +3,7 @@
 - name: Start machines in the new version, and record each failure
   when: inventory_hostname in upgrade_brought
   block:
-    - name: Remove what only the previous version has
+    - name: Remove the services of the previous version
       ansible.builtin.include_tasks: managers.yml
       when:
         - inventory_hostname in __upgrade_status.upgrading

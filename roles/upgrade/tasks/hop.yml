@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # The name services_results is that of role services: the results of an earlier play must not count as machines that are done.
-- name: Plan the route to the version of the inventory # noqa: var-naming[no-role-prefix]
+- name: Plan the upgrade path to the inventory's version # noqa: var-naming[no-role-prefix]
   ansible.builtin.set_fact:
     upgrade_checked: "{{ __upgrade_check }}"
     upgrade_hop: "{{ __upgrade_check.hop }}"
@@ -11,7 +11,7 @@
   run_once: true
   no_log: true # the plan holds every option, secret ones too
 
-- name: Show the route, and check that the upgrade may begin
+- name: Show the upgrade path and check its prerequisites
   eventstore.cluster.es_report:
     outcome: "{{ upgrade_checked.lines }}"
     failure: "{{ upgrade_checked.refusal }}"

@@ -7,10 +7,10 @@
   vars:
     preflight_other_version: true
 
-- name: Plan the hop
+- name: Plan the upgrade
   ansible.builtin.import_tasks: hop.yml
 
-- name: Note which projections run, for the end of the upgrade
+- name: Record the running projections
   ansible.builtin.import_role:
     name: eventstore.cluster.quorum
     tasks_from: health

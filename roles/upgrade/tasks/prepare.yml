@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # The first play of a rolling upgrade, after the checks of the machines.
-- name: Plan the hop
+- name: Plan the upgrade
   ansible.builtin.import_tasks: hop.yml
 
 - name: Install the new version next to the old one
   ansible.builtin.import_tasks: stage.yml
 
-- name: Ask which node is leader, and note which projections run, for the end of the upgrade
+- name: Find the leader and record the running projections
   ansible.builtin.import_role:
     name: eventstore.cluster.quorum
     tasks_from: end

@@ -6,7 +6,7 @@
     tasks_from: look.yml
   when: __upgrade_status.problems | length > 0
 
-- name: Ask every node again if the upgrade cannot continue
+- name: Query every node again if the upgrade cannot continue
   eventstore.cluster.es_gossip_facts:
     cluster: "{{ preflight_plan.cluster }}"
     await_election: true
