@@ -1692,6 +1692,13 @@ codes:
     remedy: >-
       Run playbook `status` with `-e enable_projections=true`, which restarts it from its last checkpoint.
 
+  projections-stopped:
+    severity: [warning]
+    meaning: >-
+      A projection is aborted, or was running earlier in this run and is now stopped.
+    remedy: >-
+      Unless that is intended, enable it in the web UI or with the playbook `definitions`.
+
   projections-stuck:
     severity: [unhealthy]
     meaning: >-

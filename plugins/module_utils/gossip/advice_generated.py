@@ -18,6 +18,7 @@ ADVICE = frozenset(
         "old-member",
         "options-unknown",
         "projections-enabled",
+        "projections-stopped",
         "projections-unknown",
         "replica-lagging",
         "role-differs",
