@@ -54,7 +54,8 @@ plan: "{{ preflight_plan | eventstore.cluster.es_lost(hostvars, 'start', ansible
 
 RETURN = r"""
 _value:
-  description: The plan with C(lost), the machines to leave out; or with the refusal as its only problem.
+  description: The plan with C(lost), the machines to leave out; or with the refusal as its only problem, and
+    C(may_pass) if newer gossip can end that.
   type: dict
 """
 
@@ -72,8 +73,11 @@ def es_lost(
     typed = list_typed(str(playbook), Given(given.get, passed=()))
     names = parse_hosts(given.get(lost.LOST) if declared is None else declared)
     request = lost.Request(str(playbook), names, typed, list(hosts))
-    found = lost.decide(plan, request, _read_probes(plan, hostvars), members)
-    return {**plan, "problems": [found.facts()]} if isinstance(found, Problem) else {**plan, lost.LOST: found}
+    probes = _read_probes(plan, hostvars)
+    found = lost.decide(plan, request, probes, members)
+    if isinstance(found, Problem):
+        return {**plan, "problems": [found.facts()], "may_pass": lost.awaits_gossip(plan, request, probes, members)}
+    return {**plan, lost.LOST: found}
 
 
 def _read_probes(plan: Plan, hostvars: HostVars) -> lost.Probes:

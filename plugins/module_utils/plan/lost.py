@@ -73,6 +73,11 @@ def decide(plan: Plan, request: Request, probes: Probes, members: t.Sequence[Mem
     )
 
 
+def awaits_gossip(plan: Plan, request: Request, probes: Probes, members: t.Sequence[MemberFacts]) -> bool:
+    """Tell whether a refusal ends once the nodes have noticed that the silent ones are dead, which takes seconds."""
+    return not isinstance(decide(plan, request, probes, [member for member in members if member["answers"]]), Problem)
+
+
 def _is_new(plan: Plan, request: Request, probes: Probes, host: str) -> bool:
     """Tell whether a new machine has the name of a lost one, and is to get its node."""
     return request.playbook == "replace" and host not in probes.silent and not plan["hosts"][host]["leaving"]
@@ -122,6 +127,10 @@ def _check_gone(
     there = [host for host in lost if host in running or host in probes.deployed]
     if not there:
         return None
+    if all(host in probes.silent for host in there):
+        text = "declared lost, but its node runs according to the gossip, although the host is unreachable"
+        again = Remedy("Switch the host off, and then", request.repeat(request.lost))
+        return Problem("lost-node-runs", text, "Nothing was changed", ", ".join(there), [again])
     others = [name for name in request.lost if name not in there]
     remedies = (
         [Remedy("If that is a mistake", request.repeat(others))] if others or request.playbook != "replace" else []
@@ -237,6 +246,7 @@ __all__ = [
     "Probes",
     "Request",
     "advise_on_lost",
+    "awaits_gossip",
     "decide",
     "list_lost",
 ]

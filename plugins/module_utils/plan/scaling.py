@@ -341,7 +341,8 @@ def _check_lost_nodes(
     ]
     for address in [*alive, *filter(_find_unplanned_voters(gossip).get, lost)]:
         text = f"the node at {address} was declared lost, but the others see it alive"
-        yield Problem("lost-node-runs", text, "Switch its machine off, or disable its service")
+        again = Remedy("Switch its machine off, or disable its service, and then", Again())
+        yield Problem("lost-node-runs", text, "", remedies=[again])
     if way and way[0].action == START and not _takes_own_place(gossip, way[0].names[0], lost):
         sizes = [voter.size for voter in way[0].after if voter.size]
         yield from _check_dead_nodes(plan, gossip, way[0].names, sizes, lost)

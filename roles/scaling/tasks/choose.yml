@@ -6,7 +6,7 @@
     name: eventstore.cluster.preflight
     tasks_from: look.yml
 
-- name: Ask every node
+- name: Query every node
   eventstore.cluster.es_gossip_facts:
     cluster: "{{ preflight_plan.cluster | combine({'cluster_size': none}) }}" # the nodes run with another one
     await_election: true

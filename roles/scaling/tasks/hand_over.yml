@@ -5,4 +5,5 @@
     cluster: "{{ scaling_step.plan.cluster }}"
     user: "{{ eventstore_admin_user | default(omit) }}"
     password: "{{ eventstore_admin_password | default(omit) }}"
+    wait: "{{ stop_wait | default(omit) }}"
     machine: "{{ scaling_step.host }}"

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Note the lost machines
+- name: Record the lost machines
   ansible.builtin.set_fact:
     scaling_left_out: "{{ preflight_plan.lost }}"
   when: preflight_plan.lost | default([]) | length > 0
@@ -29,7 +29,7 @@
     name: eventstore.cluster.certificates
     tasks_from: check
 
-- name: Check that no change of all nodes waits
+- name: Check that no pending change requires a full stop
   eventstore.cluster.es_refuse:
     msg: >-
       Nothing was changed. A change of all nodes of {{ preflight_plan.cluster_name }} waits in staged files, and a node that got it alone would not find the
@@ -48,6 +48,7 @@
     cluster: "{{ scaling_step.plan.cluster }}"
     user: "{{ eventstore_admin_user | default(omit) }}"
     password: "{{ eventstore_admin_password | default(omit) }}"
+    wait: "{{ stop_wait | default(omit) }}"
   check_mode: true
   when: scaling_step.hands_over
   run_once: true
@@ -68,7 +69,7 @@
     services_state: absent
   when: inventory_hostname in scaling_step.left
 
-- name: Take one step after the other
+- name: Run each step
   ansible.builtin.include_tasks: step.yml
   when:
     - scaling_step.action != ''
@@ -84,7 +85,7 @@
     - "'other-cluster' not in preflight_look.problems | map(attribute='code')" # their files have the same names in each cluster
 
 # Its exporter, its timers, and what keeps the updates of the distribution away.
-- name: Set up what belongs to the nodes that stay
+- name: Update the exporter and timers of the remaining nodes
   ansible.builtin.include_tasks: finish.yml
   vars:
     preflight_plan: "{{ scaling_step.after.hosts | list | eventstore.cluster.es_plan(hostvars) }}" # as site makes it, without the nodes that have left

@@ -4,6 +4,6 @@
 - name: Choose the next step
   ansible.builtin.import_tasks: choose.yml
 
-- name: Take the next step, and go on
+- name: Run the next step
   ansible.builtin.include_tasks: step.yml
   when: scaling_step.action != ''

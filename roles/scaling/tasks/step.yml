@@ -2,7 +2,7 @@
 ---
 # Takes the step, and then includes itself for the next one.
 # Included, not imported: only the variables of an include win over the fact preflight_plan.
-- name: Wait until no election is near
+- name: Wait until the leadership is stable
   ansible.builtin.include_role:
     name: eventstore.cluster.quorum
     tasks_from: end
@@ -20,7 +20,7 @@
     file: "{{ 'hand_over.yml' if scaling_step.action == 'hand-over' else 'node.yml' }}"
   when: inventory_hostname == scaling_step.host
 
-- name: Wait until all nodes that run follow one leader
+- name: Wait until all running nodes follow one leader
   ansible.builtin.include_role:
     name: eventstore.cluster.quorum
     tasks_from: end
@@ -35,6 +35,6 @@
 - name: Choose the next step
   ansible.builtin.import_tasks: choose.yml
 
-- name: Go on with the next step
+- name: Continue with the next step
   ansible.builtin.include_tasks: step.yml
   when: scaling_step.action != ''

@@ -181,3 +181,12 @@ def test_a_cluster_of_one_is_planned_although_the_lost_nodes_could_not_be_its_re
     assert es_plan_for(made, "promote", [], lost[:3])["problems"]
     assert all("eventstore_leaving: true" in each["hint"] for each in made["problems"])
     assert es_plan_for(made, "start", [], lost)["problems"]
+
+
+@pytest.mark.parametrize("answers", [False, True])
+def test_a_host_that_has_just_died_is_waited_for_and_stays_in_the_advised_command(answers: bool) -> None:
+    members = [{"host": "", "internal": "192.168.1.14:2112", "answers": answers, "is_alive": True}]
+    made = decide("scale", "es4,es5", made=SHRINKING, members=members, es4=SILENT, es5=SILENT)
+    (remedy,) = made["problems"][0]["remedies"]
+    assert remedy["commands"][0]["variables"] == {"lost": "es4,es5"}
+    assert made["may_pass"] != answers
