@@ -108,9 +108,9 @@ class ActionModule(HostAction):
             )
             fences.refuse([Problem(keeping.LOST, text, hint, self.host)])
 
-    def _count_rules(self, addresses: list[str], *, partly: bool = False) -> dict[str, int]:
+    def _count_rules(self, addresses: list[str]) -> dict[str, int]:
         """Map each address to the number of directions in which this machine drops its packets."""
-        return fences.require_success(self._ask(addresses=addresses, partly=partly))["blocked"] if addresses else {}
+        return fences.require_success(self._ask(addresses=addresses))["blocked"] if addresses else {}
 
     def _require_rules(self, fence: Fence | None) -> None:
         if not fence or fence["kind"] != record.FIREWALL:
@@ -147,7 +147,7 @@ class ActionModule(HostAction):
         others = [choosing.list_machine_addresses(self.plan, host) for host in looks if host != self.host]
         former = record.get_own_fence(looks.get(self.host, {}))
         others += [found for host, found in former["against"].items() if host in looks] if former else []
-        counts = self._count_rules([address for addresses in others for address in addresses], partly=True)
+        counts = self._count_rules([address for addresses in others for address in addresses])
         blocked = [address for address, count in counts.items() if count]
         if blocked:
             remove = Shell(self.host, firewall.build_commands(blocked, add=False))

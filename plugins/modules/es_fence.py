@@ -103,8 +103,8 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
 def run(work: dict[str, t.Any], *, check_mode: bool) -> dict[str, t.Any]:
     """Do what the keys of ``work`` ask for: look at rules, peers or a certificate, or read or replace the record."""
     if "addresses" in work:
-        listing, partly = firewall.read_rules(), work["partly"]
-        return {"blocked": {each: rules.count_directions(listing, each, partly=partly) for each in work["addresses"]}}
+        listing = firewall.read_rules()
+        return {"blocked": {each: rules.count_directions(listing, each) for each in work["addresses"]}}
     if "peers" in work:
         return {"closed": [address for address in work["peers"] if not firewall.is_reached(address)]}
     if "certificate" in work:

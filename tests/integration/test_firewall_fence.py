@@ -87,3 +87,8 @@ def test_rules_count_only_if_no_connection_is_made(commands: str) -> None:
     listing, _newline, failed = output.rstrip().rpartition("\n")
     assert (failed == "2") == (commands in CLOSED)
     assert (rules.count_directions(listing, OLD) == 2) == (commands in CLOSED), listing
+
+
+def test_a_filter_for_private_addresses_on_another_interface_does_not_separate_the_nodes() -> None:
+    listing = "*filter\n:INPUT ACCEPT\n:public -\n-A INPUT -i eth1 -j public\n-A public -s 10.0.0.0/8 -j DROP\nCOMMIT"
+    assert rules.count_directions(listing, OLD) == 0

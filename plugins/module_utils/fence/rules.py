@@ -49,16 +49,12 @@ class _Table(t.NamedTuple):
     sides: dict[str, str]
 
 
-def count_directions(listing: str, address: str, *, partly: bool = False) -> int:
-    """Return in how many of the two directions the rules block all connections with the node at an address.
-
-    With ``partly``, a rule against the address counts even if an earlier rule accepts some of its connections.
-    """
+def count_directions(listing: str, address: str) -> int:
+    """Return in how many of the two directions the rules block all connections with the node at an address."""
     blocked = set()
     for table in _parse(listing):
         for chain, side in table.sides.items():
-            outcomes = _Walk(table, side, address).follow(chain)
-            if outcomes == {_FENCED} or (partly and _FENCED in outcomes):
+            if _Walk(table, side, address).follow(chain) == {_FENCED}:
                 blocked.add(side)
     return len(blocked)
 
