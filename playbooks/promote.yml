@@ -23,5 +23,5 @@
     preflight_playbook: promote
     services_hold: promote
   tasks:
-    - name: Look at the nodes, and take one step after the other
+    - name: Inspect the nodes and run each step
       ansible.builtin.import_tasks: tasks/promote.yml

@@ -22,7 +22,7 @@
       vars:
         preflight_only_version: true
 
-    - name: Take the directories and addresses that the nodes use
+    - name: Use the deployed directories and addresses
       ansible.builtin.import_role:
         name: eventstore.cluster.preflight
         tasks_from: follow

@@ -18,7 +18,7 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Take one step after the other
+    - name: Run each step
       ansible.builtin.import_role:
         name: eventstore.cluster.scaling
         tasks_from: main.yml

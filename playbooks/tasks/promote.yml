@@ -12,13 +12,13 @@
   when: preflight_plan.hosts[inventory_hostname].nodes | length > 0
   register: promotion_seen
 
-- name: Decide on the steps
+- name: Plan the steps
   eventstore.cluster.es_promotion:
     state: decided
   register: promotion
   run_once: true
 
-- name: Decide on the fence
+- name: Choose the fencing method
   eventstore.cluster.es_fence:
     state: decided
     kind: "{{ lookup('eventstore.cluster.es_option', 'fence') or omit }}"
@@ -27,12 +27,12 @@
   register: promotion_fence
   run_once: true
 
-- name: Check that this machine can get the fence
+- name: Check that this machine can be fenced
   eventstore.cluster.es_fence:
     state: checked
   when: (promotion.stops + promotion.new) | length > 0
 
-- name: Say what only the old site has, before anything is done
+- name: Preview the events that were not replicated
   ansible.builtin.include_tasks: promote_count.yml
   vars:
     promotion_aside: "{{ promotion.returned }}"

@@ -9,7 +9,7 @@
   when: inventory_hostname in promotion.returning + promotion.returned
   register: promotion_compared
 
-- name: Say how many events only the old site has
+- name: Report the number of events that were not replicated
   eventstore.cluster.es_promotion:
     state: told
   run_once: true

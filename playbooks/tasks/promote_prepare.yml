@@ -1,10 +1,17 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # For playbook promote. Each task ends on all machines before the next begins: one old node with a new file, beside one that runs, joins the two sites.
-- name: Install the software on machines that were away, or are new
+- name: Install the software on new and returning machines
   eventstore.cluster.es_machine:
     parts: [software]
   when: inventory_hostname in promotion.returning + promotion.new
+
+- name: Run the hooks before the old site stops
+  ansible.builtin.include_tasks: "{{ [inventory_dir, services_file] | path_join }}"
+  loop: "{{ eventstore_turn.before | default([]) }}"
+  loop_control:
+    loop_var: services_file
+  when: inventory_hostname in promotion.stops and promotion.runs_hooks
 
 - name: Stop and hold the nodes
   ansible.builtin.import_role:
@@ -21,24 +28,24 @@
   when: inventory_hostname in promotion.stops and inventory_hostname not in promotion.new
 
 # A replica may have found the leader again before its stop.
-- name: Decide again, from the logs that no longer change
+- name: Plan again now that the nodes are stopped
   ansible.builtin.include_tasks: promote_rank.yml
   when: promotion.is_full_stop
 
-- name: Put the data of the old site aside
+- name: Set aside the old site's data
   eventstore.cluster.es_promotion:
     state: aside
   when: inventory_hostname in promotion.returning
 
 # Before the fence: a node with the fence and without the mark would pass for one of the old site.
-- name: Mark the new history
+- name: Record the promotion in each data directory
   eventstore.cluster.es_promotion:
     state: marked
     history: "{{ promotion.fork.history }}"
     proposal: "{{ promotion.fork.proposal if preflight_plan.hosts[inventory_hostname].nodes[0].role == 'voting' else omit }}"
   when: inventory_hostname in promotion.fork.hosts | default([])
 
-- name: Set the fence
+- name: Fence the old site
   eventstore.cluster.es_fence:
 
 - name: Write the certificates and the files for the new roles

@@ -14,21 +14,29 @@
   run_once: true
   no_log: true # the plan holds every option, secret ones too
 
-- name: Take one step after the other
+- name: Run each step
   ansible.builtin.include_tasks: promote_step.yml
   loop: "{{ promotion.steps }}"
   loop_control:
     loop_var: promotion_step
     label: "{{ promotion_step.line }}"
 
+# Only now that there is a leader. The hold would keep repair out.
+- name: Release the corrupt nodes for their repair
+  ansible.builtin.file:
+    path: "{{ preflight_plan.hosts[inventory_hostname].nodes[0].config }}.hold"
+    state: absent
+  when: inventory_hostname in promotion.left_stopped
+
 # Also of the nodes that keep their role: their seeds are the voters.
 - name: Write the files for the new roles, and set up the exporter and the timers
   eventstore.cluster.es_machine:
     parts: [files, services]
     cluster: "{{ promotion.cluster | combine({'hold': services_hold}) }}"
+  when: inventory_hostname not in promotion.left_stopped
   register: services_results
 
-- name: Find the names that still lead to the old site
+- name: Find DNS names that still point to the old site
   eventstore.cluster.es_fence:
     state: reported
   register: promotion_fenced
@@ -43,7 +51,7 @@
     quorum_done: in its planned roles
     quorum_outcome: "{{ promotion_fenced.lines + promotion.outcome }}"
 
-- name: Say what only the old site has
+- name: Report the events that were not replicated
   ansible.builtin.include_tasks: promote_count.yml
   vars:
     promotion_aside: "{{ promotion.returning + promotion.returned }}"

@@ -1,13 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # For playbook promote: one step. es_service checks the quorum before the stop, and that a voter has a place before the start.
-# A failover runs no hooks, because they may depend on the lost site.
 - name: Run the hooks before the role changes
   ansible.builtin.include_tasks: "{{ [inventory_dir, services_file] | path_join }}"
   loop: "{{ eventstore_turn.before | default([]) }}"
   loop_control:
     loop_var: services_file
-  when: inventory_hostname in promotion_step.starts and not promotion.is_full_stop
+  when: inventory_hostname in promotion_step.starts and inventory_hostname not in promotion.stops and promotion.runs_hooks
 
 # Included, not imported: only the variables of an include win over the fact preflight_plan.
 - name: Stop the node, write its file and start it
@@ -37,7 +36,7 @@
         # An empty voter may be a part of the first majority, as the best log is a part of it too.
         new_cluster: "{{ promotion_plan.cluster_name if promotion.is_full_stop and not preflight_look.nodes[0].has_data else '' }}"
 
-- name: Wait until the nodes have the log of the leader
+- name: Wait until the nodes have caught up with the leader
   eventstore.cluster.es_promotion:
     state: awaited
     follow: "{{ promotion_step.follow }}"
@@ -49,4 +48,4 @@
   loop: "{{ eventstore_turn.after | default([]) }}"
   loop_control:
     loop_var: services_file
-  when: inventory_hostname in promotion_step.starts and not promotion.is_full_stop
+  when: inventory_hostname in promotion_step.starts and promotion.runs_hooks

@@ -157,9 +157,11 @@ class ActionModule(HostAction):
         endpoints = [endpoint for endpoint in self.plan["endpoints"] if endpoint["host"] in present]
         cluster = {**self.plan["cluster"], "endpoints": endpoints}
         unconfirmed = refusals.require_confirmation(sites, request)
-        warnings = []
+        stopped = steps.list_left_stopped(sites, request)
+        repairs = wording.advise_repair(stopped)
+        warnings = [] if is_stopped else list(repairs)
         if sites.leader and not sites.leader.is_to_vote:
-            warnings = warn_of_missing_password(cluster, Operator(self.variables, self._templar))
+            warnings += warn_of_missing_password(cluster, Operator(self.variables, self._templar))
         return {
             "changed": bool(planned and self._task.check_mode),
             "warnings": warnings,
@@ -170,13 +172,15 @@ class ActionModule(HostAction):
             "rewound": [] if fork else _list_hosts(steps.list_rewound(sites, request)),
             "history": best.log["history"],
             "returned": [] if fork else _list_hosts(list_returned(sites)),
+            "left_stopped": _list_hosts(stopped),
+            "runs_hooks": not (is_full_stop or request.lost),  # they may depend on the lost site
             "new": [node.host for node in everyone if node.file_votes is None],
             "is_full_stop": is_full_stop,
             "fork": fork or {},
             "kept": best.log["kept"] or {},
             "cluster": cluster,
             "unconfirmed": [unconfirmed.facts()] if unconfirmed else [],
-            "outcome": wording.format_end(self.plan, fork["history"] if fork else best.log["history"]),
+            "outcome": wording.format_end(self.plan, fork["history"] if fork else best.log["history"]) + repairs,
         }
 
 

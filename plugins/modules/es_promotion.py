@@ -112,6 +112,17 @@ returned:
   returned: with V(decided)
   type: list
   elements: str
+left_stopped:
+  description: The hosts whose nodes are not started, because their log is corrupt.
+  returned: with V(decided)
+  type: list
+  elements: str
+  version_added: 2.4.0
+runs_hooks:
+  description: Whether the hooks of C(eventstore_turn) run.
+  returned: with V(decided)
+  type: bool
+  version_added: 2.4.0
 new:
   description: The machines that have no node yet.
   returned: with V(decided)

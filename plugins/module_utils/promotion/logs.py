@@ -75,12 +75,12 @@ def survey(config: str, db: str) -> LogFacts:
         free_bytes=disk.f_bavail * disk.f_frsize,
         corruption=[],
     )
+    if found:  # A failover cannot wait for all checksums, so only the files that are already suspect are read.
+        facts["corruption"] = diagnosis.find_corruption(db, read_faults(Path(db)), has_archive=True, seconds=0)
     if not found or not found.log_end:
         return facts
     facts["end"], facts["epoch"] = found.log_end, found.epoch if found.epoch < found.log_end else -1
     facts["database"], facts["history"] = found.identity, last_data.read(config, db).history
-    # A failover cannot wait for all checksums, so only the files that are already suspect are read.
-    facts["corruption"] = diagnosis.find_corruption(db, read_faults(Path(db)), has_archive=True, seconds=0)
     with contextlib.suppress(FormatError):  # the checkpoints rank such a log
         facts["proposal"] = read_checkpoint(Path(db), database.PROPOSAL) or 0
         log = Log(Path(db), salvage=True)
@@ -147,13 +147,21 @@ def _rewind(params: Params, index: str) -> dict[str, t.Any]:
     data_dirs = move_aside.locate_data_directories(db, index)
     try:
         rewinding.rewind(params["config"], data_dirs, _find_newest_aside(db), params["kept"], new)
-    except EventStoreError as error:
+    except (EventStoreError, OSError) as error:
+        if rewinding.list_interrupted(data_dirs):
+            raise
         return {"changed": False, "warnings": [f"A returning node starts empty and copies the whole log: {error}"]}
     return {"changed": True}
 
 
 def _find_newest_aside(db: str) -> str:
-    return max((path.name for path in Path(db).glob(f"{database.ASIDE}*") if not path.is_symlink()), default="")
+    found = (path for path in Path(db).glob(f"{database.ASIDE}*") if not path.is_symlink())
+    return max((path.name for path in found if not _is_from_repair(path)), default="")
+
+
+def _is_from_repair(aside: Path) -> bool:
+    """Tell whether a directory has only the few files that a repair has replaced."""
+    return (aside / f"{database.WRITER}~").exists() and not (aside / database.WRITER).exists()
 
 
 def _is_half_aside(config: str, db: str) -> bool:

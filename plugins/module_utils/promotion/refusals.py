@@ -19,6 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.steps
     Request,
     list_promoted,
     needs_full_stop,
+    plan_fork,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import quorum
 
@@ -190,7 +191,7 @@ def _the_old_site_gets_no_vote(sites: Sites, request: Request) -> Problems:
 def _no_old_node_replaces_an_absent_voter(sites: Sites, request: Request) -> Problems:
     old = join_hosts(node for node in sites.returning if node.is_to_vote)
     # A failover fences the lost machines before any node starts.
-    fenced = request.lost if not sites.leader and list_promoted(sites) else ()
+    fenced = request.lost if not sites.leader and plan_fork(sites, now=0) else ()
     if old and set(request.absent_voters) - set(fenced):
         text = f"the inventory gives a vote to {old}, and {', '.join(request.absent_voters)} may return as a voter too"
         hint = f"{UNCHANGED}. Leave the vote with that machine, and let {old} return as a replica first"
@@ -234,7 +235,8 @@ CONDITIONS: tuple[t.Callable[[Sites, Request], Problems], ...] = (
 def _all_voters_are_accounted_for(sites: Sites, request: Request) -> Problems:
     """Refuse voters that the inventory lacks: no fence would be set against them."""
     size = max(node.size for node in sites.current)
-    known = len([node for node in sites.current if node.file_votes is not False]) + len(sites.returning)
+    known = sum(node.file_votes is not False for node in sites.current)
+    known += sum(node.file_votes is not False or node.is_held for node in sites.returning)
     if known + len(request.lost) < size and not any(node.is_held for node in sites.current):
         yield Problem(
             "promote-voters-unknown",
@@ -282,7 +284,8 @@ def _the_old_site_has_no_archive(sites: Sites, request: Request) -> Problems:
             "promote-archive",
             "both sites use one archive, which no fence covers. A node that starts replaces the end of its log with "
             "newer chunks from the archive, so either site could overwrite the other's events",
-            f"{UNCHANGED}. Revoke the lost machines' permission to read and to write the archive",
+            f"{UNCHANGED}. Revoke the lost machines' permission to read and to write the archive. Then check that it "
+            f"has no chunk that ends after position {sites.current[0].log['end']}",
             join_hosts(using),
             [Remedy("When they can neither read nor write it", repeat(request, archive_closed=request.cluster))],
         )

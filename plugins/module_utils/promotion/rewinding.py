@@ -16,6 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import der
 from ansible_collections.eventstore.cluster.plugins.module_utils.delta import blueprint, staging
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import Point
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data
 
 PURPOSE = "failback"
@@ -58,15 +59,32 @@ def _describe(source: sources.Source, kept: surveying.Kept) -> blueprint.Bluepri
 
 def list_interrupted(data_dirs: DataDirectories) -> list[exchange.Exchange]:
     """List the rewinds that have not finished."""
-    return [found for found in exchange.find_all(data_dirs) if found.journal.purpose == PURPOSE]
+    return list(filter(_has_only_copies, _list_journals(data_dirs)))
 
 
 def undo(data_dirs: DataDirectories) -> None:
-    """Empty a node whose rewind has not finished. It was held since, so it has only links and copies."""
-    for found in list_interrupted(data_dirs):
-        found.record(exchange.Journal(PURPOSE))  # no longer sealed
-        move_aside.clear(data_dirs, found.staging[DB].name, lambda _part, _name: False, LOCAL)
+    """Empty a node whose rewind has not finished, unless it has replicated since."""
+    for found in _list_journals(data_dirs):
+        if _has_only_copies(found):
+            if found.journal.coming:
+                found.record(exchange.Journal(PURPOSE))  # no longer sealed
+            move_aside.clear(data_dirs, found.staging[DB].name, lambda _part, _name: False, LOCAL)
         found.drop()
+
+
+def _list_journals(data_dirs: DataDirectories) -> list[exchange.Exchange]:
+    return [found for found in exchange.find_all(data_dirs) if found.journal.purpose == PURPOSE]
+
+
+def _has_only_copies(found: exchange.Exchange) -> bool:
+    """Tell whether the set-aside log has everything that the node has. Someone may have started it manually."""
+    if not (found.data_dirs[DB] / database.WRITER).exists():
+        return True
+    try:
+        live, old = Log(found.data_dirs[DB], salvage=True), Log(found.aside[DB], salvage=True)
+        return live.end <= old.end and {epoch.id for epoch in live.epochs} <= {epoch.id for epoch in old.epochs}
+    except (EventStoreError, OSError):
+        return False
 
 
 __all__ = ["list_interrupted", "rewind", "undo"]

@@ -43,18 +43,7 @@ def divide(nodes: t.Sequence[Node], given_up: t.Container[str]) -> Sites:
     current = [
         node for node in kept if not _is_from_before(node, witness) and not (has_leader and _has_left(node, witness))
     ]
-    if not has_leader:
-        replaced = _list_replaceable(rank(current))
-        current = [node for node in current if node not in replaced]
     return Sites(rank(current), [node for node in nodes if node not in current])
-
-
-def _list_replaceable(ranked: t.Sequence[Node]) -> list[Node]:
-    """List the corrupt nodes that a failover refills: an intact log is at least as good, and they have room for it."""
-    best = ranked[0] if ranked else None
-    if not best or best.is_corrupt or not best.is_to_vote or (best.has_its_role and not best.is_held):
-        return []
-    return [node for node in ranked if node.is_corrupt and node.log["free_bytes"] > best.log["end"]]
 
 
 def rank(nodes: t.Sequence[Node]) -> list[Node]:

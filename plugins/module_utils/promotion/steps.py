@@ -77,6 +77,21 @@ def list_rewound(sites: Sites, request: Request) -> list[Node]:
     return [node for node in sites.returning if node.host not in request.given_up and not node.is_corrupt]
 
 
+def list_left_stopped(sites: Sites, request: Request) -> list[Node]:
+    """List the corrupt nodes that the run does not need. They keep their data, as a repair is faster than a copy."""
+    corrupt = [node for node in sites.current if node.is_corrupt]
+    if needs_full_stop(sites, request):
+        majority = _choose_first_majority(sites, request)
+        return [node for node in corrupt if node not in majority]
+    return [node for node in corrupt if not node.runs] if all(node.has_its_role for node in sites.current) else []
+
+
+def _choose_first_majority(sites: Sites, request: Request) -> list[Node]:
+    best, *voters = (node for node in (*sites.current, *sites.returning) if node.is_to_vote)
+    voters.sort(key=lambda node: node.is_corrupt and node in sites.current)  # such a node may not start
+    return [best, *voters[: quorum(request.size) - 1]]
+
+
 def plan_fork(sites: Sites, now: int) -> Fork | None:
     """Return the marks of a full stop; None if the logs have them, as all files are written after all marks."""
     best, nodes = sites.best, [*sites.current, *sites.returning]
@@ -92,10 +107,9 @@ def plan_fork(sites: Sites, now: int) -> Fork | None:
 
 def plan_first_election(sites: Sites, request: Request) -> list[Step]:
     """Return the starts after a full stop. The best log is that of a planned voter."""
-    nodes = [*sites.current, *sites.returning]
-    best, *voters = (node for node in nodes if node.is_to_vote)
-    voters.sort(key=lambda node: node.is_corrupt and node in sites.current)  # such a node may not start
-    others = voters[: quorum(request.size) - 1]
+    stopped = list_left_stopped(sites, request)
+    nodes = [node for node in (*sites.current, *sites.returning) if node not in stopped]
+    best, *others = _choose_first_majority(sites, request)
     rest = [node for node in nodes if node is not best and node not in others]
     steps = [_start(f"start {best.host}, which has the best log", [best], () if others else [best])]
     if others:
@@ -109,7 +123,8 @@ def plan_first_election(sites: Sites, request: Request) -> list[Step]:
 def plan_swaps(sites: Sites, request: Request) -> list[Step]:
     """Return the steps under a leader. At most ClusterSize nodes vote, and the leader is the last to stop."""
     follow = {node.host: node.process_votes for node in sites.current if node.runs}
-    ready, waiting, demoted = _sort_by_change(sites.current)
+    stopped = list_left_stopped(sites, request)
+    ready, waiting, demoted = _sort_by_change(node for node in sites.current if node not in stopped)
     steps: list[Step] = []
 
     def add(line: str, nodes: t.Sequence[Node], *, stops: bool) -> None:
@@ -169,6 +184,7 @@ __all__ = [
     "Fork",
     "Request",
     "Step",
+    "list_left_stopped",
     "list_promoted",
     "list_rewound",
     "needs_full_stop",

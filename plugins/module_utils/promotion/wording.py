@@ -7,12 +7,12 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.lineage import read_fork
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Again, Playbook, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import format_byte_size
 from ansible_collections.eventstore.cluster.plugins.module_utils.log import wording
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.clients import describe_connection
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.lost import list_lost
-from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.nodes import PLAYBOOK, join_hosts
+from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.nodes import PLAYBOOK, Node, join_hosts
 from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.sites import Sites, rank
 from ansible_collections.eventstore.cluster.plugins.module_utils.tables import align_columns
 
@@ -56,6 +56,15 @@ def format_steps(sites: Sites, steps: t.Sequence[Step], *, is_full_stop: bool, f
     room = f"The disk of {tight} may be too small: beside the old data, a full copy of the log takes "
     room += f"{format_byte_size(needed)}. That is needed with start_empty, or if the old log cannot be rewound"
     return [*numbered, room] if tight else numbered
+
+
+def advise_repair(stopped: t.Iterable[Node]) -> list[str]:
+    """Say how the corrupt nodes that a run leaves stopped get back into the cluster."""
+    lines = []
+    for node in stopped:
+        repair = Remedy("To repair it, and then set up its timers", Playbook("repair", limit=[node.host]), Again())
+        lines.append(f"{node.host} stays stopped, because its log is corrupt: {node.log['corruption'][0]}. {repair}")
+    return lines
 
 
 def format_own_events(found: t.Mapping[str, Own], voters: t.Container[str] = ()) -> list[str]:
@@ -114,4 +123,4 @@ def format_end(plan: Plan, history: str) -> list[str]:
     ]
 
 
-__all__ = ["format_end", "format_logs", "format_own_events", "format_steps"]
+__all__ = ["advise_repair", "format_end", "format_logs", "format_own_events", "format_steps"]

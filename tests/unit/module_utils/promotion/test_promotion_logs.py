@@ -113,3 +113,9 @@ def test_a_log_that_ends_in_zeros_is_corrupt_and_keeps_its_rank(node: t.Any) -> 
     torn = run(node, "seen")["log"]
     assert (intact["corruption"], bool(torn["corruption"])) == ([], True)
     assert torn["epoch_number"] == intact["epoch_number"]
+
+
+@pytest.mark.parametrize("content", [b"", bytes(8)])
+def test_a_log_whose_writer_checkpoint_is_lost_is_corrupt_and_not_empty(node: t.Any, content: bytes) -> None:
+    Path(node["data"], "writer.chk").write_bytes(content)
+    assert run(node, "seen")["log"]["corruption"]

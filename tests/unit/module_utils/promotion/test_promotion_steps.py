@@ -334,11 +334,37 @@ def test_a_slip_is_refused_before_any_node_is_asked(variables: t.Any, given: t.A
     assert (refusal and refusal.code) == code
 
 
-@pytest.mark.parametrize(("free", "aside"), [(10**6, ["es4"]), (100, [])])
-def test_a_corrupt_log_starts_last_and_is_refilled_if_there_is_room(free: int, aside: list[str]) -> None:
-    nodes = [orphan("es4", log={**CORRUPT, "free_bytes": free}), orphan("es5"), orphan("es6", end=400)]
-    assert [step["starts"] for step in decide(nodes, AFTER_A_LOSS)] == [["es5"], ["es6"], ["es4"]]
-    assert [node.host for node in divide(nodes, ()).returning] == aside
+def test_a_corrupt_node_keeps_its_data_and_stays_stopped_also_in_a_second_run() -> None:
+    nodes = [orphan("es4", log=CORRUPT), orphan("es5"), orphan("es6", end=400)]
+    assert [list(step["follow"]) for step in decide(nodes, AFTER_A_LOSS)] == [[], ["es5", "es6"]]
+    assert not divide(nodes, ()).returning
+    nodes = [promoted("es4"), promoted("es5"), stop(promoted("es6", log={**CORRUPT, "history": PROMOTED}))]
+    assert decide(nodes, AFTER_A_LOSS) == []
+
+
+def test_a_corrupt_node_is_started_if_the_majority_needs_it() -> None:
+    nodes = [orphan("es4", log=CORRUPT), orphan("es5", log=CORRUPT), orphan("es6")]
+    assert [step["starts"] for step in decide(nodes, AFTER_A_LOSS)] == [["es6"], ["es4"]]
+
+
+@pytest.mark.parametrize(
+    ("third", "asked", "code"),
+    [
+        (make("es6", log=CORRUPT), AFTER_A_LOSS, "promote-leader-alive"),
+        (orphan("es6", log=CORRUPT), ask(lost=OLD[:2]), "promote-voters-unknown"),
+        (orphan("es6"), ask(lost=OLD[:2], given_up=["es6"]), "promote-voters-unknown"),
+    ],
+)
+def test_an_unusable_replica_disables_no_safety_check(third: Node, asked: steps.Request, code: str) -> None:
+    refusal = refusals.find_refusal(divide([*ORPHANS[:2], third], asked.given_up), asked)
+    assert (refusal and refusal.code) == code
+
+
+def test_lost_voters_count_as_fenced_only_if_the_run_sets_a_fence() -> None:
+    nodes, asked = [orphan(host, file_votes=True) for host in NEW], replace(AFTER_A_LOSS, given_up=["es6"])
+    sites = divide(nodes, asked.given_up)
+    assert steps.plan_fork(sites, NOW) is None
+    assert refusals.find_refusal(sites, asked)
 
 
 def test_a_corrupt_log_with_more_events_is_given_up_only_on_request() -> None:

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import errno
 import os
 import shutil
 import typing as t
@@ -10,10 +11,12 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils import database
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.surveying import describe_kept
+from ansible_collections.eventstore.cluster.plugins.module_utils.delta import checking
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.promotion import logs
+from ansible_collections.eventstore.cluster.plugins.module_utils.promotion import logs, rewinding
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import unfinished
 from tests.doubles.logs import Writer
 from tests.kills import each_kill
@@ -64,3 +67,34 @@ def test_with_another_database_it_starts_empty(params: dict[str, t.Any]) -> None
     (warning,) = logs.run({**params, "kept": {**params["kept"], "epochs": {}, "database": ""}}, check=False)["warnings"]
     assert "copies the whole log" in warning
     assert [name[:14] for name in os.listdir(params["data"])] == ["before-restore"]
+
+
+def test_with_an_unreadable_chunk_it_starts_empty(params: dict[str, t.Any], monkeypatch: pytest.MonkeyPatch) -> None:
+    def fail(*_arguments: object) -> None:
+        raise OSError(errno.EIO, "Input/output error")
+
+    monkeypatch.setattr(checking, "copy", fail)
+    (warning,) = logs.run(params, check=False)["warnings"]
+    assert "Input/output error" in warning
+    assert sorted(name[:14] for name in os.listdir(params["data"])) == ["before-restore", "index"]
+
+
+def test_a_leftover_journal_does_not_cost_a_node_that_has_run_its_log(tmp_path: Path, params: dict[str, t.Any]) -> None:
+    db = Path(params["data"])
+    (aside,) = db.glob("before-restore-*")
+    staging = db / aside.name.replace("before-restore-", database.COPY)
+    staging.mkdir()
+    (staging / database.JOURNAL).write_text('{"format": 1, "purpose": "failback"}')
+    shutil.copytree(tmp_path / "new", db, dirs_exist_ok=True)  # someone has removed the hold, and started the node
+    assert logs.survey(params["config"], str(db))["end"] == params["kept"]["end"]
+    rewinding.undo({"db": db, "index": db / "index"})
+    assert list_streams(db)[-1] == b"new site"
+
+
+def test_a_later_repair_does_not_hide_the_events_of_the_old_site(params: dict[str, t.Any]) -> None:
+    logs.run(params, check=False)
+    replaced = Path(params["data"], "before-restore-20990101T000000Z")
+    replaced.mkdir()
+    (replaced / "writer.chk~").write_bytes(bytes(8))
+    own = logs.run({**params, "state": "compared", "is_aside": True}, check=False)["own"]
+    assert own["loss"]["dropped"]["events"] == 1
