@@ -17,6 +17,10 @@ OWN_SERVICE = (
     "Give the node a systemd service of its own first, one machine after the other, as the guide 'Taking over a "
     "cluster' shows"
 )
+EMPTY_HINT = (
+    "To start a machine without its data and replicate from scratch, if the other nodes have quorum: -e "
+    "start_empty=<host>"
+)
 DEPLOY = Remedy("To deploy a new or reinstalled machine, with its data if they are there", Playbook("site"))
 ADOPT = Remedy("Then", Playbook("adopt"), Playbook("take_over"))
 
@@ -36,4 +40,4 @@ def group_by_statement(pairs: t.Iterable[tuple[T, Name]]) -> dict[T, list[Name]]
     return names
 
 
-__all__ = ["ADOPT", "DEPLOY", "MAX_NAMES", "OWN_SERVICE", "group_by_statement", "join_names"]
+__all__ = ["ADOPT", "DEPLOY", "EMPTY_HINT", "MAX_NAMES", "OWN_SERVICE", "group_by_statement", "join_names"]

@@ -169,13 +169,14 @@ def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     from ansible_collections.eventstore.cluster.plugins.module_utils.log.lacking import date_replicas
     from ansible_collections.eventstore.cluster.plugins.module_utils.service import lost_log
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.planned import find_second_services
-    from ansible_collections.eventstore.cluster.plugins.module_utils.take_over.find_servers import (
-        report_stopped_services,
-        search_servers,
-    )
 
     nodes = params["nodes"]
     if nodes is None:
+        from ansible_collections.eventstore.cluster.plugins.module_utils.take_over.find_servers import (
+            report_stopped_services,
+            search_servers,
+        )
+
         found = search_servers(params["ip"], search=params["search"])
         return {"changed": False, **found, "stopped": report_stopped_services()}
     machine: t.Any = {"nodes": nodes, **nodes[0]} if nodes else {}

@@ -24,12 +24,12 @@ def collect_looks(action: Action) -> Looks:
     return {host: look for host, look in looks.items() if "deployed" in look and host in action.plan["hosts"]}
 
 
-def find_fence(action: Action) -> Fence | None:
+def find_fence(action: Action, looks: Looks | None = None) -> Fence | None:
     """Return the fence that playbook promote has decided on, or else the latest one that preflight has seen."""
     decision = get_decision(action)
     if decision:
         return t.cast("Fence | None", decision["fence"])
-    return record.find_fence(collect_looks(action)) if _can_have_fence(action) else None
+    return record.find_fence(looks or collect_looks(action)) if _can_have_fence(action) else None
 
 
 def require_fence(action: Action, *, check_mode: bool) -> Fence | None:
@@ -37,7 +37,8 @@ def require_fence(action: Action, *, check_mode: bool) -> Fence | None:
     plan, host = action.plan, action.host
     if not _can_have_fence(action) or plan["hosts"][host].get("platform") != "linux":
         return None
-    looks, fence = collect_looks(action), find_fence(action)
+    looks = collect_looks(action)
+    fence = find_fence(action, looks)
     if "preflight_look" not in action.variables:  # an operator's play, which has not checked the machines
         fence = require_success(action.run_step("es_fence", {"state": "read"})).get("fence")
     elif record.is_outside(looks.get(host, {}), fence):

@@ -11,6 +11,7 @@ from __future__ import annotations
 import gc
 import importlib.util
 import os
+import pkgutil
 import sys
 import typing as t
 
@@ -20,17 +21,19 @@ if t.TYPE_CHECKING:
     from importlib.machinery import ModuleSpec
 
 PLUGINS = "ansible_collections.eventstore.cluster.plugins"
+_TEMPLATE_PLUGINS = (f"{PLUGINS}.filter", f"{PLUGINS}.lookup")
+_CACHED = (f"{PLUGINS}.module_utils.", f"{PLUGINS}.plugin_utils.", *(f"{package}." for package in _TEMPLATE_PLUGINS))
 
 
 class _LibraryFinder:
-    """Hands this collection's libraries to Python's own loader, which uses ``__pycache__``.
+    """Hands this collection's libraries, filters and lookups to Python's own loader, which uses ``__pycache__``.
 
-    Plugins, packages and other collections are left to Ansible.
+    Other plugins, packages and other collections are left to Ansible.
     """
 
     @staticmethod
     def find_spec(name: str, path: t.Sequence[str] | None, _target: object = None) -> ModuleSpec | None:
-        if not path or not name.startswith((f"{PLUGINS}.module_utils.", f"{PLUGINS}.plugin_utils.")):
+        if not path or not name.startswith(_CACHED):
             return None
         file = os.path.join(path[0], f"{name.rpartition('.')[2]}.py")
         return importlib.util.spec_from_file_location(name, file) if os.path.isfile(file) else None
@@ -42,7 +45,9 @@ def prepare_controller() -> None:
     gc.freeze()  # a search for cycles would make a worker copy its parent's memory
     payload.collect_garbage_rarely()
     payload.skip_last_collection()
-    importlib.import_module(f"{PLUGINS}.filter.es_plan")
+    for package in _TEMPLATE_PLUGINS:  # for a task that uses one filter, Ansible imports all of the collection's
+        for plugin in pkgutil.iter_modules(importlib.import_module(package).__path__, f"{package}."):
+            importlib.import_module(plugin.name)
 
 
 __all__ = ["prepare_controller"]

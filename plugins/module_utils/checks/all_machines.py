@@ -37,7 +37,8 @@ def collect_preflight_results(
     hosts: t.Iterable[str], hostvars: t.Mapping[str, t.Mapping[str, t.Any]]
 ) -> dict[str, t.Any]:
     """Return the result of es_preflight for each machine that it has reached."""
-    return {str(host): hostvars[host]["preflight_look"] for host in hosts if "preflight_look" in hostvars[host]}
+    machines = {str(host): hostvars[host] for host in hosts}  # each access collects all variables of the host
+    return {host: variables["preflight_look"] for host, variables in machines.items() if "preflight_look" in variables}
 
 
 def check_all_machines(

@@ -15,7 +15,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import database
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate, locations
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import locations
 
 DANGER = "At each start a node deletes every file in its Index that is not a part of the index"
 SET_INDEX = "Set Index in eventstore_database_options to a directory of its own, or remove it: the default is Db/index"
@@ -63,6 +63,8 @@ def check_file_names(index: str, names: t.Iterable[str]) -> list[Problem]:
     if not foreign:
         return []
     hint = SET_INDEX if database.is_database(foreign) else "Move these files to another directory, or set another Index"
+    from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate  # rarely used
+
     return [report(index, f"has other files: {gate.list_names(foreign)}", hint)]
 
 

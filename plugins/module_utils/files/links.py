@@ -4,7 +4,10 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
+import typing as t
+from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError
 
@@ -33,9 +36,19 @@ def refuse_planted_links(path: str) -> None:
         todo += split_steps(target)
 
 
+@contextlib.contextmanager
+def open_file(path: Path) -> t.Iterator[int]:
+    """Open a file of a node, whose account could have put a link or a pipe in its place."""
+    descriptor = os.open(path, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK | os.O_CLOEXEC)
+    try:
+        yield descriptor
+    finally:
+        os.close(descriptor)
+
+
 def split_steps(path: str) -> list[str]:
     """Return the names on the way, the last one first."""
     return [name for name in reversed(path.split("/")) if name not in ("", ".")]
 
 
-__all__ = ["MAX_LINKS", "refuse_planted_links", "split_steps"]
+__all__ = ["MAX_LINKS", "open_file", "refuse_planted_links", "split_steps"]

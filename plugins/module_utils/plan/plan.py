@@ -14,12 +14,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import P
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import join
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import lint, names, requested_version, starts
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.group import check_single_cluster
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.membership import locate_endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.options import check_environment, read_options
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import (
     PlannedServer,
     build_node_options,
     find_default_log,
-    locate_endpoint,
     plan_certificates,
     plan_tls,
 )

@@ -12,6 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import a
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import Endpoint, is_ip
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import join
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.membership import find_role, locate_endpoint
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
@@ -95,27 +96,10 @@ class PlannedServer:
         return self.advertised(port).host != str(self.options[addresses.LISTENERS[port]])
 
 
-def find_role(options: Options) -> str:
-    """Return the role of a database node with these options."""
-    if options.get("Archiver"):
-        return "archiver"
-    return "read_only" if options.get("ReadOnlyReplica") else "voting"
-
-
 def find_default_log(version: str, *, windows: bool) -> str | None:
     """Return the directory of the logs of a node without the option Log; None if it is not known."""
     known = option_set("database", version).find("Log")
     return str(known.default) if known and not windows else None
-
-
-def locate_endpoint(options: Options, version: str) -> tuple[str, str]:
-    """Return the address at which a server with these options is queried, and that under which gossip lists it."""
-    traits = server_traits.traits(version)
-    lists_clients = traits.one_http_port and traits.gossip == "httpEndPointIp"
-    # A node that does not gossip outside answers 404 there.
-    port = addresses.list_http_ports(options)[-1 if options.get("GossipOnExt", True) else 0]
-    internal = addresses.find_gossip_address(options, lists_clients=lists_clients)
-    return str(addresses.choose_query_address(options, port)), str(internal)
 
 
 def list_planned_servers(hosts: t.Mapping[str, MachinePlan]) -> t.Iterator[tuple[PlannedServer, ServicePlan]]:

@@ -18,9 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types impo
     list_machine_units,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.daemon import Record
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data
-from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import matrix
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import (
     OTHER_VERSION,
     Version,
@@ -67,6 +65,8 @@ def compare_last_versions(found: t.Mapping[str, str], version: str) -> t.Iterato
 
 def advise_on_other_version(found: str, planned: str) -> tuple[str, list[Remedy]]:
     """Return the hint and the remedies for nodes that run, or last ran, another version than the planned one."""
+    from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import matrix  # rarely used
+
     keep = Remedy("To keep the version", Again({"eventstore_version": found}))
     if is_newer(found, planned):
         return "The inventory is older than the machine", [keep]
@@ -86,7 +86,9 @@ def _list_service_names(machine: InspectedMachine, service: str) -> list[str]:
 def _read_command(machine: InspectedMachine, service: str) -> list[str]:
     if systemd.runs(machine["provider"]):
         return systemd.read_installed_command(service)
-    record = Record.read(Path(machine["run_dir"]) / f"{service}.pid")
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service import daemon  # rarely used
+
+    record = daemon.Record.read(Path(machine["run_dir"]) / f"{service}.pid")
     return list(record.argv) if record else []
 
 
