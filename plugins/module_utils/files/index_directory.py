@@ -46,13 +46,14 @@ def check_index(db: str, index: str, others: t.Mapping[str, str] | None = None) 
 def find_overlap(index: str, path: str, is_inside: t.Callable[[str, str], bool]) -> str:
     """Return "is" or "contains" if a directory collides with an index, and an empty string if it is safe.
 
-    A subdirectory of the index is safe, except for those that the server itself uses.
+    A subdirectory of the index is safe, except for those that the server uses, or that are removed with the index.
     """
     if not is_inside(path, index):
         return ""
     if is_inside(index, path):
         return "is"
-    return "contains" if any(is_inside(path, f"{index}/{name}") for name in database.INDEX_DIRECTORIES) else ""
+    names = {"index", *database.INDEX_DIRECTORIES, *filter(database.is_known_directory, path.split("/"))}
+    return "contains" if any(is_inside(path, f"{index}/{name}") for name in names) else ""
 
 
 def check_file_names(index: str, names: t.Iterable[str]) -> list[Problem]:

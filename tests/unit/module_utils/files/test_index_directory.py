@@ -41,7 +41,10 @@ def test_a_bind_mount_of_the_data_is_refused(tmp_path: Path, monkeypatch: pytest
     assert "is the directory of the data" in check(db, index)
 
 
-@pytest.mark.parametrize(("target", "relation"), [("fast", "is"), ("fast/scavenging/logs", "contains")])
+@pytest.mark.parametrize(
+    ("target", "relation"),
+    [("fast", "is"), *((f"fast/{name}", "contains") for name in ("scavenging/logs", "index"))],
+)
 def test_another_planned_directory_is_refused(tmp_path: Path, target: str, relation: str) -> None:
     (tmp_path / "fast").mkdir()
     (tmp_path / "log").symlink_to(target)
