@@ -14,10 +14,11 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
 import yaml
 
-ROOT = Path(__file__).resolve().parents[2]
-README = (ROOT / "README.md").read_text(encoding="utf-8")
+from tests.doubles.hosts.company import ROOT, in_a_box
+from tests.plays.as_printed import DEPLOY, README, STORIES, read_blocks, read_readme_inventory
 
 
 def find_commands(program: str) -> list[list[str]]:
@@ -50,7 +51,7 @@ def succeed(command: list[str], directory: Path) -> None:
 
 
 def test_the_collection_installs_and_its_playbooks_work_from_another_directory(tmp_path: Path) -> None:
-    inventory = re.findall(r"```yaml\n(.*?)```", README, re.DOTALL)[-1]
+    inventory = read_readme_inventory()
     (tmp_path / "hosts.yml").write_text(inventory.replace("sha256:…", f"sha256:{hashlib.sha256().hexdigest()}"))
     render = ["ansible-playbook", "eventstore.cluster.render", "-i", "hosts.yml"]
     assert "could not be found" in run(render, tmp_path).stderr
@@ -67,3 +68,16 @@ def test_the_collection_installs_and_its_playbooks_work_from_another_directory(t
     succeed(render, tmp_path)
     options = yaml.safe_load((tmp_path / "eventstore-rendered/es2/database.yaml").read_text())
     assert (options["ClusterSize"], options["NodeIp"]) == (3, "192.168.1.12")
+
+
+def test_the_deployment_guide_has_the_cluster_of_the_readme() -> None:
+    assert yaml.safe_load(read_blocks(DEPLOY, "yaml")[0]) == yaml.safe_load(read_readme_inventory())
+
+
+@pytest.mark.slow  # minutes each; the first test and test_first_deployment.py are the fast ones
+@pytest.mark.parametrize("story", STORIES)
+def test_the_commands_work_as_printed(story: str) -> None:
+    status = in_a_box("-m", "tests.plays.as_printed", story)
+    if status == 77:
+        pytest.skip("this computer cannot make machines with OpenSSH")
+    assert status == 0

@@ -1,0 +1,231 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Follows the README and the guides on hosts with systemd and OpenSSH, as an operator who has installed the tarball.
+
+Each command is read from its document, and runs in a shell on a terminal, so password prompts are real. The reader
+supplies only what a document cannot: the package, its checksum, the passwords, and the times of the incident.
+
+``test_readme.py`` runs this in a box. Arguments: a story, and optionally a virtual environment with another Ansible.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import pty
+import re
+import subprocess
+import sys
+import textwrap
+import uuid
+from datetime import datetime, timezone
+
+import yaml
+
+from tests.doubles.hosts.company import (
+    ADDRESSES,
+    DOMAIN,
+    HOME,
+    JUMP,
+    NODES,
+    OPERATOR,
+    ROOT,
+    SUDO_PASSWORD,
+    Company,
+    on,
+    run,
+)
+
+README = (ROOT / "README.md").read_text(encoding="utf-8")
+DEPLOY = (ROOT / "docs/docsite/rst/guide_deploy.rst").read_text(encoding="utf-8")
+UNDO = (ROOT / "docs/docsite/rst/guide_undo.rst").read_text(encoding="utf-8")
+PASSWORDS = {"admin": "secret-of-admin", "ops": "secret-of-ops"}
+VAULT_KEY = "secret-of-the-vault"
+PROMPTS = {b"Vault password: ": VAULT_KEY, b"password for user 'admin':": PASSWORDS["admin"]}
+
+
+def read_blocks(guide: str, language: str) -> list[str]:
+    """Return the code blocks of a guide that are in one language."""
+    found = re.findall(rf"^( *)\.\. code-block:: {language}\n((?:\1 +.*\n|\n)+)", guide, re.MULTILINE)
+    return [textwrap.dedent(block).strip() for _indent, block in found]
+
+
+def read_commands(guide: str) -> list[str]:
+    """Return the shell commands of a guide, with their continuation lines and without sample output."""
+    return re.findall(r"^\$ (.*(?:\n +.*)*)", "\n".join(read_blocks(guide, "console")), re.MULTILINE)
+
+
+def read_readme_inventory() -> str:
+    return str(re.findall(r"```yaml\n(.*?)```", README, re.DOTALL)[-1])
+
+
+class Reader:
+    """An operator who can log in to three empty hosts, and has saved the inventory and the package."""
+
+    def __init__(self, inventory: str, venv: str) -> None:
+        company = Company()
+        company.firewall("accept")
+        self.write = company.write
+        logins = [f"Host {ip}\nHostKeyAlias {name}.{DOMAIN}\n" for name, ip in {**ADDRESSES, "jump": JUMP}.items()]
+        self.write(".ssh/config", "User deploy\n" + "".join(logins))
+        self.write("sudo-password", SUDO_PASSWORD)
+        self.write("vault-password", VAULT_KEY)
+        self.write("ansible.cfg", "[defaults]\nbecome_password_file = sudo-password\n")
+        for program in ("ansible", "ansible-galaxy", "ansible-playbook", "ansible-vault"):
+            self.write(f"bin/{program}", f'#!/bin/sh\nexec {venv}/bin/python {venv}/bin/{program} "$@"\n')
+            (HOME / "bin" / program).chmod(0o755)
+        _path, checksum = company.package(
+            yaml.safe_load(inventory)["eventstore"]["vars"]["eventstore_version"], "files"
+        )
+        self.write("hosts.yml", inventory.replace("sha256:…", checksum))
+        (vault,) = (block for block in read_blocks(DEPLOY, "yaml") if block.startswith("vault_"))
+        self.write("typed", re.sub(r'(vault_(\w+)_password: ")…', lambda found: found[1] + PASSWORDS[found[2]], vault))
+        self.environment = {
+            "HOME": str(HOME),
+            "TMPDIR": str(HOME),
+            "PATH": f"{HOME}/bin:/usr/bin:/bin",
+            "LANG": "C.UTF-8",
+            "ANSIBLE_NOCOLOR": "1",
+            "EDITOR": "cp typed",
+        }
+
+    def enter(self, command: str) -> str:
+        """Run a command, answer its prompts, and return its output. It must succeed and reveal no password."""
+        print(f"$ {command}", flush=True)
+        keyboard, terminal = pty.openpty()
+        output = b""
+        with subprocess.Popen(
+            ["/usr/bin/setsid", "--ctty", "bash", "-ec", command],
+            cwd=HOME,
+            env=self.environment,
+            user=OPERATOR,
+            group=OPERATOR,
+            extra_groups=[],
+            stdin=terminal,
+            stdout=terminal,
+            stderr=terminal,
+        ) as shell:
+            os.close(terminal)
+            with contextlib.suppress(OSError):  # Linux reports a closed terminal as EIO
+                while piece := os.read(keyboard, 65536):
+                    output += piece
+                    for prompt, answer in PROMPTS.items():
+                        if output.endswith(prompt):
+                            os.write(keyboard, f"{answer}\n".encode())
+        os.close(keyboard)
+        text = output.decode().replace("\r", "")
+        print(text, flush=True)
+        assert shell.returncode == 0, command
+        assert re.findall(r"secret-of-|REDACTED|DEPRECATION|reserved name", text) == [], command
+        return text
+
+
+def request(node: str, path: str, *arguments: str, login: str = f"admin:{PASSWORDS['admin']}") -> tuple[int, str]:
+    """Return the status and the body of a node's response to curl."""
+    options = ["--silent", "--location-trusted", "--cacert", HOME / "certificates/ca/ca.crt", "--user", login]
+    answer = run("curl", *options, "--write-out", "%{http_code}", f"https://{node}{path}", *arguments)
+    return int(answer[-3:]), answer[:-3]
+
+
+def append(stream: str, kind: str, data: object) -> None:
+    events = json.dumps([{"eventId": str(uuid.uuid4()), "eventType": kind, "data": data}])
+    content = "Content-Type: application/vnd.eventstore.events+json"
+    assert request(NODES[0], f"/streams/{stream}", "-H", content, "-d", events)[0] == 201
+
+
+def read_types(node: str, password: str = PASSWORDS["admin"]) -> set[str]:
+    """Return the event types that a node serves for the stream of the incident."""
+    return set(re.findall(r"Order[A-Z]\w+", request(node, "/streams/order-17", login=f"admin:{password}")[1]))
+
+
+def read_clock() -> str:
+    return datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
+
+
+def check_deployment(output: str) -> None:
+    """Check what both documents promise: TLS, the passwords, a nightly backup and the connection string."""
+    for node in NODES:
+        assert re.search(rf"\w+://\S*{node}", output)
+        for user, password in PASSWORDS.items():
+            logins = (f"{user}:changeit", f"{user}:{password}")
+            assert [request(node, "/users/$current", login=login)[0] for login in logins] == [401, 200]
+    assert "02:30" in output
+    for host in ADDRESSES:
+        assert re.search(r"02:30:00 UTC.*backup", on(host, "systemctl list-timers"))
+        assert on(host, "grep -rls secret-of- /etc /opt /var/log /var/lib/eventstore || true") == ""
+
+
+def follow_deployment_guide(venv: str) -> None:
+    reader = Reader(read_blocks(DEPLOY, "yaml")[0], venv)
+    (tarball,) = HOME.glob("*.tar.gz")
+    run("rm", "-r", HOME / ".ansible/collections")
+    commands = [command.replace("git+URL", tarball.name) for command in read_commands(DEPLOY)]
+    outputs = {command: reader.enter(command) for command in commands}
+    (site,) = (command for command in commands if ".site " in command and "--check" not in command)
+    check_deployment(outputs[site])
+    assert re.findall(r"changed=(\d+)", reader.enter(site)) == ["0"] * 3
+    assert "orders" in (HOME / "orders.html").read_text()
+
+
+def prepare_incident(reader: Reader, commands: list[str]) -> dict[str, str]:
+    """Write a good event, a wrong one and a soft delete; return the real times for those of the guide.
+
+    The test's client needs the HTTP API, so the commands that enable it are taken out of ``commands`` and run first.
+    """
+    inventory = yaml.safe_load((HOME / "hosts.yml").read_text())
+    cluster = inventory["eventstore"]
+    cluster["vars"] |= yaml.safe_load(re.findall(r"``(eventstore_database_options:\s.*?)``", UNDO, re.DOTALL)[0])
+    reader.write("hosts.yml", yaml.safe_dump(inventory))
+    for command in [command for command in commands if re.search(r"\.(site|rolling_restart) ", command)]:
+        reader.enter(command)
+        commands.remove(command)
+
+    cluster["hosts"] = {"staging1": {"ansible_host": JUMP}}
+    cluster["vars"] |= {
+        "eventstore_cluster_name": "staging",
+        "eventstore_clone_of": "orders",
+        "eventstore_admin_password": "secret-of-staging",
+    }
+    reader.write("staging.yml", yaml.safe_dump(inventory))
+    reader.write("orders.vault.yml", f"clone_password: {PASSWORDS['admin']}\n")
+    reader.enter("ansible-vault encrypt orders.vault.yml && ansible-playbook eventstore.cluster.site -i staging.yml")
+
+    times = {"14:00": read_clock()}
+    append("order-17", "OrderPlaced", {})
+    times["14:05"] = read_clock()
+    append("order-17", "OrderMangled", {})
+    append("order-17/metadata", "$metadata", {"$tb": 2**63 - 1})
+    return {**times, "14:10": read_clock()}
+
+
+def follow_readme_and_undo_guide(venv: str) -> None:
+    reader = Reader(read_readme_inventory(), venv)
+    section = README.partition("## Deploy a new cluster")[2].rpartition("```")[2]
+    outputs = [reader.enter(command) for command in re.findall(r"^    (\S.*)", section, re.MULTILINE)]
+    check_deployment(outputs[-1])
+
+    reader.environment |= {"ANSIBLE_VAULT_PASSWORD_FILE": "vault-password"}  # as the README advises for the guides
+    commands = read_commands(UNDO)
+    times = prepare_incident(reader, commands)
+    commands = [re.sub(r"2026-12-18T(\d\d:\d\d)(:00)?Z", lambda found: times[found[1]], each) for each in commands]
+    for command in commands:
+        if command.startswith("sudo "):  # the guide runs these on a host
+            reader.enter(f"scp es-manager.pyz {ADDRESSES['es1']}:")
+            assert "order-17" in on("es1", f"cd ~deploy; {command}"), command
+        else:
+            reader.enter(command)
+            if ".restore " in command and "--check" in command:
+                assert read_types(NODES[0]) == {"OrderPlaced", "OrderMangled"}
+                assert "$tb" not in request(NODES[0], "/streams/order-17/metadata")[1]
+    if "--check" in (restore := [command for command in commands if ".restore " in command][-1]):
+        reader.enter(restore.replace("--check", "-e stop_cluster=orders"))
+
+    assert "$tb" in (HOME / "metadata.jsonl").read_text()
+    assert [read_types(node) for node in NODES] == [{"OrderPlaced"}] * 3
+    assert read_types(f"{JUMP}:2113", "secret-of-staging") == {"OrderPlaced"}
+
+
+STORIES = {"readme-and-undo": follow_readme_and_undo_guide, "deployment": follow_deployment_guide}
+
+if __name__ == "__main__":
+    STORIES[sys.argv[1]](sys.argv[2] if len(sys.argv) > 2 else "/run/ansible")
