@@ -2,17 +2,17 @@
 ---
 argument_specs:
   main:
-    short_description: Install the certificates of one machine's nodes
+    short_description: Install the certificates of one host's nodes
     description:
-      - Reads the plan of role P(eventstore.cluster.preflight#role) and the files in O(eventstore.cluster.preflight#role:main:eventstore_certificates) on the
-        controller. Does nothing up to 5.x and without TLS.
-      - Checks the certificates of all machines before it changes one of them. See M(eventstore.cluster.es_certificates).
+      - Reads the plan of the role P(eventstore.cluster.preflight#role) and the files in O(eventstore.cluster.preflight#role:main:eventstore_certificates) on
+        the controller. Does nothing up to 5.x and without TLS.
+      - Checks the certificates of all hosts before it changes one of them. See M(eventstore.cluster.es_certificates).
     options:
       certificates_part:
         description: The part to replace, as in O(eventstore.cluster.es_certificates#module:part).
         choices: [all, authorities, certificate]
         default: all
       certificates_renew_days:
-        description: If the CA is your own, it signs a new certificate when the present one is valid for fewer days.
+        description: If the CA key is available, a certificate is reissued when it has fewer than this many days left.
         type: int
         default: 30

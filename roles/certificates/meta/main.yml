@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 galaxy_info:
-  description: Install the certificates of one machine's nodes
+  description: Install the certificates of one host's nodes
   standalone: false

@@ -2,19 +2,19 @@
 ---
 argument_specs:
   main:
-    short_description: Write and start the nodes of one machine
+    short_description: Configure and start the nodes of one host
     description:
-      - Another name for the role P(eventstore.cluster.services#role), which writes and starts all services of the machine.
+      - An alias for the role P(eventstore.cluster.services#role), which writes and starts all services of the host.
       - The other entry points do nothing unless O(eventstore.cluster.preflight#role:main:eventstore_cluster_mode=nodes).
   start:
     short_description: Start the database nodes
-    description: &state Deprecated. Use the entry point C(state) of role P(eventstore.cluster.services#role).
+    description: &state Deprecated. Use the entry point C(state) of the role P(eventstore.cluster.services#role).
   stop:
     short_description: Stop the database nodes
     description: *state
     options: &stop
       stop_cluster: &as_services
-        description: As for the entry point C(state) of role P(eventstore.cluster.services#role).
+        description: See the entry point C(state) of the role P(eventstore.cluster.services#role).
       break_lease: *as_services
       stop_wait:
         <<: *as_services
@@ -29,32 +29,32 @@ argument_specs:
         type: bool
         default: false
   write:
-    short_description: Write the configuration without a start
-    description: Deprecated. Use the entry point C(write) of role P(eventstore.cluster.services#role).
+    short_description: Write the configuration without starting anything
+    description: Deprecated. Use the entry point C(write) of the role P(eventstore.cluster.services#role).
     options:
       database_suffix:
-        description: A suffix for the names of the files.
+        description: Suffix to append to the file names.
         default: ""
   upgrade:
-    short_description: Restart the database nodes in another version
+    short_description: Restart the database nodes on another version
     description: *state
     options:
       <<: *stop
       database_previous:
-        description: As services_previous of that entry point.
+        description: Same as services_previous of that entry point.
         type: dict
         required: true
       database_revive:
-        description: As services_revive of that entry point.
+        description: Same as services_revive of that entry point.
         type: bool
         default: true
   remove:
-    short_description: Remove the services, the configuration and, only when asked, the data of one machine
+    short_description: Remove the services, the configuration and, if confirmed, the data of one host
     description:
-      - Deprecated. Use the entry points C(remove) and C(data) of role P(eventstore.cluster.services#role).
+      - Deprecated. Use the entry points C(remove) and C(data) of the role P(eventstore.cluster.services#role).
       - Also removes the data of nodes that a manager runs.
     options:
       <<: *stop
       database_remove_data:
-        description: As for the entry point C(data) of role P(eventstore.cluster.services#role).
+        description: See the entry point C(data) of the role P(eventstore.cluster.services#role).
         default: ""

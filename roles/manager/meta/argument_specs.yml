@@ -2,19 +2,19 @@
 ---
 argument_specs:
   main:
-    short_description: Write and start the manager of one machine
+    short_description: Configure and start the manager of one host
     description:
-      - Another name for the role P(eventstore.cluster.services#role), which writes and starts all services of the machine.
+      - An alias for the role P(eventstore.cluster.services#role), which writes and starts all services of the host.
       - The other entry points do nothing unless O(eventstore.cluster.preflight#role:main:eventstore_cluster_mode=managers).
   start:
     short_description: Start the manager and its database nodes
-    description: &state Deprecated. Use the entry point C(state) of role P(eventstore.cluster.services#role).
+    description: &state Deprecated. Use the entry point C(state) of the role P(eventstore.cluster.services#role).
   stop:
     short_description: Stop the manager and its database nodes
     description: *state
     options: &stop
       stop_cluster: &as_services
-        description: As for the entry point C(state) of role P(eventstore.cluster.services#role).
+        description: See the entry point C(state) of the role P(eventstore.cluster.services#role).
       break_lease: *as_services
       stop_wait:
         <<: *as_services
@@ -29,26 +29,26 @@ argument_specs:
         type: bool
         default: false
   write:
-    short_description: Write the configuration without a start
-    description: Deprecated. Use the entry point C(write) of role P(eventstore.cluster.services#role).
+    short_description: Write the configuration without starting anything
+    description: Deprecated. Use the entry point C(write) of the role P(eventstore.cluster.services#role).
     options:
       manager_suffix:
-        description: A suffix for the names of the files.
+        description: Suffix to append to the file names.
         default: ""
   upgrade:
-    short_description: Restart the manager and its database nodes in another version
+    short_description: Restart the manager and its database nodes on another version
     description: *state
     options:
       <<: *stop
       manager_previous:
-        description: As services_previous of that entry point.
+        description: Same as services_previous of that entry point.
         type: dict
         required: true
       manager_revive:
-        description: As services_revive of that entry point.
+        description: Same as services_revive of that entry point.
         type: bool
         default: true
   remove:
-    short_description: Remove the services and the configuration of one machine
-    description: Deprecated. Use the entry point C(remove) of role P(eventstore.cluster.services#role).
+    short_description: Remove the services and the configuration of one host
+    description: Deprecated. Use the entry point C(remove) of the role P(eventstore.cluster.services#role).
     options: *stop

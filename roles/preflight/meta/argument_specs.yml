@@ -4,78 +4,78 @@
 ---
 argument_specs:
   main:
-    short_description: Plan the cluster and check every machine before anything is written
-    description: Turns the inventory into a plan for all machines, and checks the plan. Then checks that each machine can run its part. Sets C(preflight_plan),
-      the plan, for the other roles. The defaults give the example of the vendor's page "Setting up a Cluster with Manager Nodes".
+    short_description: Plan the cluster and check every host before anything is written
+    description: Computes the desired state of the cluster, called the plan, from the inventory. Validates the plan, checks each host, and sets
+      C(preflight_plan) for the other roles. The defaults match the example on the vendor's page "Setting up a Cluster with Manager Nodes".
     options:
       eventstore_inventory_group: &group
-        description: Inventory group with the machines of the cluster. For playbooks, set it with -e only.
+        description: Inventory group that contains the cluster's hosts. With the playbooks, it can be set only with C(-e).
         default: eventstore
       preflight_group: &former_group
         description: Deprecated. Former name of O(eventstore_inventory_group), which takes precedence.
         default: eventstore
       eventstore_report:
-        description: HTML file on the controller, to which status, site, rolls and upgrades write a page about the cluster.
+        description: File on the controller for an HTML report. The playbook reference shows which playbooks write one.
       preflight_other_version:
-        description: Whether nodes may run a version other than that of the inventory. Only upgrades set it.
+        description: Whether nodes may run a different version from the one in the inventory. Only the upgrade playbooks set this.
         type: bool
         default: false
       start_empty:
-        description: Names of machines, separated by commas, typed by the operator to start their nodes empty. These nodes copy everything from the others,
-          which must have quorum, and do not use data in another directory. Without it, a node that had data is never started without them.
+        description: Comma-separated hosts whose nodes should start empty and replicate from the other nodes, which must have quorum. Data in any other
+          directory is ignored. Without this option, a node does not start if its data is missing.
       preflight_last_version: &last_version
-        description: The version of the inventory, typed by an operator who knows that the data of every machine have that version, although another one ran
-          last.
+        description: Set this to the inventory's version to confirm that the data on every host belongs to that version, even though a different one ran last.
         default: ""
       eventstore_version:
-        description: Version of Event Store, 3.x to 5.x or 20.6 to 24.10, or of KurrentDB, 25.0 to 26.2, with all three numbers. Always set it. The
-          default is for inventories of 3.4.0 that were written without it.
+        description: Server version, with all three numbers. Event Store 3.x to 5.x, EventStoreDB 20.6 to 24.10 and KurrentDB 25.0 to 26.2 are supported. Always
+          set this; the default exists only for older inventories.
         default: 3.4.0
       eventstore_cluster_name:
         description: Name of the cluster, for messages and service names. You type it to confirm dangerous actions, so choose a unique one.
         default: cluster1
       eventstore_cluster_mode:
-        description: With managers, a manager on each machine runs its nodes; with nodes, there are no managers. The default is V(managers) up to 5.x, and
-          V(nodes) from 20.6 on, which has no managers.
+        description: With V(managers), a manager on each host supervises its nodes. With V(nodes), each node is a service. The default is V(managers) up to 5.x,
+          and V(nodes) in 20.6 and later, which have no managers.
         choices: [managers, nodes]
       eventstore_tls:
-        description: Whether nodes from 20.6 on have certificates, or run without encryption and without users.
+        description: Whether nodes of 20.6 and later use TLS, or run without encryption and authentication.
         choices: [certificates, insecure]
         default: certificates
       eventstore_certificates:
-        description: Directory on the controller with C(ca/*.crt), and for each machine a directory with C(node.crt) and C(node.key); from 20.6 on.
+        description: Directory on the controller that contains C(ca/*.crt), and a subdirectory for each host with C(node.crt) and C(node.key). Used in 20.6 and
+          later.
         default: certificates
       eventstore_discovery:
-        description: How servers find each other, by a DNS name with one A record for each machine, or by a list of addresses.
+        description: Whether the servers discover each other through a DNS name with one A record per host, or through a list of gossip seeds.
         choices: [dns, seeds]
         default: dns
       eventstore_cluster_dns:
         description: DNS name of the cluster.
         default: cluster1.eventstore.local
       eventstore_nameservers:
-        description: Name servers to ask instead of the system's, as IP or IP:PORT; up to 5.x.
+        description: Name servers to use instead of the system resolver, as IP or IP:PORT. Used up to 5.x.
         type: list
         elements: str
         default: []
       eventstore_query_from:
-        description: Who sends the playbooks' requests to the nodes. With C(auto) the controller does if it reaches them, and otherwise a machine of the
-          cluster, over Ansible's connection. C(controller) and C(machines) force one way.
+        description: Where HTTP requests to the nodes come from. With V(auto), the controller connects directly if it can, and otherwise relays through a
+          cluster host over Ansible's connection. V(controller) and V(machines) force one route.
         choices: [auto, controller, machines]
         default: auto
         version_added: 2.1.0
       eventstore_int_ip:
-        description: Address for traffic inside the cluster. By default ansible_host or the host's name; if that is not an IP address, the address that
-          this name has on the machine, or else the machine's only one.
+        description: Address for traffic within the cluster. Defaults to C(ansible_host) or the inventory name. If that is not an IP address, the default is the
+          address that it resolves to on the host, or else the host's only address.
       eventstore_ext_ip:
-        description: Address for clients; by default the internal address.
+        description: Address for client traffic. Defaults to the internal address.
       eventstore_advertise_host:
-        description: Name or address by which clients and other nodes reach this machine, if that is not its own address; from 20.6 on.
+        description: Name or address that clients and other nodes use to reach this host, if it differs from its own address. Used in 20.6 and later.
       eventstore_node_port:
-        description: HTTP port of a node, from 20.6 on.
+        description: HTTP port of a node, in 20.6 and later.
         type: int
         default: 2113
       eventstore_replication_port:
-        description: Replication port of a node, from 20.6 on.
+        description: Replication port of a node, in 20.6 and later.
         type: int
         default: 1112
       eventstore_int_tcp_port:
@@ -103,19 +103,18 @@ argument_specs:
         type: int
         default: 30778
       eventstore_exporter_port:
-        description: Port on which each machine of a cluster without managers serves metrics for Prometheus; 0 removes this service. Managers serve metrics
-          themselves.
+        description: Port of the Prometheus exporter on each host of a cluster without managers. V(0) removes the exporter. Managers serve metrics themselves.
         type: int
       eventstore_role:
-        description: Whether the nodes of this machine vote, only copy the log (V(read_only)), or also upload it to an archive (V(archiver)); from 20.6 on.
+        description: Whether this host's nodes are voters, read-only replicas, or replicas that also upload the log to an archive. Used in 20.6 and later.
         choices: [voting, read_only, archiver]
         default: voting
       eventstore_leaving:
-        description: Whether this machine is leaving the cluster. The playbook C(scale) then stops its nodes for good, and no other playbook starts them.
+        description: Marks this host for removal from the cluster. The C(scale) playbook stops its nodes permanently, and no other playbook starts them.
         type: bool
         default: false
       eventstore_nodes:
-        description: The nodes of this machine.
+        description: The database nodes to run on this host.
         type: list
         elements: dict
         default: [{name: database}]
@@ -127,7 +126,7 @@ argument_specs:
             description: Overrides eventstore_role.
             choices: [voting, read_only, archiver]
           node_port: &port
-            description: Overrides the port of the same name in the variables of the machine.
+            description: Overrides the host's corresponding port variable for this node.
             type: int
           replication_port: *port
           int_tcp_port: *port
@@ -135,49 +134,50 @@ argument_specs:
           ext_tcp_port: *port
           ext_http_port: *port
           data_dir:
-            description: Data directory of the node. Overrides eventstore_data_dir, and gets no suffix.
+            description: Data directory of this node. Overrides eventstore_data_dir, and is used without appending the node's name.
           options:
-            description: Options of this node. They override eventstore_database_options.
+            description: Server options for this node. They override eventstore_database_options.
             type: dict
             default: {}
       eventstore_database_options:
-        description: Options of the nodes. They override the options that the plan derives.
+        description: Server options for the database nodes. They override the options that the collection derives.
         type: dict
         default: {}
       eventstore_manager_options:
-        description: Options of the managers. They override the options that the plan derives.
+        description: Options for the managers. They override the options that the collection derives.
         type: dict
         default: {}
       eventstore_service_name:
-        description: Name of the manager's service, and prefix of a node's service; by default es-<eventstore_cluster_name>.
+        description: Name of the manager's service, and prefix of each node's service name. Defaults to es-<eventstore_cluster_name>.
       eventstore_service_provider:
-        description: The program that runs the services. With auto, that is systemd if the machine was booted with it, otherwise process.
+        description: How the services are run. V(auto) selects systemd if the host was booted with it, and plain processes otherwise.
         choices: [auto, systemd, process, windows]
         default: auto
       eventstore_root:
-        description: Directory of the software, with one directory for each version. On Windows V(c:\\EventStore).
+        description: Installation directory, with one subdirectory per version. The default on Windows is V(c:\\EventStore).
         default: /opt/eventstore
       eventstore_config_dir:
-        description: Directory of the configuration files. On Windows V(c:\\EventStore-Config).
+        description: Configuration directory. The default on Windows is V(c:\\EventStore-Config).
         default: /etc/eventstore
       eventstore_data_dir:
-        description: Data directory of the node named database; that of any other node is <eventstore_data_dir>-<name>. On Windows V(d:\\es-data).
+        description: Data directory of the node named C(database). Other nodes use <eventstore_data_dir>-<name>. The default on Windows is V(d:\\es-data).
         default: /var/lib/eventstore
       eventstore_log_dir:
-        description: Directory of the nodes' logs; by default that of the server, and from 20.6 on V(/var/log/eventstore), on Windows V(d:\\es-log).
+        description: Log directory of the nodes. Up to 5.x, the server's own default applies. In 20.6 and later, the default is V(/var/log/eventstore), or
+          V(d:\\es-log) on Windows.
       eventstore_manager_log_dir:
-        description: Directory of the manager's log. On Windows V(d:\\manager-log).
+        description: Log directory of the manager. The default on Windows is V(d:\\manager-log).
         default: /var/log/eventstore/manager
       eventstore_run_dir:
         description: Directory for pid and state files; not used on Windows.
         default: /run/eventstore
       eventstore_archive:
-        description: The software, as a zip, tar.gz or deb file. Set a path on the controller, a URL from which each machine downloads it, or V(package) for
-          the version in the repositories of each machine, which is unpacked and not installed. Without it, the software must already be installed.
+        description: The server package, as a zip, tar.gz or deb file. Give a path on the controller, a URL for each host to download, or V(package) to fetch it
+          from the host's package repositories. The package is unpacked, not installed. If this is not set, the software must already be present.
       eventstore_archive_checksum:
         description: Checksum of the archive, sha256:HEX, as sha256sum prints it. Required with an archive, except for V(package), whose signature is checked.
       eventstore_executable:
-        description: The node's program, in the directory of the version. The default is V(eventstored), from 25.0 on V(kurrentd), and on Windows
+        description: Name of the server executable in the version's directory. Defaults to V(eventstored), or V(kurrentd) in 25.0 and later. On Windows, it is
           V(EventStore.ClusterNode.exe) or V(KurrentDB.exe).
       eventstore_windows_wrapper:
         description: Path of C(nssm.exe) on the controller. On Windows, NSSM then runs each node that has no manager. Required for 3.x to 5.x with
@@ -187,13 +187,14 @@ argument_specs:
         description: Checksum of O(eventstore_windows_wrapper), sha256:HEX, as sha256sum prints it. Required with it.
         version_added: 2.2.0
       eventstore_firewall_clients:
-        description: On Windows, the addresses and networks of the clients and of the controller, such as V(10.1.0.0/16), or V(any). The ports for clients are
-          opened to them, and all ports to the other machines. Without it, no firewall rule is changed.
+        description: On Windows, the addresses and networks of the clients and the controller, such as V(10.1.0.0/16), or V(any). The client ports are opened to
+          them, and all ports to the cluster's other hosts. If this is not set, the firewall is not changed.
         type: list
         elements: str
         version_added: 2.2.0
       eventstore_service_timeout:
-        description: Seconds until a started node must answer, and until a stopping node is killed. A large database takes minutes to open.
+        description: Seconds to wait for a starting node to respond, and for a stopping node to exit before it is killed. A large database takes minutes to
+          open.
         type: int
         default: 60
       eventstore_keep_versions:
@@ -201,119 +202,118 @@ argument_specs:
         type: int
         default: 2
       eventstore_user:
-        description: Account of the services, created if it is missing; by default V(eventstore), or with O(eventstore_service_provider=process)
-          the account of the connection. On Windows V(LocalService), the default, or V(LocalSystem).
+        description: Service account, which is created if necessary. Defaults to V(eventstore), or to the login user with
+          O(eventstore_service_provider=process). On Windows, use V(LocalService), the default, or V(LocalSystem).
       eventstore_group:
-        description: Group of the services, created if it is missing; by default the group of the account.
+        description: Group that the services run as, which is created if necessary. Defaults to the service account's group.
       eventstore_environment:
-        description: Environment variables of the services. Those of the servers (C(EVENTSTORE_*)) are checked like options.
+        description: Environment variables for the services. Server settings (C(EVENTSTORE_*)) are validated in the same way as options.
         type: dict
         default: {}
       eventstore_admin_user:
-        description: User of the database, in the group C($admins), for the playbooks that need one.
+        description: Database user that the playbooks log in as. It must be a member of C($admins).
         default: admin
       eventstore_admin_password:
         description: Password of eventstore_admin_user.
         no_log: true
       eventstore_users:
-        description: Users of the database for the playbook C(users) and the first C(site), as in O(eventstore.cluster.es_user#module:users).
+        description: Database users, applied by the C(users) playbook and the first C(site) run. See O(eventstore.cluster.es_user#module:users).
         type: list
         elements: dict
         default: []
         no_log: true
       eventstore_projections:
-        description: Projections for the playbook C(definitions), as in O(eventstore.cluster.es_projection#module:projections).
+        description: Projections for the C(definitions) playbook, as in O(eventstore.cluster.es_projection#module:projections).
         type: list
         elements: dict
         default: []
       eventstore_subscriptions:
-        description: Persistent subscriptions for the playbook C(definitions), as in O(eventstore.cluster.es_subscription#module:subscriptions).
+        description: Persistent subscriptions for the C(definitions) playbook, as in O(eventstore.cluster.es_subscription#module:subscriptions).
         type: list
         elements: dict
         default: []
       eventstore_default_acl:
-        description: The default ACL of streams for the playbook C(definitions), with the options O(eventstore.cluster.es_default_acl#module:user_streams) and
+        description: The default ACL of streams for the C(definitions) playbook, with the options O(eventstore.cluster.es_default_acl#module:user_streams) and
           O(eventstore.cluster.es_default_acl#module:system_streams).
         type: dict
         default: {}
       eventstore_backup_dir:
-        description: Directory for backups on the machine, on another disk than the data.
+        description: Backup directory on each host. Put it on a different disk from the data.
         default: /var/backups/eventstore
       eventstore_backup_keep:
-        description: Number of backups to keep on a machine. The last one of another database, or with a longer log, stays too.
+        description: Number of backups to keep on each host. The latest backup of a different database, or with a longer log, is also kept.
         type: int
         default: 7
       eventstore_backup_fetch:
-        description: Directory on the controller to which backups are copied too.
+        description: Directory on the controller that also receives a copy of backups.
       eventstore_backup_schedule:
-        description: When to back up the cluster without a controller, as in C(OnCalendar) of systemd.time(7), for example V(02:30 UTC). Of the machines
-          with the same schedule, one makes the backup. If this is empty, the playbook C(site) removes the timers.
+        description: Schedule for backups, in the C(OnCalendar) syntax of systemd.time(7), for example V(02:30 UTC). One of the hosts that share a schedule
+          takes the backup, without the controller. If this is empty, C(site) removes the timers.
       eventstore_backup_send:
-        description: Shell command that copies each backup of O(eventstore_backup_schedule) to another place. It runs as root on the machine of the backup, and
-          again after a failure. E(BACKUP) is the directory of the backup, E(NAME) its name, and E(LAST) the name of the last backup that was copied. It
-          runs with C(-e) and C(-o pipefail).
+        description: Shell command that copies each scheduled backup off-site. It runs as root on the host that has the backup, with C(-e) and C(-o pipefail),
+          and is retried if it fails. E(BACKUP) is the backup's directory, E(NAME) is its name, and E(LAST) is the name of the last backup that was sent.
       eventstore_backup_receive:
-        description: Shell command that brings a backup back from there. The playbook C(restore) runs it on one machine if no machine has the backup. E(BACKUP)
-          is an empty directory for the files of the backup, and E(NAME) its name.
+        description: Shell command that downloads an off-site backup. The C(restore) playbook runs it on one host if no host has the backup. E(BACKUP) is an
+          empty directory to download into, and E(NAME) is the backup's name.
       eventstore_backup_list:
         version_added: 2.3.0
-        description: Shell command that prints the names of the backups in other storage, in any text. The playbooks C(backups), C(restore) and C(clone) run it
-          on one machine, also in check mode.
+        description: Shell command that prints the names of the off-site backups, in any format. The C(backups), C(restore) and C(clone) playbooks run it on one
+          host, even in check mode.
       eventstore_clone_of:
-        description: Name of the cluster of which this one is a copy, for example for staging. The playbook C(clone) replaces the data of this cluster only if
-          this is set. From 24.6 on, the nodes then run without connectors and scheduled scavenges, because both would be those of the other cluster.
+        description: Name of the cluster that this one is cloned from, for example for staging. The C(clone) playbook requires it. In 24.6 and later, it also
+          disables connectors and automatic scavenges, which would otherwise run with the source cluster's settings.
       eventstore_scavenge_backup:
-        description: Whether a scavenge, by playbook or timer, makes a backup first where backups are scheduled. With V(true), nothing is scavenged if that
-          backup fails. By default the same applies, except that a full, unmounted or unwritable backup disk only causes a warning.
+        description: Whether to take a backup before each manual or scheduled scavenge, if backups are scheduled. With V(true), nothing is scavenged if the
+          backup fails. The default is the same, except that a full, unmounted or unwritable backup disk only causes a warning.
         type: bool
       eventstore_scavenge_schedule:
-        description: When to scavenge the nodes without a controller, one after the other, as in C(OnCalendar) of systemd.time(7). If this is empty, the
-          playbook C(site) removes the timers.
+        description: Schedule for scavenges, in the C(OnCalendar) syntax of systemd.time(7). The nodes are scavenged one at a time, without the controller. If
+          this is empty, C(site) removes the timers.
       eventstore_scavenge_verify:
-        description: Whether a scavenge, by playbook or timer, first verifies the files that were not verified in the last 7 days, and skips a corrupt node.
-          It does so by default, because a scavenge gives corrupt data a valid checksum.
+        description: Whether a scavenge, by playbook or timer, first verifies the files that were not verified in the last 7 days, and skips a corrupt node. It
+          does so by default, because a scavenge gives corrupt data a valid checksum.
         type: bool
       eventstore_verify_schedule:
-        description: When each host verifies its data files without a controller, as in C(OnCalendar) of systemd.time(7). If this is empty, the playbook
-          C(site) removes the timers.
+        description: Schedule on which each host verifies its data files, in the C(OnCalendar) syntax of systemd.time(7). If this is empty, C(site) removes the
+          timers.
       eventstore_verify_rate:
-        description: The most MiB per second that a host reads to verify its data, in the playbook C(verify_data), its timer, and before a scavenge. By
-          default, or with V(0), there is no limit.
+        description: Maximum read rate per host, in MiB per second, for C(verify_data), its timer, and the verification before a scavenge. By default, or with
+          V(0), there is no limit.
         type: int
       eventstore_certificates_schedule:
-        description: When the nodes load certificates that a program such as certbot has written on their machine, as in C(OnCalendar) of systemd.time(7), for
-          example V(hourly). A certificate that the other nodes would refuse is not loaded. If this is empty, the playbook C(site) removes the timers.
+        description: Schedule for reloading certificates that a program such as certbot renews on the hosts, in the C(OnCalendar) syntax of systemd.time(7), for
+          example V(hourly). A certificate that the other nodes would reject is not loaded. If this is empty, C(site) removes the timers.
       eventstore_reset_connections:
         description: Whether a planned stop resets the node's client connections, so that clients reconnect at once. From 20.6 on, on Linux.
         type: bool
         default: true
         version_added: 2.4.0
       eventstore_turn:
-        description: What restarts and upgrades do before and after each machine. C(before) and C(after) are lists of task files, with paths relative to the
-          inventory. C(patch) is a list of task files that the playbook C(patch) runs instead of the distribution's updates. With C(canary=true), an event is
-          written and read before and after each machine. C(support) is a directory for a support bundle after a failure.
+        description: Hooks that restarts and upgrades run for each host. C(before) and C(after) are lists of task files, relative to the inventory. C(patch)
+          lists task files that the C(patch) playbook runs instead of the distribution's updates. With C(canary=true), a test event is written and read before
+          and after each host. C(support) is a directory in which to save a support bundle after a failure.
         type: dict
         default: {}
   plan:
-    short_description: Plan the cluster without a check of the machines
-    description: Checks the plan and sets C(preflight_plan). Connects to no machine.
+    short_description: Plan the cluster without checking the hosts
+    description: Validates the plan and sets C(preflight_plan), without connecting to any host.
     options:
       eventstore_inventory_group: *group
       preflight_group: *former_group
   last:
-    short_description: Check that the nodes last ran the version of the inventory
-    description: Checks each machine and asks the running nodes. Fails if a node runs or last ran another version.
+    short_description: Check that the nodes last ran the version in the inventory
+    description: Checks each host and queries the running nodes. Fails if a node runs, or last ran, a different version.
     options:
       eventstore_inventory_group: *group
       preflight_group: *former_group
       preflight_last_version: *last_version
   version:
-    short_description: Check that no node runs a version other than that of the inventory
-    description: Deprecated. Use the entry point C(last), which checks the machines too. This one asks the nodes over HTTP only, and passes over those that do
-      not answer.
+    short_description: Check that all running nodes have the version in the inventory
+    description: Deprecated. Use the C(last) entry point, which also checks the hosts. This one only queries the nodes over HTTP, and skips those that do not
+      respond.
     options:
       eventstore_inventory_group: *group
       preflight_group: *former_group
   look:
-    short_description: Collect the machine's state
-    description: Needs C(preflight_plan) and sets C(preflight_look), the state of the machine. Refuses nothing.
+    short_description: Collect the host's state
+    description: Stores the host's state in C(preflight_look), without failing on any problem that it finds. Requires C(preflight_plan).

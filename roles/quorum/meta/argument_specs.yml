@@ -3,8 +3,8 @@
 argument_specs:
   main:
     short_description: Check that the cluster has quorum
-    description: Asks every manager and node of the plan, by address, from the controller. Fails if they do not agree on a cluster with quorum, and then names
-      the nodes, the reasons and the remedies.
+    description: Queries every manager and node by address, from the controller. Fails unless they agree that the cluster has quorum, and then lists the
+      affected nodes, the causes and the fixes.
     options:
       quorum_until:
         description: The condition to wait for. V(quorum) requires one leader on which all agree, and a majority of the nodes in sync. V(healthy) also requires
@@ -21,15 +21,16 @@ argument_specs:
         type: int
         default: 1
       quorum_done:
-        description: What the play has done, such as V(deployed). With it, the role lists the machines on which the play succeeded or failed.
+        description: A word for what the play did, such as V(deployed). If set, the role lists the hosts on which the play succeeded or failed.
         default: ""
       quorum_version:
         description: Whether to fail if a node does not run C(eventstore_version).
         type: bool
         default: false
   spare:
-    short_description: Check that the cluster can lose the nodes of the play
-    description: Asks the cluster before any node is stopped. Does nothing without quorum, because M(eventstore.cluster.es_service) then refuses each stop.
+    short_description: Check that the cluster can spare the play's nodes
+    description: Queries the cluster before any node is stopped. Does nothing if there is no quorum, because M(eventstore.cluster.es_service) then refuses every
+      stop.
     options:
       stop_cluster:
-        description: The name of the cluster, typed by the operator to stop nodes even if that costs the quorum.
+        description: Set this to the cluster name to stop nodes even if that breaks quorum.

@@ -2,67 +2,67 @@
 ---
 argument_specs:
   main:
-    short_description: Write and start the services of one machine
+    short_description: Configure and start the services of one host
     description:
-      - Writes the configuration files of the machine, all or none of them, and starts its services. That is the built-in manager, which starts the database
-        nodes of its machine, or with O(eventstore.cluster.preflight#role:main:eventstore_cluster_mode=nodes) each database node.
-      - Reads the plan of role P(eventstore.cluster.preflight#role).
+      - Writes either all of the host's configuration files or none, and starts its services. The service is the built-in manager, which starts the host's
+        nodes. With O(eventstore.cluster.preflight#role:main:eventstore_cluster_mode=nodes), each node has its own service.
+      - Reads the plan of the role P(eventstore.cluster.preflight#role).
     options:
       start_empty: &start_empty
-        description: Names of machines, separated by commas, typed by an operator who knows that the data of their nodes are lost or no longer needed. These
-          nodes start empty and copy everything from the others, which must have quorum. Without it, a node that had data is never started without them.
+        description: Comma-separated hosts whose nodes should start empty and replicate from the other nodes, which must have quorum. Use it if their data is
+          lost or no longer needed. Without this option, a node does not start if its data is missing.
   write:
-    short_description: Write the configuration without a start
+    short_description: Write the configuration without starting anything
     description: With O(services_suffix), writes next to the files in use, for an upgrade.
     options:
       services_suffix:
-        description: A suffix for the names of the files.
+        description: Suffix to append to the file names.
         default: ""
   state:
-    short_description: Start, stop or restart the services of one machine
-    description: Writes no configuration. Refuses a stop or restart that would cost the cluster its quorum. A restart ends when the nodes are in sync again and
-      have caught up.
+    short_description: Start, stop or restart the services of one host
+    description: Does not write any configuration. Refuses a stop or restart that would break quorum. A restart finishes when the nodes are in sync and have
+      caught up.
     options:
       services_state:
-        description: The wanted state, as for M(eventstore.cluster.es_service). V(started) does not restart a running service, even if a restart is pending.
+        description: The desired state, as for M(eventstore.cluster.es_service). V(started) does not restart a running service, even if a restart is pending.
         choices: [started, stopped, restarted]
         default: started
       services_only:
-        description: Names of the services. By default all of the machine.
+        description: Names of the services to act on. Defaults to all services on the host.
         type: list
         elements: str
       services_previous:
-        description: The plan of the version that runs now, for an upgrade with O(services_state=restarted). Between the stop and the start, the files that the
-          entry point C(write) put next to those in use replace them.
+        description: The plan of the running version, for an upgrade with O(services_state=restarted). The files staged by the C(write) entry point replace the
+          current ones while the service is stopped.
         type: dict
       services_revive:
         description: Whether to start the previous version again if the new one fails. Otherwise the service stays stopped with the new files.
         type: bool
         default: true
       services_writable:
-        description: More directories that the services write to, for example while their data move.
+        description: Additional directories that the services may write to, for example while their data is being moved.
         type: list
         elements: path
         default: []
       start_empty: *start_empty
       services_hold:
-        description: The name of the operation for which the services are stopped. Their nodes then stay stopped, also over a boot, until this entry point
-          starts them with the same name.
+        description: Name of the operation that is stopping the services. Their nodes stay down, even after a reboot, until this entry point starts them with
+          the same name.
       release_hold:
-        description: Names of machines, separated by commas, whose nodes start although a killed playbook still holds them.
+        description: Comma-separated hosts whose nodes should start even though an interrupted playbook still holds them.
       stop_cluster: &stop_cluster
-        description: The name of the cluster, typed by the operator to stop its nodes even if that costs the quorum.
+        description: Set this to the cluster name to stop nodes even if that breaks quorum.
       break_lease: &break_lease
-        description: The owner of a lease that a killed run left behind. The refusal of a stop names the owner.
+        description: The owner of a stale lease to release, as shown in the error of a refused stop.
       stop_wait: &stop_wait
-        description: Seconds to wait for the lease, and for a cluster that is not ready for the stop yet. The default is 15.
+        description: Seconds to wait for the lease, and for the cluster to be ready for the stop. The default is 15.
         type: float
   remove:
-    short_description: Remove the services, the configuration and the manager of one machine
-    description: Stops the services first, and refuses if that would cost the cluster its quorum. Data stay.
+    short_description: Remove the services, the configuration and the manager of one host
+    description: Stops the services first, unless that would break quorum, in which case it fails. The data is kept.
     options:
       services_kept:
-        description: Paths of configuration files that stay.
+        description: Paths of configuration files to keep.
         type: list
         elements: str
         default: []
@@ -70,11 +70,11 @@ argument_specs:
       break_lease: *break_lease
       stop_wait: *stop_wait
   data:
-    short_description: Remove the data of one machine, only when asked
-    description: Removes databases and indexes with M(eventstore.cluster.es_data), unless a machine of the play has failed before.
+    short_description: Delete a host's data, if confirmed
+    description: Deletes databases and indexes with M(eventstore.cluster.es_data), unless a host in the play has already failed.
     options:
       database_remove_data:
-        description: The name of the cluster, typed by the operator to remove the data. Without it they stay; another name is refused.
+        description: Set this to the cluster name to delete the data. If it is not set, the data is kept. Any other name is an error.
       services_check_data:
         description: Whether only to check that the data can be removed.
         type: bool

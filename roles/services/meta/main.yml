@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 galaxy_info:
-  description: Write and start the services of one machine
+  description: Configure and start the services of one host
   standalone: false

@@ -2,59 +2,59 @@
 ---
 argument_specs:
   main:
-    short_description: Plan and check the hop to the version of the inventory
+    short_description: Plan and check the hop to the version in the inventory
     description:
-      - Checks every machine, asks every node for its version, and plans with P(eventstore.cluster.es_upgrade_plan#filter). Changes nothing.
-      - Sets C(upgrade_hop), the hop, which is empty if all nodes run the version.
+      - Checks every host, asks every node for its version, and plans with P(eventstore.cluster.es_upgrade_plan#filter). Changes nothing.
+      - Stores the planned hop in C(upgrade_hop), which is empty if all nodes already run the target version.
     options:
       upgrade_abandon:
-        description: The version of a half-done rolling upgrade, typed by the operator. Its nodes go back to the version of the inventory.
+        description: Set this to the target version of an unfinished rolling upgrade to roll its nodes back to the inventory's version.
         default: ""
         version_added: 2.3.0
       upgrade_accept:
-        description: The target version, typed by the operator to confirm the prerequisites and the irreversible changes of the hop.
+        description: Set this to the target version to accept the hop's prerequisites and irreversible changes.
         default: ""
       upgrade_from:
-        description: The version of stopped nodes, if neither their machine nor a running node shows it.
+        description: The version of stopped nodes, if it cannot be determined from their hosts or from a running node.
         default: ""
       upgrade_shortest:
         description: Whether to take the route with the fewest hops, even if more of them stop all nodes.
         type: bool
         default: false
       upgrade_stop_all: &stop_all
-        description: Whether the play stops all nodes. V(true) refuses a hop that allows a rolling upgrade, V(false) one that does not.
+        description: Whether this is a full stop upgrade. V(true) rejects a hop that could be a rolling upgrade, and V(false) rejects one that could not.
         type: bool
         default: false
       stop_cluster: &stop_cluster
-        description: The name of the cluster, typed by the operator for a hop that stops all nodes.
+        description: Set this to the cluster name to confirm a hop that stops all nodes.
   stage:
     short_description: Unpack the version and write its staged files
-    description: Does not affect running servers. Skips upgraded machines.
+    description: Does not affect running servers. Skips upgraded hosts.
   back:
     short_description: Start the servers that an interrupted upgrade left stopped
-    description: Runs before any machine is upgraded, because the cluster can lose no other node while these are down.
+    description: Runs before any host is upgraded, because the cluster can lose no other node while these are down.
   turn:
-    short_description: Upgrade one machine
+    short_description: Upgrade one host
     description:
-      - Restarts the services of the machine in the new version, unless it is upgraded already or runs the leader now. If its nodes do not join the cluster,
+      - Restarts the services of the host on the new version, unless it is upgraded already or runs the leader now. If its nodes do not join the cluster,
         restores the previous version and fails.
-      - For a play with C(serial) 1, as its last role, because it ends the batch of a machine that it skips.
+      - Use it as the last role in a play with C(serial=1), because it ends the batch when it skips a host.
     options:
       upgrade_last_turn:
-        description: Whether to upgrade the machine also if it runs the leader.
+        description: Whether to upgrade the host even if it runs the leader.
         type: bool
         default: false
       break_lease:
-        description: The owner of a lease to release. The refusal of a stop names the owner.
+        description: The owner of a stale lease to release, as shown in the error of a refused stop.
   stop:
-    short_description: Stop all nodes that do not run the version, the leader's machine last
+    short_description: Stop all nodes that are not on the target version, the leader last
     description: Requires a healthy cluster, unless an interrupted run has already stopped some of its nodes.
     options:
       upgrade_stop_all: *stop_all
       stop_cluster: *stop_cluster
   start:
-    short_description: Start all machines on the version, the first one alone
-    description: Switches the files of the remaining machines and starts them. If a machine fails, it stays stopped and no other one is started. The error then
-      shows the state of each machine and the next command.
+    short_description: Start one host on the target version, and then the others
+    description: Switches the files of the remaining hosts and starts them. If a host fails, it stays stopped and no other one is started. The error then shows
+      the state of each host and the next command.
     options:
       upgrade_stop_all: *stop_all
