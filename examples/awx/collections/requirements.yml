@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 collections:
-  - name: eventstore.cluster
-    version: ">=2.0.0"
+  - name: URL # the git repository of the collection, which is not on Ansible Galaxy
+    type: git

@@ -14,22 +14,22 @@ from tests.soak import steps
 
 ROOT = Path(__file__).resolve().parents[3]
 DRILLS = {
-    "The power of all machines": "power-cut how=all",
-    "The data of one machine": "lose how=data",
-    "The root disk of one machine, but not its data": "lose how=root-disk",
-    "The root disks of all machines, but not their data": "lose how=root-disks",
-    "One machine, and a new one has its name": "replace",
-    "One machine, with no new one yet, while the others are stopped": "lose how=for-now",
-    "One machine, in the middle of a rolling upgrade": "lose how=in-upgrade",
-    "Two of three machines": "lose how=majority",
-    "All machines, and only two new ones are there": "lose how=all",
-    "Two machines that were to leave a cluster of five": "lose how=leaving",
-    "Events, while one machine is gone": "lose how=returns",
-    "A whole site, with replicas in another": "promote how=lost",
-    "The free space of a root disk": "hamper how=full",
-    "The write access to a root disk": "hamper how=read-only",
-    "The Python of a machine": "hamper how=no-python",
-    "The controller, in the middle of a playbook": "patch at=20 troubles=kill",
+    "All hosts lost power": "power-cut how=all",
+    "One host lost its data": "lose how=data",
+    "One host lost its root disk, but not its data": "lose how=root-disk",
+    "All hosts lost their root disks, but not their data": "lose how=root-disks",
+    "One host is lost, and its replacement has the same name": "replace",
+    "One host is lost and not yet replaced, and the others are stopped": "lose how=for-now",
+    "One host is lost during a rolling upgrade": "lose how=in-upgrade",
+    "Two of three hosts are lost": "lose how=majority",
+    "All hosts are lost, and only two replacements are available": "lose how=all",
+    "The two hosts being removed from a cluster of five are lost": "lose how=leaving",
+    "A backup must be restored while one host is lost": "lose how=returns",
+    "A whole site is lost, and another site has replicas": "promote how=lost",
+    "A root disk is full": "hamper how=full",
+    "A root disk is read-only": "hamper how=read-only",
+    "Python is missing on a host": "hamper how=no-python",
+    "The controller failed during a playbook": "patch at=20 troubles=kill",
 }
 
 
