@@ -22,20 +22,22 @@ _TIME = re.compile(
     r"(?:Z|UTC|GMT|([+-])([01]\d|2[0-3])(?::?([0-5]\d))?)",
     re.ASCII | re.IGNORECASE,
 )
-_POSITION = re.compile(r"(0|[1-9]\d{0,17})|C:(\d{1,18})/P:\d{1,18}", re.ASCII | re.IGNORECASE)
+_POSITION = re.compile(r"(\d{1,18})|C:(\d{1,18})/P:\d{1,18}", re.ASCII | re.IGNORECASE)
 _UNIX_TIME = re.compile(r"@([0-9]{1,11})")
 _DURATION = re.compile(r"([0-9]{1,5}) ?([smhd])(?: ago)?")
 _UNITS = {"s": 1, "m": 60, "h": 3600, "d": 86400}
 # 20261218 with an optional time of day, or a Unix time from 2011 to 2039 in seconds or milliseconds.
 _LIKE_A_TIME = re.compile(r"20[1-3]\d(0[1-9]|1[0-2])[0-3]\d([0-2]\d([0-5]\d){0,2})?|(1[3-9]|2[01])\d{8}(\d{3})?")
+_TIME_OF_DAY = re.compile(r"0\d([0-5]\d){1,2}")
 _TIMES = "2026-12-18T14:05:00Z, 2026-12-18T15:05+01:00 or @1797602700"
 
 
 class Point(t.NamedTuple):
-    """A place in a log. ``value``: ticks if ``is_time``, else a position."""
+    """A place in a log. ``value``: ticks if ``is_time``, else a position. ``is_like_clock``: typed as in 0824."""
 
     value: int
     is_time: bool
+    is_like_clock: bool = False
 
     @property
     def looks_like_time(self) -> bool:
@@ -53,8 +55,9 @@ def parse_point(text: str, *, where: str, needs_zone: bool = True) -> Point:
     different times in the dry run, the real run, and the run that finishes an interrupted one.
     """
     text = text.strip()
-    if position := _POSITION.fullmatch(text):
-        return Point(int(position[1] or position[2]), is_time=False)
+    is_like_clock = bool(_TIME_OF_DAY.fullmatch(text))
+    if (position := _POSITION.fullmatch(text)) and not (is_like_clock and needs_zone):
+        return Point(int(position[1] or position[2]), is_time=False, is_like_clock=is_like_clock)
     exact = _read_exact(text)
     ticks = _read_inexact(text, time.time()) if exact is None else exact
     if ticks is not None and (exact is not None or not needs_zone):

@@ -17,6 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.log.points impo
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import WINDOW_BYTES, Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.records import COMMITTED, Record
 
+_TIME_FORMS = "Write a date as 2026-12-18 or 2026-12-18T14:05Z, and a Unix time in seconds as @1797602700"
 ALL_TIMES = range(LAST_TICK + 1)
 
 
@@ -108,7 +109,7 @@ def select(log: Log, since: Point | None, until: Point | None, stream: bytes | N
         hint = f"Read another node with --limit, or a backup, or set until to {log.end}"
         raise refuse(f"is corrupt: {log.faults[-1]}", log.directory, hint)
     if found.start > log.written:
-        raise ConfigError(f"{since} is past the end of the log, which is at {log.written}", where="since")
+        found.warnings.append(f"since is {since}, past the end of the log, which is at {log.written}")
     found.start = min(found.start, found.end)
     found.warnings += _list_gaps(found)
     return found
@@ -126,15 +127,14 @@ def _locate(found: Selection, name: str, point: Point) -> finding.Crossing:
                 f"{crossing.last}. Events were selected by their timestamps; give positions to see all"
             )
         return crossing
-    if point.looks_like_time:
-        before, after = log.find_previous(value), log.find_next(value)
-        if value not in (log.end, before and before.end, after and after.position):
-            raise ConfigError(
-                f"{value} looks like a date or a Unix time, and no record begins at that position",
-                where=name,
-                hint="Write a date as 2026-12-18 or 2026-12-18T14:05Z, and a Unix time in seconds as @1797602700",
-            )
-        found.warnings.append(f"{name} {value} was read as a position, not as a date or a Unix time")
+    if point.looks_like_time and value > log.written:
+        raise ConfigError(
+            f"{value} looks like a date or a Unix time, and as a position it is past the end of the log",
+            where=name,
+            hint=_TIME_FORMS,
+        )
+    if point.looks_like_time or point.is_like_clock:
+        found.warnings.append(f"{name} {value} was read as a position, not as a date or a time. {_TIME_FORMS}")
     return finding.Crossing(value, value)
 
 

@@ -19,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.log import (
     reading,
     selecting,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import Point
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import Point, parse_point
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.records import is_generated
 from tests.doubles import logs
 from tests.doubles.logs import NOON, SECOND
@@ -72,9 +72,20 @@ def test_a_date_is_not_read_as_a_position(writer: logs.Writer, number: int) -> N
         select(writer, until=Point(number, is_time=False))
 
 
-def test_a_start_past_the_end_is_refused(writer: logs.Writer) -> None:
-    with pytest.raises(ConfigError, match="past the end"):
-        select(writer, Point(writer.position + 1, is_time=False))
+def test_a_start_past_the_end_gets_a_warning(writer: logs.Writer) -> None:
+    numbers, warned = select(writer, Point(writer.position + 1, is_time=False))
+    assert (numbers, "past the end" in warned) == ([], True)
+
+
+def test_a_position_with_a_leading_zero_gets_a_warning(writer: logs.Writer) -> None:
+    numbers, warned = select(writer, parse_point("0824", where="since", needs_zone=False))
+    assert (numbers, "read as a position" in warned) == (select(writer, Point(824, is_time=False))[0], True)
+    assert parse_point("0000073418", where="restore_until").value == 73418
+
+
+def test_a_position_inside_the_log_that_resembles_a_date_gets_a_warning(writer: logs.Writer, monkeypatch) -> None:
+    monkeypatch.setattr(Point, "looks_like_time", True)
+    assert "read as a position" in select(writer, Point(1, is_time=False))[1]
 
 
 @pytest.mark.parametrize(
