@@ -29,6 +29,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup.resuming
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.store import FAILED, UNFINISHED, Backup, Store
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import CHUNK, EPOCH, INDEX_MAP, WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.checksums import is_valid_map
 from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import join_names
 
 RESERVE_BYTES = 2 * 256 * MIB  # two new chunks
@@ -37,11 +38,16 @@ RESERVE_BYTES = 2 * 256 * MIB  # two new chunks
 ENDS_BYTES = 128
 ATTEMPTS = 5
 FILTER = ".bloomfilter"
+_MISMATCH = "its checksum does not match"
 NO_LINKS = "This file system makes no hard links, so each backup is a full copy"
 
 
 class Moved(Exception):
     """The node has replaced files, so that what was copied does not fit together."""
+
+
+class NoSpace(ServiceError):
+    """A copy does not fit on its disk."""
 
 
 def fill(backups: Store, new: Backup, db: str, index: str, last: Backup | None, keep: Keep) -> int:
@@ -121,13 +127,31 @@ class Copier:
         for _attempt in range(ATTEMPTS):
             with contextlib.suppress(FileNotFoundError):
                 names = contents.read_index_tables(self._look(INDEX))
-                # Only tables from 21.10 on have a filter.
-                filters = [f"{name}{FILTER}" for name in names if (index / f"{name}{FILTER}").exists()]
+                filters = [f"{name}{FILTER}" for name in names if self._has_usable_filter(name)]
                 missing = [name for name in (*names, *filters) if f"{INDEX}/{name}" not in self._new.files]
                 self._take(INDEX, [*(Wanted(name, is_final=True) for name in missing), Wanted(INDEX_MAP)])
                 if contents.read_index_tables(self._new.path / INDEX) == names:
                     return
-        raise Moved("the node merges its index")
+        self._leave_out_index()
+
+    def _has_usable_filter(self, table: str) -> bool:
+        """Filters exist from 21.10 on. The server works without one, but a corrupt one hides events."""
+        return (
+            self._data_dirs[INDEX] / f"{table}{FILTER}"
+        ).exists() and f"{INDEX}/{table}{FILTER}" not in self.suspects
+
+    def _leave_out_index(self) -> None:
+        """Treat a map that names a missing table as corruption: a merge replaces the map before it deletes tables."""
+        index = self._data_dirs[INDEX]
+        content = (index / INDEX_MAP).read_bytes()
+        lost = [name for name in contents.read_index_tables(index) if not (index / name).exists()]
+        if not (self.partial and lost and content == (index / INDEX_MAP).read_bytes()):
+            raise Moved("the node merges its index")
+        error = Corrupt(index / lost[0], "it is missing") if is_valid_map(content) else Corrupt(index / INDEX_MAP)
+        if not self.keeps_corrupt:
+            raise error
+        self._new.files.clear()
+        self._new.corrupt.append(f"{INDEX}/{error.path.name}")
 
     def _look(self, part: str) -> Path:
         """Return the directory with the present files of the node."""
@@ -147,7 +171,7 @@ class Copier:
                 for file in self._disk.copy(self._data_dirs[part], target, list(copies), self._keep):
                     self._record(part, copies.pop(0), file)
             except Corrupt:  # noqa: PERF203 -- once for each corrupt file
-                if not self.keeps_corrupt:
+                if not (self.keeps_corrupt and copies[0].is_checked):  # an unreadable file cannot be kept
                     raise
                 self._new.corrupt.append(f"{part}/{copies[0].name}")
                 copies[0] = copies[0]._replace(is_final=False, is_checked=False)
@@ -232,14 +256,21 @@ def require_whole(backup: Backup) -> None:
         ) from None
 
 
-def require_sound(backup: Backup) -> None:
-    """Read all files of a backup, and raise ServiceError if a checksum is wrong."""
+def require_sound(backup: Backup, *, needs_index: bool = True) -> list[str]:
+    """Read all files of a backup, and raise ServiceError if one is corrupt.
+
+    Without ``needs_index``, return corrupt index files instead and drop the index from ``files``: a node rebuilds it.
+    """
     with meter.step(f"verifying backup {backup.name}", backup.size, read_only=True):
         names = [name for name, file in backup.files.items() if not is_sound(backup.path / name, file)]
-    if names:
-        note_failure(backup.path, names)
-        raise _explain_damage(names, backup.path)
+    unseen = [name for name in backup.corrupt if name not in names]
+    if corrupt := [*names, *unseen]:
+        note_failure(backup.path, corrupt)
+        if needs_index or not all(name.startswith(f"{INDEX}/") for name in corrupt):
+            raise _explain_damage(corrupt, backup.path, _MISMATCH if names else "the node's own copy was corrupt")
+        backup.files = {name: file for name, file in backup.files.items() if not name.startswith(f"{INDEX}/")}
     backup.is_checked = True
+    return corrupt
 
 
 def has_failed(backup: Backup) -> bool:
@@ -259,10 +290,10 @@ def report_damage(name: str, directory: Path, disk: Disk = LOCAL) -> ServiceErro
     return _explain_damage([name], directory)
 
 
-def _explain_damage(names: t.Sequence[str], directory: Path) -> ServiceError:
+def _explain_damage(names: t.Sequence[str], directory: Path, reason: str = _MISMATCH) -> ServiceError:
     more = f". Also damaged: {join_names(names[1:])}" if names[1:] else ""
     return ServiceError(
-        f"{names[0]} is damaged: its checksum does not match{more}",
+        f"{names[0]} is damaged: {reason}{more}",
         where=str(directory),
         hint="Use another backup or copy, and check the disk. The next backup copies this file from the node again",
     )
@@ -291,7 +322,7 @@ def require_space(directory: Path, needed: int, disk: Disk = LOCAL, *, note: str
     """Raise ServiceError unless ``needed`` bytes and a reserve are free: a node whose disk is full exits."""
     free = disk.measure_space(directory).free
     if free < needed + RESERVE_BYTES:
-        raise ServiceError(
+        raise NoSpace(
             f"{free // MIB} MiB are free, and {needed // MIB} MiB for the copy and {RESERVE_BYTES // MIB} MiB for the "
             "node are needed",
             where=str(directory),
@@ -316,6 +347,7 @@ __all__ = [
     "Copier",
     "Corrupt",
     "Moved",
+    "NoSpace",
     "Wanted",
     "copy_file",
     "estimate_bytes",

@@ -7,14 +7,18 @@
 
 from __future__ import annotations
 
+import collections
 import contextlib
+import errno
 import fcntl
 import io
+import itertools
 import os
 import stat
 import sys
 import typing as t
 import zlib
+from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import meter
@@ -26,6 +30,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host import pro
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import checksums
 
 BLOCK_BYTES = 256 * 1024  # stays in the processor's cache between its reading, its checksum and its writing
+RING_BLOCKS = 32  # enough to keep the MD5 thread busy while the copy waits for the disk
 MIB = 1024 * 1024
 # Writeback starts after each slice, and is awaited after each batch. A larger backlog would delay the node.
 SLICE_BYTES, BATCH_BYTES = MIB, 16 * MIB
@@ -311,23 +316,49 @@ def copy_file(
 def _read_blocks(reader: io.FileIO, path: Path, used: int, *, is_checked: bool) -> t.Iterator[memoryview]:
     """Yield the first ``used`` bytes. Corrupt is raised before the last block, so that no corrupt copy looks whole."""
     is_checked = is_checked and contents.has_checksum(path, reader.fileno())
-    size, block = os.fstat(reader.fileno()).st_size, memoryview(bytearray(BLOCK_BYTES))
-    todo = min(used, size)
-    check = checksums.Md5Check(size) if is_checked and todo == size else None
-    if check and path.name == INDEX_MAP:
-        check = None
-        if not checksums.is_valid_map(os.pread(reader.fileno(), size, 0)):
-            raise Corrupt(path)
-    while todo and (length := reader.readinto(block[:todo])):
+    size = os.fstat(reader.fileno()).st_size
+    blocks = _read_ring(reader, path, min(used, size))
+    if not is_checked or used < size:
+        yield from blocks
+    elif path.name != INDEX_MAP:
+        yield from _check_blocks(blocks, path, size)
+    elif checksums.is_valid_map(os.pread(reader.fileno(), size, 0)):
+        yield from blocks
+    else:
+        raise Corrupt(path)
+
+
+def _read_ring(reader: io.FileIO, path: Path, todo: int) -> t.Iterator[memoryview]:
+    """Yield ``todo`` bytes in blocks, of which the last RING_BLOCKS stay valid."""
+    for block in itertools.cycle(memoryview(bytearray(BLOCK_BYTES)) for _each in range(RING_BLOCKS)):
+        try:
+            length = reader.readinto(block[:todo])
+        except OSError as error:
+            if error.errno == errno.EIO:  # a bad sector, or a checksum error of the file system
+                raise Corrupt(path, f"it cannot be read ({error.strerror})") from None
+            raise
+        if not length:
+            return
         todo -= length
         meter.advance(length)
-        if check:
-            check.add(block[:length])
-            if not todo and not check.is_valid:
-                break
         yield block[:length]
-    if check and not check.is_valid:
+
+
+def _check_blocks(blocks: t.Iterable[memoryview], path: Path, size: int) -> t.Iterator[memoryview]:
+    """Pass on the blocks of a file while a thread computes their MD5, which takes longer than the rest of a copy."""
+    check, last = checksums.Md5Check(size), memoryview(b"")
+    pending: collections.deque[Future[None]] = collections.deque()
+    with ThreadPoolExecutor(1) as thread:
+        for block in blocks:
+            pending.append(thread.submit(check.add, block))
+            if last:
+                yield last
+            last = block
+            if len(pending) == RING_BLOCKS:
+                pending.popleft().result()
+    if not check.is_valid:
         raise Corrupt(path)
+    yield last
 
 
 def is_sound(path: Path, file: File, keep: Keep = lambda: None) -> bool:
@@ -338,6 +369,8 @@ def is_sound(path: Path, file: File, keep: Keep = lambda: None) -> bool:
             for block in _read_blocks(reader, path, file.used, is_checked=True):
                 keep()
                 checksum = zlib.crc32(block, checksum)
+            if hasattr(os, "posix_fadvise"):  # leave the page cache to the server; a controller can be macOS
+                os.posix_fadvise(reader.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
     except PermissionError:  # says nothing about the file
         raise
     except (OSError, Corrupt):

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Fetches a backup with the operator's command. The backup gets its name only if it is complete and undamaged."""
+"""Fetches a backup with the operator's command. The backup gets its name only if its log is complete and intact."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def receive(backups: store.Store, name: str, command: str) -> store.Backup:
             (backup.path / part).mkdir(0o700, exist_ok=True)  # object stores have no empty directories
         try:
             copying.require_whole(backup)
-            copying.require_sound(backup)
+            corrupt = copying.require_sound(backup, needs_index=False)
         except ServiceError as error:
             raise ServiceError(error.problem, where=WHERE, hint="Nothing was kept. Use another backup") from None
         backup.path.chmod(0o700)
@@ -59,6 +59,8 @@ def receive(backups: store.Store, name: str, command: str) -> store.Backup:
                 if entry.name == name:
                     backups.remove(entry)
         backups.publish(backup)
+    if corrupt:
+        backups.note_failure(name, corrupt)
     backups.note(name, store.SENT)
     return backup
 

@@ -37,22 +37,27 @@ def apply(backups: Store, keep: int, made: str) -> Outcome:
     """
     entries = backups.all()
     copies = [entry for entry in entries if not entry.cut_of]
-    sound = {entry.name for entry in copies if not backups.noted(entry.name, FAILED)}
     kept = copies[-max(keep, 1) :]
-    regular = [entry.name for entry in copies if entry.name in sound and not backups.noted(entry.name, EXTRA)]
+    damage = {it.name: set(backups.damaged_files(it.name)) for it in copies if backups.noted(it.name, FAILED)}
+    regular = [entry.name for entry in copies if entry.name not in damage and not backups.noted(entry.name, EXTRA)]
     protected = {made, *regular[-max(keep, 1) :]}
-    damage = {entry.name: set(backups.damaged_files(entry.name)) for entry in copies if entry.name not in sound}
     outcome = Outcome([], [])
     for number, entry in enumerate(entries[: entries.index(kept[0])] if kept else [], start=1):
         if entry.name in protected:
             continue
-        no_worse = {name for name, files in damage.items() if files and files <= damage.get(entry.name, set())}
-        later = [other for other in entries[number:] if other.name in sound or other.name in no_worse]
+        later = _list_no_worse(entry, entries[number:], damage)
         if not (later if entry.cut_of else is_replaced(entry, later)):
             outcome.spared.append(entry.name)
         elif backups.remove(entry):
             outcome.removed.append(entry.name)
     return outcome
+
+
+def _list_no_worse(entry: Entry, others: t.Iterable[Entry], damage: t.Mapping[str, set[str]]) -> list[Entry]:
+    """List the copies of nodes that are intact, or corrupt only where ``entry`` is. ``damage``: by failed backup."""
+    own = damage.get(entry.name, set())
+    worse = {name for name, files in damage.items() if not (files and files <= own)}
+    return [other for other in others if not other.cut_of and other.name not in worse]
 
 
 __all__ = ["Outcome", "apply", "is_replaced"]

@@ -56,7 +56,10 @@ _READS_WITH = ("transform", "encryptionatrest", "licensing")
 _INDEX_OPTIONS = ("maxautomergeindexlevel", "indexbitnessversion", "useindexbloomfilters", "dblogformat")
 _INHERITED = (*_READS_WITH, *_INDEX_OPTIONS)
 # Ends the node when its standard input closes, which also happens if this process is killed.
-_GUARD = 'exec 3<&0; (read -r _ <&3; trap "" TERM; kill 0; sleep 30; kill -9 0) & exec "$@" </dev/null 3<&-'
+_GUARD = (
+    'exec 3<&0; (read -r _ <&3; trap "" TERM; kill 0; sleep 30; kill -9 0) >/dev/null 2>&1 & exec "$@" </dev/null 3<&-'
+)
+_CANNOT_RUN = (126, 127)  # exit codes of the shell and of the dynamic loader
 _OUT_OF_RESOURCES = (b"Too many open files", b"No space left on device", b"OutOfMemoryException")
 _SEARCHED_BYTES = 64 * 1024
 _CERTIFICATES = ("Certificate", "TrustedRoot")
@@ -283,6 +286,12 @@ def _explain_failed_start(
             where=backup.name,
             hint="The backup was not marked as failed",
             remedies=[Remedy("To wait longer", Again({"backup_timeout": f"{4 * timeout_s:g}"}))],
+        )
+    if code in _CANNOT_RUN:
+        return ServiceError(
+            f"the server cannot be run: {said}",
+            where=software.executable,
+            hint="The backup was not marked as failed. Check that this version is installed",
         )
     reasons = [text.decode() for text in _OUT_OF_RESOURCES if text in output]
     if reasons or code == -signal.SIGKILL:

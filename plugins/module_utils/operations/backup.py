@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import contextlib
+import errno
 import itertools
 import os
 import time
@@ -137,6 +138,7 @@ def run(
     require_local(node.name, str(db))
     with _blame_storage(backups):
         machine.require_mounted(backups.path, db)
+        last = backups.last_of(node.name)
     began = time.time()
     new = store.Backup(
         cluster=params["cluster"]["name"],
@@ -146,7 +148,6 @@ def run(
         event=params["event"],
         history=read_history(str(db)),
     )
-    last = backups.last_of(node.name)
     needed = copying.estimate_bytes(str(db), str(data_dirs[INDEX]), last, has_holes=disk.has_holes)
     partial = resuming.Partial(backups, node.name, data_dirs) if disk.is_local else None
     needed = max(0, needed - sum(file.used for file in partial.files.values())) if partial else needed
@@ -170,7 +171,7 @@ def run(
                 copying.require_space(backups.path, needed, disk)
         new.keys = _find_keys(source, version)
         try:
-            with meter.step("copying the data", needed):
+            with meter.step("copying the data", needed), _blame_storage(backups, reads_node=True):
                 copied = make(source, new, last, keep, partial, keeps_corrupt=not params.get("skip_corrupt"))
         except copying.Corrupt as error:
             if not params.get("skip_corrupt"):
@@ -199,24 +200,28 @@ def run(
 
 
 @contextlib.contextmanager
-def _blame_storage(backups: store.Store) -> t.Iterator[None]:
-    """Give errors the code that tells a scavenge that the backup disk is at fault, and not the cluster."""
+def _blame_storage(backups: store.Store, *, reads_node: bool = False) -> t.Iterator[None]:
+    """Give errors the code that tells a scavenge that the backup disk is at fault, and not the cluster.
+
+    ``reads_node``: the block can also fail because of the node, so only errors of writes count.
+    """
     try:
         yield
     except ServiceError as error:
-        error.codes += (STORAGE,)
+        if not reads_node or isinstance(error, copying.NoSpace):
+            error.codes += (STORAGE,)
         raise
     except OSError as error:
+        if reads_node and error.errno not in (errno.ENOSPC, errno.EDQUOT, errno.EROFS):
+            raise
         hint = "Check the disk of eventstore_backup_dir"
         raise ServiceError(
             f"{REFUSED}: {error.strerror}", where=str(backups.path), hint=hint, codes=[STORAGE]
         ) from None
 
 
-def _list_suspects(source: Source) -> list[str]:
+def _list_suspects(db: Path, faults: t.Mapping[str, record.Fault]) -> list[str]:
     """List the known corrupt chunks that a copy would accept: those that differ from the peers, and the active one."""
-    db = source.data_dirs[DB]
-    faults = record.read(db).faults if source.backups.disk.is_local else {}
     chunks = sorted(filter(CHUNK.fullmatch, os.listdir(db))) if faults else []
     return [name for name in chunks if name in faults and (faults[name].is_difference or name == chunks[-1])]
 
@@ -291,14 +296,16 @@ def make(
     keeps_corrupt: bool = False,
 ) -> copying.Copied:
     """Fill and finish the new backup."""
-    suspects = _list_suspects(source)
+    faults = record.read(source.data_dirs[DB]).faults if source.backups.disk.is_local else {}
+    suspects = _list_suspects(source.data_dirs[DB], faults)
+    filters = [name for name in faults if name.endswith(copying.FILTER)]
     if suspects and not keeps_corrupt:
         raise copying.Corrupt(source.data_dirs[DB] / suspects[0], "it has failed the last verification")
     for attempt in range(1, ATTEMPTS + 1):
         require_quiet(new.node, source)
         copier = copying.Copier(source.backups, new, source.data_dirs, last, keep)
         copier.partial, copier.keeps_corrupt = partial, keeps_corrupt
-        copier.suspects = [f"{DB}/{name}" for name in suspects]
+        copier.suspects = [f"{DB}/{name}" for name in suspects] + filters
         try:
             return copier.fill()
         except copying.Moved as moved:

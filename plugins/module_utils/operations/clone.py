@@ -63,7 +63,7 @@ def make(
         )
     backups.create()
     copying.require_whole(source)
-    copying.require_sound(source)
+    copying.require_sound(source, needs_index=False)
     backups.clear()
     for entry in backups.all():
         if entry.node == NODE:  # of a run that was killed

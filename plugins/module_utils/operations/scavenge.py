@@ -40,7 +40,12 @@ class Machine:
             return known
         # Only verify_data and its timer know whether the first chunks may be in an archive.
         has_archive, rate = "chunk-000000.000000" not in known, self._params.get("verify_rate") or 0
-        return Verification(files.data, files.index, has_archive=has_archive, rate=rate).run(skips_recent=True)
+        try:
+            return Verification(files.data, files.index, has_archive=has_archive, rate=rate).run(skips_recent=True)
+        except (PermissionError, ServiceError):
+            if known := record.read_faults(files.data):  # including what this run found before it failed
+                return known
+            raise
 
     def note_end(self) -> None:
         store.note(self._params["data"], LAST_SCAVENGE, "", time.time())

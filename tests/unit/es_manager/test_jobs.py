@@ -163,3 +163,10 @@ def test_a_corrupt_node_is_copied_only_if_no_other_host_takes_over(
     monkeypatch.setattr(jobs, "_split_addresses", lambda *_arguments: ([], ["es2"]))
     assert ("chunk is damaged" in jobs.back_up(settings)) == bool(maker)
     assert [call.args[0].get("skip_corrupt") for call in run.call_args_list] == attempts
+
+
+def test_a_timer_logs_the_checks_that_a_scavenge_could_not_make(monkeypatch, capsys) -> None:
+    monkeypatch.setattr(jobs.scavenge, "run", lambda _task, **_how: {"outcome": "success", "notes": ["not verified"]})
+    monkeypatch.setattr(jobs, "_look", lambda _settings: {"master": None})
+    jobs.scavenge_nodes({"cluster": {"tls": None}, "nodes": [{"name": "es1/database"}]})
+    assert capsys.readouterr().out == "es1/database: not verified\n"

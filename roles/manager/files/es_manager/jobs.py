@@ -133,9 +133,7 @@ def resume(settings: Settings) -> None:
 def back_up(settings: Settings) -> str:
     """Make the cluster's backup, unless a machine that is before this one in the order signals that it has."""
     nodes_here = {node["name"]: node for node in settings["nodes"]}
-    gossip = _look(settings)
-    peers = settings.get("peers") or sorted({member["host"] for member in gossip["members"]})
-    order = [member["name"] for member in choice.rank(gossip, peers)]
+    peers, order = _rank(settings)
     place = next((number for number, name in enumerate(order) if name in nodes_here), len(order))
     here, others = _split_addresses(settings, peers)
     data = nodes_here[order[place]]["data"] if place < len(order) else ""
@@ -151,13 +149,18 @@ def back_up(settings: Settings) -> str:
                 return f"{AWAITS_RESTORE} on {maker}"
             return f"the machine {maker} has made the backup"
         print(f"no machine has signalled a backup for {place * TURN_S:g} s", flush=True)
-        order = [member["name"] for member in choice.rank(_look(settings), peers)]
+        _peers, order = _rank(settings)
     own = next((nodes_here[name] for name in order if name in nodes_here), None)
     if own is None:
         raise ServiceError(
             "no backup was made: the node of this machine is not in sync, and no other machine has signalled a backup",
             remedies=[SEE_STATUS],
         )
+    return _copy_node(settings, own, here, others, len(order) * TURN_S)
+
+
+def _copy_node(settings: Settings, own: Settings, here: list[Endpoint], others: list[Endpoint], wait_s: float) -> str:
+    """Back up a node of this machine. If it is corrupt, first give the other machines ``wait_s`` to take over."""
     with contextlib.closing(signals.Beacon(others, _load_trust(settings))) as beacon:
         _mount(settings, own["data"])
         beacon.working()
@@ -172,7 +175,7 @@ def back_up(settings: Settings) -> str:
         if "corrupt_file" in made:
             beacon.close()  # the next machine takes over when the signal ends
             print(made["warnings"][0], file=sys.stderr, flush=True)
-            if maker := signals.await_backup(here, len(order) * TURN_S):
+            if maker := signals.await_backup(here, wait_s):
                 return f"the machine {maker} has made the backup. {made['warnings'][0]}"
             made = backup.run(task, check=False, alive=beacon.working)
         if settings["send"]:
@@ -182,6 +185,13 @@ def back_up(settings: Settings) -> str:
     for warning in made.get("warnings", ()):
         print(warning, flush=True)
     return f"{made['directory']}, up to position {made['position']}, in {made['seconds']:g} s"
+
+
+def _rank(settings: Settings) -> tuple[list[str], list[str]]:
+    """Return the machines with this backup schedule, and their nodes in the order in which they are tried."""
+    gossip = _look(settings)
+    peers = settings.get("peers") or sorted({member["host"] for member in gossip["members"]})
+    return peers, [member["name"] for member in choice.rank(gossip, peers)]
 
 
 def _awaits_restore(settings: Settings, data: str) -> bool:
@@ -255,6 +265,8 @@ def _scavenge(settings: Settings, node: Settings) -> str:
             cluster = _build_cluster_option(settings, "scavenge")
             task = {**settings, **node, "state": "scavenged", "every": EVERY_H, "cluster": cluster}
             done = scavenge.run(task, check=False)
+            for note in done["notes"] if "outcome" in done else ():
+                print(f"{node['name']}: {note}", flush=True)
             return str(done.get("outcome") or done["notes"][0])
         except LeaseHeld as refused:
             if "lease-held" not in refused.codes:  # too few managers answer, which someone has to know

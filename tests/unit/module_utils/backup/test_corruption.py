@@ -3,6 +3,9 @@
 
 from __future__ import annotations
 
+import errno
+import hashlib
+import io
 import itertools
 import os
 import random
@@ -13,10 +16,10 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, receiving, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, disk, receiving, store, verify
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import record
-from ansible_collections.eventstore.cluster.plugins.module_utils.operations import backup
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations import backup, scavenge
 from tests.doubles import logs
 from tests.doubles.database import TABLE, Database, back_up
 from tests.kills import each_kill
@@ -179,9 +182,101 @@ def test_a_corrupt_copy_is_replaced_only_by_an_intact_one(node: Node, tmp_path: 
 
 
 def test_known_corruption_with_a_valid_checksum_gives_no_good_backup(node: Node) -> None:
-    db, name = node.database.path, node.locate(CHUNK).name
-    record.write(db, record.Record(1, {name: record.make_fault(db, db / "index", name, "differs", is_difference=True)}))
+    name = node.locate(CHUNK).name
+    note_difference(node, name)
     assert "corrupt_file" in node.back_up(skip_corrupt=True)
     with pytest.raises(ServiceError, match=name):
         node.back_up()
     assert node.list_damage() == [[CHUNK]]
+
+
+def note_difference(node: Node, name: str) -> None:
+    db = node.database.path
+    record.write(db, record.Record(1, {name: record.make_fault(db, db / "index", name, "differs", is_difference=True)}))
+
+
+def test_a_verification_does_not_clear_corruption_that_it_cannot_see(node: Node, monkeypatch) -> None:
+    note_difference(node, node.locate(CHUNK).name)
+    with pytest.raises(ServiceError, match="corrupt"):
+        node.back_up()
+    monkeypatch.setattr(verify, "_start_node", lambda *_arguments: "")
+    with pytest.raises(ServiceError, match=CHUNK):
+        verify.verify_backup(store.load(node.backups.all()[0].path), verify.Software("node", "24.10.4"), 1)
+    assert node.list_damage() == [[CHUNK]]
+
+
+def test_a_filter_that_is_known_to_be_corrupt_is_left_out(node: Node) -> None:
+    name = f"index/{TABLE}.bloomfilter"
+    node.locate(name).write_bytes(bytes(1000))
+    node.back_up()
+    note_difference(node, name)
+    assert sorted(os.listdir(Path(node.back_up(skip_corrupt=True)["directory"], "index"))) == [TABLE, "indexmap"]
+
+
+@pytest.mark.parametrize("name", ["index/indexmap", f"index/{TABLE}"])
+def test_the_log_is_backed_up_if_the_map_names_a_missing_table(node: Node, name: str) -> None:
+    path = node.locate(name)
+    if path.name == TABLE:
+        path.unlink()
+    else:
+        path.write_text(path.read_text().replace(TABLE, f"ffff{TABLE[4:]}"))
+    assert node.back_up(skip_corrupt=True)["corrupt_file"] == str(path)
+    with pytest.raises(ServiceError, match=f"corrupt in {name}"):
+        node.back_up()
+    (made,) = node.backups.all()
+    assert ((made.path / CHUNK).read_bytes(), os.listdir(made.path / "index")) == (node.locate(CHUNK).read_bytes(), [])
+
+
+def test_a_download_with_an_intact_log_and_a_corrupt_index_is_kept(node: Node, tmp_path: Path) -> None:
+    made = Path(node.back_up()["directory"])
+    flip(made.rename(tmp_path / "sent") / "index" / TABLE)
+    receiving.receive(node.backups, made.name, f'cp -aT {tmp_path}/sent "$BACKUP"')
+    assert node.list_damage() == [[f"index/{TABLE}"]]
+
+
+@pytest.mark.parametrize("name", ["missing", "db/writer.chk"])
+def test_a_server_that_cannot_be_run_does_not_fail_the_backup(node: Node, tmp_path: Path, name: str) -> None:
+    made = store.load(Path(node.back_up()["directory"]))
+    with pytest.raises(ServiceError, match="cannot be run"):
+        verify.verify_backup(made, verify.Software(str(tmp_path / name), "24.10.4"), 60)
+    assert not copying.has_failed(made)
+
+
+def test_a_disk_that_fills_during_the_copy_is_blamed_and_freed(node: Node, monkeypatch) -> None:
+    monkeypatch.setattr(os, "ftruncate", MagicMock(side_effect=[None, OSError(errno.ENOSPC, "No space left")]))
+    with pytest.raises(ServiceError, match="No space left") as error:
+        node.back_up()
+    assert (error.value.codes, os.listdir(node.backups.path)) == ((backup.STORAGE,), [])
+
+
+def test_a_node_with_an_unreadable_chunk_is_skipped(node: Node, monkeypatch) -> None:
+    class BadSector(io.FileIO):
+        def readinto(self, block):
+            if self.name == node.locate(CHUNK):
+                raise OSError(errno.EIO, "Input/output error")
+            return super().readinto(block)
+
+    monkeypatch.setattr(disk.contents, "open_without_links", BadSector)
+    assert node.back_up(skip_corrupt=True)["corrupt_file"] == str(node.locate(CHUNK))
+    with pytest.raises(ServiceError, match=f"{node.locate(CHUNK).name} .*Input/output error"):
+        node.back_up()
+
+
+def test_known_corruption_stops_a_scavenge_even_if_the_verification_fails(node: Node, monkeypatch) -> None:
+    note_difference(node, node.locate(CHUNK).name)
+    monkeypatch.setattr(scavenge, "Verification", MagicMock(side_effect=PermissionError))
+    monkeypatch.setattr(scavenge, "exclusive", MagicMock())
+    machine, files = scavenge.Machine({"cluster": {}}), MagicMock(data=node.database.path)
+    with pytest.raises(ServiceError, match="not scavenged"):
+        scavenge._require_intact(machine, files, "es1/database", check=False)
+
+
+def test_a_file_larger_than_the_buffers_is_copied_and_verified(tmp_path: Path) -> None:
+    content, table = random.Random(1).randbytes(20 * disk.MIB - 9), tmp_path / TABLE
+    table.write_bytes(content + hashlib.md5(content, usedforsecurity=False).digest())
+    file = disk.copy_file(table, tmp_path / "copy", 2**40)
+    assert file.crc32 == zlib.crc32(table.read_bytes()) == zlib.crc32((tmp_path / "copy").read_bytes())
+    flip(table, 10 * disk.MIB)
+    with pytest.raises(disk.Corrupt):
+        disk.copy_file(table, tmp_path / "bad", 2**40)
+    assert (tmp_path / "bad").stat().st_size < file.size
