@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import statistics
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
@@ -65,6 +66,11 @@ class ActionModule(Action):
     def _is_windows(self) -> bool:
         return bool(self.plan["hosts"][self.target]["platform"] == "windows")
 
+    @property
+    def _own_step(self) -> Result | None:
+        """The option delta of es_restore for the steps that need no blueprint."""
+        return None if self._is_windows else {"is_staged": True}
+
     def _look(self) -> None:
         """List this host's backups, and check that its nodes would keep restored data."""
         restore, staged = self._restore, {}
@@ -75,8 +81,10 @@ class ActionModule(Action):
         for node in (
             () if restore.others or (restore.asked["clone_of"] and not restore.asked["copy"]) else restore.nodes
         ):
-            if found := restore.run_on(node, "checked", options=node["options"]).get("staged"):
-                staged[restore.name(node)] = found
+            found = restore.run_on(node, "checked", options=node["options"], delta=self._own_step)
+            restore.note("clock", found.get("clock"))
+            if "staged" in found:
+                staged[restore.name(node)] = found["staged"]
         listed = restore.run("es_backup_info", {"cluster": restore.asked["source"], **restore.store_option})
         restore.note("staged", staged)
         restore.note("store", {"backups": listed["backups"]})
@@ -89,7 +97,8 @@ class ActionModule(Action):
         named = restore.decision["named"] if asked["copy"] else found["name"]
         nodes = identity.index_seen_nodes(collect_preflight_results(self.plan["hosts"], self.variables["hostvars"]))
         staged = {name: journal for of_host in restore.recall("staged").values() for name, journal in of_host.items()}
-        steps = deciding.decide(request, named, nodes, staged, move_aside.now())
+        now = statistics.median_low(list(restore.recall("clock").values()) or [move_aside.now()])
+        steps = deciding.decide(request, named, nodes, staged, now)
         if steps["stages"] and found["problems"]:
             raise TaskFailure.of(found["problems"])
         having, receives = found["machines"], steps["stages"] and found["is_away"]
@@ -156,8 +165,8 @@ class ActionModule(Action):
                 hint = f"{self._request.refused} Off-site backup {name} may help: set eventstore_backup_receive"
                 raise ServiceError(refusal.problem, hint=hint, codes=refusal.codes)
             show(f"No local log can be restored to {point}, so backup {name} is needed from off-site storage")
-            if self._request.is_dry_run:
-                restore.note("decision", {**restore.decision, "previews": False}, CONTROLLER)
+            if self._request.is_dry_run or not self._request.is_confirmed:  # a mistyped time must not fetch terabytes
+                restore.note("decision", {**restore.decision, "previews": False, "offsite": name}, CONTROLLER)
                 break
             self._receive_backup(name)
             received.append(name)
@@ -231,6 +240,7 @@ class ActionModule(Action):
         errors = [error for of_host in restore.recall("errors").values() for error in of_host]
         if errors and not restore.recall("blueprint"):
             remedies = [Remedy("To list the backups", Playbook("backups"))]
+            remedies += [] if restore.decision["backup"] else [Remedy("To repair the nodes first", Playbook("repair"))]
             text = "\n".join([f"{request.refused} No usable source was found:", *errors])
             raise ServiceError(text, codes=["restore-corrupt"], remedies=remedies)
         choice: Result = next(iter(restore.recall("choice").values()), {})
@@ -274,6 +284,12 @@ class ActionModule(Action):
         decision = self._restore.decision
         if not decision["stages"]:
             return [f"Finishing the interrupted restore {decision['history']}"]
+        if "offsite" in decision:
+            return [
+                f"Backup {decision['offsite']} is not downloaded yet, so the dropped events and the space needed are "
+                f"not known. To download it first, run with -e backup_name={decision['offsite']}, without --check "
+                "and stop_cluster"
+            ]
         if not decision["previews"]:
             return ["A dry run downloads nothing, so the dropped events and the space needed are not known"]
         return ["On Windows, the dropped events are not listed"] if self._is_windows else []
@@ -318,7 +334,7 @@ class ActionModule(Action):
         return {"changed": True}
 
     def _replace(self) -> Result:
-        how: Result = {"outvote": bool(self._request.lost), "delta": None if self._is_windows else {"is_staged": True}}
+        how: Result = {"outvote": bool(self._request.lost), "delta": self._own_step}
         results = [self._restore.run_on(node, "restored", **how) for node in self._restore.nodes]
         return {"changed": any(result["changed"] for result in results)}
 

@@ -12,6 +12,7 @@ import zlib
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import store
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import INDEX
 from ansible_collections.eventstore.cluster.plugins.module_utils.delta.blueprint import Blueprint
 from ansible_collections.eventstore.cluster.plugins.module_utils.delta.pieces import NO_CRC, Piece
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Remedy, ServiceError
@@ -116,18 +117,20 @@ class Restore:
     def stage(self, *, only_kept: bool = False, discard: bool = False, is_relayed: bool = False) -> bool:
         """Stage the files of each node. Return False if some must first be relayed through the controller's disk."""
         waiting: dict[str, list[str]] = {}
+        sources, how = self.recall("blueprint"), {"only_kept": only_kept, "discard": discard}
         for node in self.nodes:
-            for origin, keys in self._stage_node(node, is_relayed, only_kept=only_kept, discard=discard).items():
+            for origin, keys in self._stage_node(node, sources, is_relayed, **how).items():
                 waiting[origin] = [*waiting.get(origin, ()), *keys]
         self.note("waiting", waiting)
         return not waiting
 
-    def _stage_node(self, node: Result, is_relayed: bool, **how: bool) -> dict[str, list[str]]:
+    def _stage_node(self, node: Result, sources: dict[str, str], is_relayed: bool, **how: bool) -> dict[str, list[str]]:
         """Try one source after the other for the files that are still missing. Return those that wait for a relay."""
         corrupt: list[str] = []
         verified: set[str] = set()
         waiting: dict[str, list[str]] = {}
-        for origin, packed in self.recall("blueprint").items():
+        bad: list[str] | None = None
+        for origin, packed in sources.items():
             progress = self.run_delta(node, origin, packed, **how).get("progress")
             if not (progress and progress["missing"]):
                 return {}
@@ -140,16 +143,22 @@ class Restore:
             if bad is None:
                 waiting = waiting or {origin: list(missing)}
                 continue
+            bad = [key for key in bad if key not in verified]
             corrupt += self._report_corrupt(node, origin, [pieces[key] for key in bad])
             verified |= missing.keys() - set(bad) if how["only_kept"] else set()
             if not bad and (how["only_kept"] or not self.run_delta(node, origin, packed)["progress"]["missing"]):
                 return {}
         if waiting:
             return waiting
+        if bad and all(key.startswith(INDEX) for key in bad):
+            self.warnings.append(f"{self.name(node)} rebuilds its index, because that of the backup is corrupt")
+            logs = {origin: Blueprint.unpack(packed).without_index().pack() for origin, packed in sources.items()}
+            return self._stage_node(node, logs, is_relayed, **how)
         raise ServiceError(
             f"no intact copy was found of {gate.list_names(corrupt) or 'a file that changed during the copy'}",
             where=self.name(node),
-            hint="The restore has not finished. Use another backup, and check the disk",
+            hint="The restore has not finished. Use another backup, and check the disk. The files staged so far stay "
+            "in .restore-TIME until the next restore",
             codes=["restore-corrupt"],
             remedies=[Remedy("To list the backups", Playbook("backups"))],
         )

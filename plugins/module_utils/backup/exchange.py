@@ -12,7 +12,6 @@ from __future__ import annotations
 import contextlib
 import json
 import os
-import time
 import typing as t
 from pathlib import Path
 
@@ -94,8 +93,10 @@ class Exchange:
     @property
     def has_arrived(self) -> bool:
         """Whether all renames are done, and only the empty staging directories are left."""
-        has_writer = (self.data_dirs[DB] / WRITER).exists()
-        return bool(self.journal.coming) and has_writer and self.aside[DB].exists() and not self.is_sealed
+        coming = [key.partition("/") for key in self.journal.coming]
+        if not (coming and (self.data_dirs[DB] / WRITER).exists() and self.aside[DB].exists()):
+            return False
+        return not any((self.staging[part] / name).exists() for part, _slash, name in coming)
 
     def record(self, journal: Journal) -> None:
         """Write the journal."""
@@ -203,11 +204,7 @@ def settle(data_dirs: DataDirectories, disk: Disk = LOCAL) -> str:
 def begin(data_dirs: DataDirectories, purpose: str, disk: Disk = LOCAL) -> Exchange:
     """Settle earlier exchanges, and create empty staging directories."""
     settle(data_dirs, disk)
-    tag, moment = move_aside.now(), time.time()
-    while (taken := data_dirs[DB] / f"{ASIDE}{tag}").exists() and not taken.is_symlink():
-        moment += 1
-        tag = move_aside.format_time(moment)
-    exchange = Exchange(data_dirs, tag, disk)
+    exchange = Exchange(data_dirs, move_aside.make_tag(data_dirs[DB]), disk)
     exchange.record(Journal(purpose))
     return exchange
 

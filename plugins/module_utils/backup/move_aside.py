@@ -4,6 +4,8 @@
 
 from __future__ import annotations
 
+import calendar
+import contextlib
 import os
 import time
 import typing as t
@@ -23,6 +25,7 @@ Stays = t.Callable[[str, str], bool]
 # and the one that has failed the last verification.
 LAST_SENT, LAST_PROOF, FAILED_PROOF = (f"{database.NOTES}{name}" for name in ("sent", "proof", "proof-failed"))
 BACKUP_NOTES = (database.LAST_BACKUP, LAST_SENT, LAST_PROOF, FAILED_PROOF)
+_TIME = "%Y%m%dT%H%M%SZ"
 BUSY = "another restore of this node is in progress"
 
 
@@ -31,7 +34,7 @@ def put_aside(db: str, index: str, disk: Disk = LOCAL, *, name: str = "") -> str
     planned = locate_data_directories(db, index)
     look(planned, disk)
     data_dirs = {part: path for part, path in planned.items() if path.is_dir()}
-    name = name or f"{ASIDE}{now()}"
+    name = name or f"{ASIDE}{make_tag(planned[DB])}"
     with disk.lock(data_dirs[DB], BUSY):
         clear(data_dirs, name, lambda _part, _name: False, disk)
         for path in data_dirs.values():  # a later restore would take the rest of a copy for a whole one
@@ -58,9 +61,18 @@ def now() -> str:
     return format_time(time.time())
 
 
+def make_tag(db: Path) -> str:
+    """Return the TIME for new set-aside data. It sorts after all earlier ones, even if the clock has stepped back."""
+    tags = [now()]
+    for path in db.glob(f"{ASIDE}*"):
+        with contextlib.suppress(ValueError):  # renamed by an operator
+            tags.append(format_time(calendar.timegm(time.strptime(path.name.removeprefix(ASIDE), _TIME)) + 1))
+    return max(tags)
+
+
 def format_time(moment: float) -> str:
     """Format a Unix time as the names of backups and restores have it."""
-    return time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(moment))
+    return time.strftime(_TIME, time.gmtime(moment))
 
 
 def clear(data_dirs: DataDirectories, subdirectory: str, stays: Stays, disk: Disk) -> None:
@@ -125,6 +137,7 @@ __all__ = [
     "locate_data_directories",
     "locate_subdirectories",
     "look",
+    "make_tag",
     "now",
     "put_aside",
 ]

@@ -13,6 +13,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup.lineage 
     find_promotion,
     is_before,
     read_beginning,
+    read_fork,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.sources import ASIDE, BACKUP, NODE, list_forks
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
@@ -29,6 +30,7 @@ if t.TYPE_CHECKING:
 
 NOT_IN_LOG, SCAVENGED = "point-not-in-log", "point-scavenged"
 REFUSED = "Nothing was restored"
+_EPOCH_BYTES = 1024  # at most. An epoch that does not fit into its chunk begins the next one.
 _SPANS = Remedy("To see the spans of time that can be restored", Playbook("backups"))
 
 
@@ -137,10 +139,39 @@ def _drop_old_site(offers: list[Offer], point: Point) -> list[Offer]:
         related = [other for other in offers if other["kept"]["database"] == offer["kept"]["database"]]
         of_nodes = [other["history"] for other in related if other["kind"] == NODE]
         promotion = find_promotion(of_nodes, [other["history"] for other in related])
-        written = offer["time_before"] if point.is_time else offer["last_time"]
-        if not is_before(offer["history"], promotion) or written < read_beginning(promotion):
+        if not is_before(offer["history"], promotion) or _is_before_fork(point, promotion, related):
             kept.append(offer)
     return kept
+
+
+def _is_before_fork(point: Point, promotion: str, offers: list[Offer]) -> bool:
+    """Tell whether the promoted site had written nothing yet at the point, as its own logs show."""
+    fork = read_fork(promotion) or 0
+    if not point.is_time:
+        return point.value <= fork
+    promoted = [offer for offer in offers if offer["history"] == promotion]
+    is_known = any(offer["reaches"] or not offer["faults"] for offer in promoted)
+    return is_known and all(_locate_epoch(offer) < fork for offer in promoted)
+
+
+def _locate_epoch(offer: Offer) -> int:
+    return offer["kept"]["epochs"].get(offer["epoch"], -1)
+
+
+def _has_hole(offer: Offer, histories: t.Collection[str]) -> bool:
+    """Tell whether the time falls between the end of a restored or promoted log and the election that continued it.
+
+    A promotion names its position. A restore names its time by the clocks of the nodes, which also date the records.
+    """
+    if offer["election_after"] < 0:
+        return False
+    for history in histories:
+        fork = read_fork(history)
+        is_at_fork = fork is not None and _locate_epoch(offer) < fork <= offer["kept"]["end"] < fork + _EPOCH_BYTES
+        if is_at_fork and not is_before(offer["history"], history):
+            return True
+    times = list_forks(offer["history"], (history for history in histories if read_fork(history) is None))
+    return any(offer["time_before"] < time <= offer["election_after"] for time in times)
 
 
 def _find_witnesses(offers: list[Offer], histories: t.Collection[str], point: Point) -> tuple[Offer, list[Offer]]:
@@ -169,12 +200,10 @@ def _list_witnesses_of_time(offers: list[Offer], histories: t.Collection[str], p
         is_newest = offer["time_before"] == newest["time_before"]
         is_same_database = offer["kept"]["database"] == newest["kept"]["database"]
         is_same_history = is_same_database and offer["history"] == newest["history"] != ""
-        forks = list_forks(offer["history"], histories)
-        has_hole = any(offer["time_before"] < fork <= offer["election_after"] for fork in forks)
         # Nothing was written until the time: the log was set aside, or the database was idle until a later backup.
         is_idle = (offer["kind"] == ASIDE and is_past) or offer["copied_at"] >= point.value
         is_final = is_idle and is_newest and not offer["faults"]
-        if (is_newest or is_same_history) and (offer["reaches"] or is_final) and not has_hole:
+        if (is_newest or is_same_history) and (offer["reaches"] or is_final) and not _has_hole(offer, histories):
             witnesses.append(offer)
     if witnesses:
         return witnesses

@@ -12,7 +12,7 @@ import json
 import os
 import typing as t
 import zlib
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import database, identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import choice, copying, keys, store
@@ -35,7 +35,7 @@ class Blueprint:
     """The target state. ``pieces`` are copied or kept, ``checkpoints`` are written.
 
     ``kept`` describes a cut, and is None for a whole backup. ``indexed``: how far the index among the pieces goes.
-    ``keys``: the master keys that the log needs.
+    ``keys``: the master keys that the log needs. ``suspects``: chunks that a backup has recorded as corrupt.
     """
 
     name: str
@@ -47,6 +47,7 @@ class Blueprint:
     kept: Kept | None = None
     indexed: int = 0
     keys: dict[str, str] = field(default_factory=dict)
+    suspects: list[str] = field(default_factory=list)
 
     @property
     def position(self) -> int:
@@ -55,6 +56,10 @@ class Blueprint:
     @property
     def size(self) -> int:
         return sum(piece.used for piece in self.pieces.values()) + 8 * len(self.checkpoints)
+
+    def without_index(self) -> Blueprint:
+        """Return the same log, for which the node rebuilds the index."""
+        return replace(self, pieces={key: it for key, it in self.pieces.items() if key.startswith(DB)}, indexed=0)
 
     def pack(self) -> str:
         """Return one compressed string: Ansible would inspect each of 60,000 values for templates and secrets."""
@@ -99,7 +104,7 @@ def describe_backup(backup: store.Backup) -> Blueprint:
             found.checkpoints[name] = read_checkpoint(backup.path / DB, name) or 0
         else:
             found.pieces[key] = _take(backup, key, is_final=key != last_chunk)
-    return found
+    return _apply_findings(found, [backup])
 
 
 def describe_cut(new: store.Backup, offer: Offer, sources: t.Iterable[Source]) -> Blueprint:
@@ -119,7 +124,15 @@ def describe_cut(new: store.Backup, offer: Offer, sources: t.Iterable[Source]) -
         backup = backups[base.directory]
         found.pieces |= {key: _take(backup, key) for key in backup.files if key.startswith(f"{INDEX}/")}
         found.indexed = index.read_reach(backup.path / INDEX)
-    return found
+    return _apply_findings(found, backups.values())
+
+
+def _apply_findings(found: Blueprint, backups: t.Iterable[store.Backup]) -> Blueprint:
+    """Account for files that were known to be wrong when they were backed up. Their checksums can be valid."""
+    paths = {str(backup.path / key) for backup in backups for key in backup.corrupt}
+    corrupt = [key for key, piece in found.pieces.items() if piece.path in paths]
+    found.suspects = [key for key in corrupt if key.startswith(DB)]
+    return found if corrupt == found.suspects else found.without_index()
 
 
 def _choose_chunks(base: Source | None, donor: Source, cut: int) -> list[Chunk]:

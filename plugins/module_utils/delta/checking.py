@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import errno
 import os
 import typing as t
@@ -12,7 +13,8 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import disk
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import INDEX_MAP
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB, INDEX, DataDirectories
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import INDEX_MAP, LAST_VERIFICATION
 from ansible_collections.eventstore.cluster.plugins.module_utils.delta.pieces import END_BYTES, NO_CRC, Piece, sample
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import checksums, record
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import open_file
@@ -49,6 +51,17 @@ def list_known_corrupt(db: Path) -> dict[str, int]:
     return {name: fault.inode for name, fault in record.read(db).faults.items() if not fault.is_difference}
 
 
+def list_findings(place: DataDirectories) -> dict[str, record.Fault]:
+    """Return what verify_data has found in the files of live or set-aside data, whose index has moved since."""
+    found = {}
+    for name, fault in record.parse(record.read_note(place[DB], LAST_VERIFICATION)).faults.items():
+        path = place[INDEX if name.startswith(INDEX) else DB] / name.removeprefix(f"{INDEX}/")
+        with contextlib.suppress(FileNotFoundError):
+            if path.lstat().st_ino == fault.inode:
+                found[name] = fault
+    return found
+
+
 def is_intact(piece: Piece) -> bool:
     """Read a piece on this host, and tell whether it has its checksums."""
     check = Check(piece)
@@ -60,8 +73,9 @@ def is_intact(piece: Piece) -> bool:
 
 def is_equal(own: Piece, wanted: Piece) -> bool:
     """Read a file of the node, and tell whether it is intact and has the content of the wanted piece."""
-    if own.has_ends_of(wanted):
-        return is_intact(own._replace(crc32=wanted.crc32))
+    if own.has_ends_of(wanted) or wanted.crc32 == NO_CRC:
+        # The MD5 is the better proof: the CRC can be that of a file which was corrupt when it was backed up.
+        return is_intact(own if own.has_md5 else own._replace(crc32=wanted.crc32))
     check, crc32, at = Check(own), zlib.crc32(bytes.fromhex(wanted.head)), 0
     try:
         for block in _read(own):
@@ -102,4 +116,4 @@ def _blame_file(error: OSError) -> bool:
     return False
 
 
-__all__ = ["Check", "copy", "is_equal", "is_intact", "list_known_corrupt"]
+__all__ = ["Check", "copy", "is_equal", "is_intact", "list_findings", "list_known_corrupt"]

@@ -14,19 +14,24 @@ NO_SPACE = "restore-space"
 
 
 class DiskUse(t.TypedDict):
-    """The bytes that a directory has ``free``, that new files have ``needed``, and that ``old`` ones would release."""
+    """The bytes that a directory has ``free``, that new files have ``needed``, and that ``old`` ones would release.
+
+    ``abandoned``: those of another restore's staged files, which are removed first.
+    """
 
     path: str
     device: str
     free: int
     needed: int
     old: int
+    abandoned: int
 
 
 class Cost(t.TypedDict):
     """The bytes that a node keeps, reads from its own disks, and gets over the network.
 
-    Its log then ends at ``position`` and has so many ``chunks``. Its index goes up to ``indexed``.
+    Its log then ends at ``position`` and has so many ``chunks``. Its index goes up to ``indexed``, and
+    indexing the rest takes about ``rebuild`` bytes. ``disks``: those of the log and of the index.
     """
 
     keep: int
@@ -34,6 +39,7 @@ class Cost(t.TypedDict):
     transfer: int
     position: int
     indexed: int
+    rebuild: int
     chunks: int
     disks: list[DiskUse]
 
@@ -44,7 +50,19 @@ Work = t.Mapping[str, t.Mapping[str, Cost]]
 
 def format_costs(work: Work) -> list[str]:
     """Describe the work of each node in a line."""
-    return [_format_cost(node, cost) for host in sorted(work) for node, cost in work[host].items()]
+    nodes = [item for host in sorted(work) for item in work[host].items()]
+    return [line for node, cost in nodes for line in (_format_cost(node, cost), *_warn_of_rebuild(node, cost))]
+
+
+def _warn_of_rebuild(node: str, cost: Cost) -> list[str]:
+    index = cost["disks"][-1]
+    total = _sum_by_device([cost])[index["device"]]
+    if not 0 <= total["free"] - total["needed"] < cost["rebuild"]:
+        return []
+    return [
+        f"Warning: on {node}, rebuilding the index needs about {format_byte_size(cost['rebuild'])}, more than is free. "
+        f"Add space, or delete {index['path']}/before-restore-* as soon as the node has started"
+    ]
 
 
 def _format_cost(node: str, cost: Cost) -> str:
@@ -56,12 +74,18 @@ def _format_cost(node: str, cost: Cost) -> str:
 
 def list_full_disks(costs: t.Iterable[Cost]) -> list[DiskUse]:
     """List the disks of one host on which the new files do not fit beside the old ones."""
+    disks = _sum_by_device(costs).values()
+    return [use for use in disks if use["needed"] and use["needed"] + RESERVE_BYTES > use["free"]]
+
+
+def _sum_by_device(costs: t.Iterable[Cost]) -> dict[str, DiskUse]:
     disks: dict[str, DiskUse] = {}
     for use in (use for cost in costs for use in cost["disks"]):
         total = disks.setdefault(use["device"], {**use, "needed": 0, "old": 0})
         total["needed"] += use["needed"]
         total["old"] += use["old"]
-    return [use for use in disks.values() if use["needed"] and use["needed"] + RESERVE_BYTES > use["free"]]
+        total["free"] += use["abandoned"]
+    return disks
 
 
 def fits_alone(full: t.Iterable[DiskUse]) -> bool:
@@ -75,7 +99,8 @@ def report_space(host: str, use: DiskUse) -> Problem:
     return Problem(
         NO_SPACE,
         f"{use['path']} has {free} free, but the restore needs {needed}, plus {reserve} for the node",
-        "Add space, or remove before-restore directories that you no longer need",
+        "Add space, or remove before-restore directories that you no longer need. If the node is corrupt, repair it "
+        "first, so that it can keep more of its files",
         host,
     )
 

@@ -40,6 +40,10 @@ class Request(t.NamedTuple):
     is_dry_run: bool = False
 
     @property
+    def is_confirmed(self) -> bool:
+        return self.confirmed == self.cluster
+
+    @property
     def refused(self) -> str:
         return f"Nothing was {'cloned' if self.clone_of else 'restored'}."
 
@@ -90,12 +94,14 @@ def check_request(request: Request, gossip: ClusterFacts | None) -> None:
 def decide(request: Request, backup: str, nodes: Seen, staged: Seen, now: str) -> Steps:
     """Begin a restore or continue one. ``nodes``: as es_preflight has seen them. ``staged``: their sealed exchanges.
 
+    ``now`` must come from the nodes' clocks, because it is later compared with the times of records.
+
     No node stops before all have staged their files. So a run that finds an exchange half done needs no source, which
     may have been the very log that is now half moved.
     """
     if request.others:  # they keep all events, so the history stays
         return Steps(history="", stages=True, replaces=True)
-    # Later than all former histories, even if the controller's clock has stepped back.
+    # Later than all former histories, even if a clock has stepped back.
     former = (lineage.read_beginning(str(node.get("history", ""))) + SECOND for node in nodes.values())
     now = max(now, re.sub("[-:]", "", format_second(max(former, default=0))).zfill(len(now)))
     point, again = progress.name_point(backup, request.until or ""), bool(request.again)
@@ -135,7 +141,7 @@ def approve(request: Request, lines: t.Sequence[str], work: costs.Work, *, is_ba
     ``lines``: the preview. ``is_backed_up``: no file has to come from the old data of a node.
     """
     full = {host: disks for host, of_nodes in work.items() if (disks := costs.list_full_disks(of_nodes.values()))}
-    may_discard = is_backed_up and all(map(costs.fits_alone, full.values()))
+    may_discard = (is_backed_up or bool(request.clone_of)) and all(map(costs.fits_alone, full.values()))
     if full and not (may_discard and request.discard):
         problems = [costs.report_space(host, use) for host, disks in full.items() for use in disks]
         discard = Remedy(
@@ -145,7 +151,7 @@ def approve(request: Request, lines: t.Sequence[str], work: costs.Work, *, is_ba
         )
         heading = f"{request.refused} The new files do not fit beside the old ones."
         raise Refusal(heading, *([discard] if may_discard else []), problems=problems)
-    if not (request.others or request.is_dry_run or request.confirmed == request.cluster):
+    if not (request.others or request.is_dry_run or request.is_confirmed):
         source = request.clone_of or ("a backup" if request.until is None else "an earlier point")
         heading = f"{request.refused} This replaces all data of {request.cluster} with those of {source}."
         discards = f"all events of {request.cluster}" if request.clone_of else "all events written after that"

@@ -20,6 +20,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import F
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import read_chunk
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
 
+_EMPTY_CHUNK_BYTES = 4096
+
 
 class Match(t.NamedTuple):
     """A file of the node that looks like a piece. ``needs_check``: it must be read before it is kept."""
@@ -53,20 +55,27 @@ class _Database(t.NamedTuple):
 
 def compare(data_dirs: DataDirectories, blueprint: Blueprint, *, verify: bool, keeps_index: bool = True) -> Delta:
     """Plan the restore of a node. ``verify``: no chunk is kept unread. Files of backups are never matched."""
-    databases = [_open(place, blueprint) for place in _list_places(data_dirs)]
-    corrupt = checking.list_known_corrupt(data_dirs[DB])
-    keeps_index = keeps_index and not any(name.startswith(INDEX) for name in corrupt)
-    rewind = _choose_index(databases, blueprint, verify=verify) if keeps_index else None
+    databases = [_open(place, blueprint) for place in list_places(data_dirs)]
+    corrupt, indexed = set[int](), []
+    for found in databases:
+        faults = {name: it for name, it in checking.list_findings(found.directories).items() if not it.is_difference}
+        corrupt |= {fault.inode for fault in faults.values()}
+        # Older data can have links to the same tables.
+        keeps_index = keeps_index and not any(name.startswith(INDEX) for name in faults)
+        indexed += [found] if keeps_index else []
+    rewind = _choose_index(indexed, blueprint, verify=verify)
     pieces = {key: piece for key, piece in blueprint.pieces.items() if not (rewind and key.startswith(INDEX))}
     matches: dict[str, Match] = {}
     for found in databases:
         wanted = {key: piece for key, piece in pieces.items() if piece.is_final and key not in matches}
-        matches |= _match(found, wanted, corrupt.values(), verify=verify) if wanted else {}
-    shared = _find_filter_limit(databases[0]) if keeps_index and not verify else 0
+        is_live = found is databases[0]
+        matches |= _match(found, wanted, corrupt, verify=verify, is_live=is_live) if wanted else {}
+    shared = _find_filter_limit(databases[0]) if indexed and not verify else 0
     return Delta(pieces, matches, rewind, rewind.map.commit if rewind else blueprint.indexed, shared)
 
 
-def _list_places(data_dirs: DataDirectories) -> list[DataDirectories]:
+def list_places(data_dirs: DataDirectories) -> list[DataDirectories]:
+    """List the directories of the live data, then those of set-aside data, newest first."""
     asides = [path.name for path in data_dirs[DB].glob(f"{database.ASIDE}*") if not path.is_symlink()]
     return [data_dirs, *(move_aside.locate_subdirectories(data_dirs, name) for name in sorted(asides, reverse=True))]
 
@@ -109,28 +118,38 @@ def _choose_index(databases: t.Iterable[_Database], blueprint: Blueprint, *, ver
 
 
 def _match(
-    found: _Database, wanted: t.Mapping[str, Piece], corrupt: t.Container[int], *, verify: bool
+    found: _Database, wanted: t.Mapping[str, Piece], corrupt: t.Container[int], *, verify: bool, is_live: bool
 ) -> dict[str, Match]:
     """Match by content: nodes give the same table, or the same scavenged chunk, different names."""
     own = {
         piece.likeness: piece
         for piece in _sample_files(found.directories, {it.size for it in wanted.values()}, corrupt)
     }
-    matches = {}
-    for key, piece in wanted.items():
-        alike = own.get(piece.likeness)
-        if alike is None:
-            continue
-        is_chunk = key.startswith(DB)
+    pairs = {key: own[piece.likeness] for key, piece in wanted.items() if piece.likeness in own}
+    shared, matches = 0 if verify else _extend_shared(found, pairs), {}
+    for key, alike in pairs.items():
+        piece, is_chunk = wanted[key], key.startswith(DB)
+        is_source = alike.path == piece.path
         is_same = alike.has_ends_of(piece) and bool(piece.tail[-32:].strip("0"))  # which is the MD5
-        is_plain = not verify and key.endswith(".000000")  # neither scavenged nor redacted
-        if is_chunk and (
-            alike.path == piece.path or is_same or (is_plain and _is_shared(Path(alike.path), found.shared))
-        ):
-            matches[key] = Match(alike, verify)
+        if is_chunk and (is_source or is_same or _has_same_records(alike, piece, shared, is_live=is_live)):
+            # A file may have been set aside because it is corrupt.
+            matches[key] = Match(alike, verify or not (is_live or is_source))
         elif piece.crc32 != NO_CRC and (is_chunk or alike.has_ends_of(piece)):
             matches[key] = Match(alike, needs_check=True)
     return matches
+
+
+def _extend_shared(found: _Database, pairs: t.Mapping[str, Piece]) -> int:
+    """Return how far a log equals the target, also beyond a missing or unreadable chunk.
+
+    Two logs that have the same record at the same position are equal up to there.
+    """
+    is_readable = found.log and not (found.log.faults or found.log.start)
+    for key in () if is_readable else sorted(pairs, reverse=True):
+        if key.startswith(DB) and pairs[key].size > _EMPTY_CHUNK_BYTES:
+            with contextlib.suppress(FormatError, OSError):
+                return max(found.shared, read_chunk(Path(pairs[key].path)).start + 1)
+    return found.shared
 
 
 def _sample_files(
@@ -144,13 +163,19 @@ def _sample_files(
                     yield sample(directories[part] / name)
 
 
-def _is_shared(path: Path, shared: int) -> bool:
-    """Tell whether a chunk is complete and has every record of a range in which two logs are equal."""
+def _has_same_records(own: Piece, piece: Piece, shared: int, *, is_live: bool) -> bool:
+    """Tell whether a complete chunk differs from a piece only in the GUID and the MD5 that each node writes."""
     try:
-        chunk = read_chunk(path)
+        chunk = read_chunk(Path(own.path))
     except (FormatError, OSError):
         return False
-    return chunk.end < shared and not chunk.is_scavenged
+    if chunk.end >= shared:
+        return False
+    if not chunk.is_scavenged:
+        return piece.path.endswith(".000000")  # not redacted
+    # The footers state how many records and bytes are left. Only older copies can predate a redaction.
+    are_live = is_live and piece.crc32 == NO_CRC and database.ASIDE not in piece.path
+    return are_live and own.tail[:-32] == piece.tail[:-32]
 
 
-__all__ = ["Delta", "Match", "compare"]
+__all__ = ["Delta", "Match", "compare", "list_places"]

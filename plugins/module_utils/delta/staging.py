@@ -31,6 +31,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.delta.costs imp
 from ansible_collections.eventstore.cluster.plugins.module_utils.delta.pieces import NO_CRC, Piece, sample
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic, directories, gate
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import record
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import read_checkpoint
 
 FILTER, FILTER_CHECKPOINT = "stream-existence", "streamExistenceFilter.chk"
@@ -64,9 +65,12 @@ class Stager:
 
     def measure(self) -> Cost:
         """Work out the cost, assuming that kept files pass their check. Changes nothing."""
-        with meter.step("comparing the files", read_only=True):
-            delta = matching.compare(self._data_dirs, self._blueprint, verify=self._verify)
+        delta = self._compare()
         return self._measure(delta, {} if self.is_staged else self._list_missing(delta))
+
+    def _compare(self, *, keeps_index: bool = True) -> matching.Delta:
+        with meter.step("comparing the files", read_only=True):
+            return matching.compare(self._data_dirs, self._blueprint, verify=self._verify, keeps_index=keeps_index)
 
     def _measure(self, delta: matching.Delta, missing: t.Mapping[str, Piece]) -> Cost:
         copies = {key: piece for key, piece in missing.items() if key not in delta.matches}
@@ -80,6 +84,7 @@ class Stager:
             transfer=0 if self._is_local else copied,
             position=self._blueprint.position,
             indexed=delta.indexed,
+            rebuild=self._estimate_rebuild(delta.indexed),
             chunks=sum(key.startswith(DB) for key in delta.pieces),
             disks=[
                 self._measure_disk(DB, _sum_sizes(copies, DB), kept_paths),
@@ -93,16 +98,22 @@ class Stager:
         is_done = self._earlier and (self._earlier.staging[INDEX] / rewind.map.tables[-1].name).exists()
         return 0 if is_done else (rewind.directory / rewind.trimmed).stat().st_size
 
+    def _estimate_rebuild(self, indexed: int) -> int:
+        """Estimate the size of the missing part of the index from the node's present one."""
+        directory = self._data_dirs[INDEX]
+        reach = index.read_reach(directory)
+        size = sum(status.st_size for status in _stat_files(directory.glob("*")))
+        return size * min(reach, self._blueprint.position - indexed) // reach if reach else 0
+
     def _measure_disk(self, part: str, needed: int, kept_paths: t.Container[str]) -> DiskUse:
-        directory, old = self._data_dirs[part], 0
+        directory = self._data_dirs[part]
         half_discarded = self._earlier.aside[part].glob("*") if self._earlier else ()
-        for path in (*directory.glob("*"), *half_discarded):
-            with contextlib.suppress(FileNotFoundError):
-                status = path.lstat()
-                if database.is_known_file(path.name) and status.st_nlink == 1 and str(path) not in kept_paths:
-                    old += status.st_blocks * 512
+        known = (path for path in (*directory.glob("*"), *half_discarded) if database.is_known_file(path.name))
+        old = _sum_freed(path for path in known if str(path) not in kept_paths)
+        others = [] if self._earlier else exchange.find_all(self._data_dirs)
+        abandoned = sum(_sum_freed(it.staging[part].glob("*")) for it in others if not (it.is_sealed and it.has_begun))
         device, free = LOCAL.measure_space(directory)
-        return DiskUse(path=str(directory), device=device, free=free, needed=needed, old=old)
+        return DiskUse(path=str(directory), device=device, free=free, needed=needed, old=old, abandoned=abandoned)
 
     def _list_missing(self, delta: matching.Delta) -> dict[str, Piece]:
         staging = self._earlier.staging if self._earlier else None
@@ -158,12 +169,14 @@ class Stager:
         coming: list[str] = []
         # A merge can replace a table at any time. If that is not the reason, the index is rebuilt.
         for keeps_index in (True, True, False):
-            delta = matching.compare(self._data_dirs, self._blueprint, verify=self._verify, keeps_index=keeps_index)
+            delta = self._compare(keeps_index=keeps_index)
             with contextlib.suppress(FormatError, FileNotFoundError):
                 coming = self._stage_index(delta.rewind, staging[INDEX]) if delta.rewind else []
                 break
         alike = {key: delta.matches[key] for key in self._list_missing(delta) if key in delta.matches}
-        with meter.step("verifying the files to keep", _sum_used(it.own for it in alike.values() if it.needs_check)):
+        unverified = _sum_used(it.own for it in alike.values() if it.needs_check)
+        # The links are harmless, and the next run resumes with them, so Ctrl-C may end this step.
+        with meter.step("verifying the files to keep", unverified, read_only=True):
             for key, match in alike.items():
                 if not match.needs_check or checking.is_equal(match.own, delta.pieces[key]):
                     _link(Path(match.own.path), _locate(staging, key))
@@ -206,7 +219,8 @@ class Stager:
     def _copy_all(self, pieces: t.Mapping[str, Piece], staging: DataDirectories | None) -> list[str]:
         """Copy pieces to the staging directories, or without these only verify them. Return the corrupt keys."""
         corrupt = []
-        with meter.step("copying" if staging else "verifying the backup", _sum_used(pieces.values())):
+        title = "copying" if staging else "verifying the backup"
+        with meter.step(title, _sum_used(pieces.values()), read_only=not staging):
             for key, piece in pieces.items():
                 if not (self._copy(piece, _locate(staging, key)) if staging else checking.is_intact(piece)):
                     _note_corrupt(key, piece)
@@ -236,6 +250,8 @@ class Stager:
             if name != database.WRITER:
                 LOCAL.write(staging[DB] / name, value.to_bytes(8, "little", signed=True), like=db)
                 coming.add(f"{DB}/{name}")
+        if not self._verify and _carry_findings(self._data_dirs, staging):
+            coming.add(f"{DB}/{database.LAST_VERIFICATION}")
         contents.log(staging[DB], blueprint.position)  # raises an error for a gap
         for directory in staging.values():
             atomic.sync(directory)
@@ -259,6 +275,28 @@ def keep_filter(found: exchange.Exchange) -> None:
             LOCAL.write(opened / FILTER_CHECKPOINT, content, like=found.data_dirs[DB])
             staying.add(f"{INDEX}/{FILTER}")
     found.record(journal._replace(staying=sorted(staying)))
+
+
+def _carry_findings(data_dirs: DataDirectories, staging: DataDirectories) -> bool:
+    """Stage what verify_data has found in the files that are kept, and return whether there is anything."""
+    db, faults = data_dirs[DB], {}
+    places = matching.list_places(data_dirs)
+    # A verification of the live data supersedes older ones.
+    verified = record.read(db).time
+    found = {
+        (INDEX if name.startswith(INDEX) else DB, fault.inode): fault
+        for place in (places[:1] if verified else places)
+        for name, fault in checking.list_findings(place).items()
+    }
+    for part, directory in staging.items() if found else ():
+        for path in directory.iterdir():
+            if fault := found.get((part, path.lstat().st_ino)):
+                name = f"{part}/{path.name}".removeprefix(f"{DB}/")
+                faults[name] = fault._replace(path=record.make_fault(db, data_dirs[INDEX], name, "").path)
+    if faults:
+        record.write(staging[DB], record.Record(verified, faults))
+        os.chown(staging[DB] / database.LAST_VERIFICATION, *disk.read_owner(db))
+    return bool(faults)
 
 
 def _is_stale(found: exchange.Exchange) -> bool:
@@ -310,6 +348,17 @@ def _hand_over(path: Path, owner: tuple[int, int], piece: Piece | None) -> None:
 def _note_corrupt(key: str, piece: Piece) -> None:
     if piece.crc32 != NO_CRC:
         copying.note_failure(Path(piece.path).parents[1], [key])
+
+
+def _stat_files(paths: t.Iterable[Path]) -> t.Iterator[os.stat_result]:
+    for path in filter(Path.is_file, paths):
+        with contextlib.suppress(FileNotFoundError):  # a running node has replaced it
+            yield path.lstat()
+
+
+def _sum_freed(paths: t.Iterable[Path]) -> int:
+    """Add up the space that deleting these files would free."""
+    return sum(status.st_blocks * 512 for status in _stat_files(paths) if status.st_nlink == 1)
 
 
 def _sum_used(pieces: t.Iterable[Piece]) -> int:

@@ -35,7 +35,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     Playbook,
     ServiceError,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.files import index_directory
+from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate, index_directory
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election, query, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import read_checkpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations.backup import require_readable
@@ -114,7 +114,8 @@ def run(target: Target, *, check: bool) -> dict[str, t.Any]:
         return {"changed": has_begun}
     require_lasting(target)
     if params["state"] == "checked":
-        return {"changed": False, **_describe_staged(target)}
+        clock = {"clock": move_aside.now()} if params.get("delta") else {}
+        return {"changed": False, **clock, **_describe_staged(target)}
     if params.get("delta"):
         return _run_delta(target, check=check)
     backup = choice.require_backup(target.backups, params["backup"])
@@ -146,6 +147,11 @@ def _check_backup(target: Target, backup: store.Backup, needed: keys.Keys) -> di
     if target.params["config"] and needed:
         settings = target.node.read_settings()
         warnings += keys.require_keys(backup.name, needed, settings, lambda: target.node.read_keys(settings))
+    if chunks := [key for key in backup.corrupt if key.startswith(copying.DB)]:
+        warnings.append(
+            f"When the backup was made, {gate.list_names(chunks)} was corrupt or differed from other nodes, so "
+            "restored events may be wrong. Use a backup of another node if there is one"
+        )
     if backup.cluster != target.params["cluster"]["name"]:
         warnings.append(
             f"{backup.name} is a backup of {backup.cluster}, whose passwords work in it, and whose connectors write to "
@@ -187,7 +193,7 @@ def _run_delta(target: Target, *, check: bool) -> dict[str, t.Any]:
         return {"changed": True, **({} if check else _put_staged(target))}
     wanted = blueprint.Blueprint.unpack(delta["blueprint"])
     time, _dash, node = wanted.name.partition("-")
-    backup = store.Backup(wanted.cluster, node, wanted.version, time)
+    backup = store.Backup(wanted.cluster, node, wanted.version, time, corrupt=wanted.suspects)
     require_readable(backup, params["version"])
     warnings = _check_backup(target, backup, wanted.keys)
     stager = staging.Stager(target.data_dirs, wanted, is_local=delta["is_local"], verify=delta["verify"])
@@ -262,9 +268,12 @@ def _stage(target: Target, backup: store.Backup) -> exchange.Exchange:
         return found
     if target.backups.disk is not LOCAL:
         return restoring.stage_whole(target.data_dirs, backup, target.backups.disk)
-    stager = staging.Stager(target.data_dirs, blueprint.describe_backup(backup), is_local=True, verify=True)
-    for key in stager.stage(target.params["history"] or "")["missing"]:
-        raise copying.report_damage(key, backup.path)
+    whole = blueprint.describe_backup(backup)
+    for wanted in (whole, whole.without_index()):  # the node rebuilds a corrupt index
+        stager = staging.Stager(target.data_dirs, wanted, is_local=True, verify=True)
+        for key in stager.stage(target.params["history"] or "")["missing"]:
+            if key.startswith(copying.DB):
+                raise copying.report_damage(key, backup.path)
     return exchange.find_all(target.data_dirs)[-1]
 
 

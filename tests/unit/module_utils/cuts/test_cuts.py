@@ -234,23 +234,28 @@ def test_a_time_means_the_history_of_that_time(machine: Machine, forked: tuple[P
     assert machine.list_spans() == [f"{at(1)[:19]}Z to {at(9)[:19]}Z", f"{at(71)[:19]}Z to {at(75)[:19]}Z"]
 
 
-def test_what_an_old_site_has_written_after_a_promotion_is_not_restored(tmp_path: Path) -> None:
+@pytest.mark.parametrize("clock", ["1101", "1201", "1301"])  # of the controller
+def test_what_an_old_site_has_written_after_a_promotion_is_not_restored(tmp_path: Path, clock: str) -> None:
     old = logs.Writer(tmp_path / "old")
     old.elect()
     old.write(b"common")
     new = old.fork(tmp_path / "new")
+    old.write(b"unreplicated")
     new.time, old.time = NOON + 70 * SECOND, NOON + int(70.5 * SECOND)
-    new.elect()
+    fork = new.elect()
     written = [new.write(b"new") for _count in range(4)]
     for _count in range(20):
         old.write(b"old")
     promoted, cut_off = Machine(tmp_path / "es4"), Machine(tmp_path / "es1")
-    promoted.give(new.close(), of_history=f"promotion-{written[0]}@20261218T120105Z")
+    promoted.give(new.close(), of_history=f"promotion-{fork}@20261218T{clock}05Z")
     cut_off.give(old.close(), of_history="original")
     backup = cut_off.back_up(old.directory, "original")
     for until in (at(72.7), written[2]):
         assert cut_off.choose(until, promoted)["offer"]["kept"]["last"]["stream"] == "new"
     assert cut_off.choose(at(72.7), promoted, backup=backup.name)["offer"]["kept"]["last"]["stream"] == "old"
+    assert cut_off.choose(at(30), promoted)["offer"]["kept"]["last"]["stream"] == "unreplicated"
+    with pytest.raises(ServiceError, match="a promotion has replaced it"):
+        promoted.choose(at(30))
     asked = {"backup": None, "aside": None}
     assert inspecting.locate(promoted.params | asked)["rank"] > inspecting.locate(cut_off.params | asked)["rank"]
 

@@ -21,7 +21,7 @@ def gossip(can_lose: int, *, has_quorum: bool = True) -> t.Any:
 
 
 def work(free: float, old: float = 0, nodes: str = "a") -> t.Any:
-    disk = costs.DiskUse(path="/data", device="1", free=int(free * GIB), needed=GIB, old=int(old * GIB))
+    disk = costs.DiskUse(path="/data", device="1", free=int(free * GIB), needed=GIB, old=int(old * GIB), abandoned=0)
     return {"es1": {node: {"disks": [disk]} for node in nodes}}
 
 

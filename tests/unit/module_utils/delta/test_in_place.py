@@ -14,9 +14,9 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup import disk
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup import disk, exchange, move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import task
-from ansible_collections.eventstore.cluster.plugins.module_utils.delta import blueprint, deciding
+from ansible_collections.eventstore.cluster.plugins.module_utils.delta import blueprint, costs, deciding
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import record
@@ -35,6 +35,7 @@ class Host(Machine):
     """A host that runs the steps of the playbook."""
 
     history = "log~1@20270101T000000Z"
+    index = ""
 
     def describe(self, until: object = None, backup: str = "") -> dict[str, t.Any]:
         asked, offers = self.params | {"backup": backup, "until": str(until)}, []
@@ -45,6 +46,7 @@ class Host(Machine):
     def run(self, state: str, *, check: bool = False, **delta: object) -> dict[str, t.Any]:
         params = {name: option.get("default") for name, option in ARGUMENTS.items()}
         params |= {"state": state, "data": str(self.db), "history": self.history, "version": "26.1.0"}
+        params["index"] = self.index
         how = {"is_local": True, "verify": False, "only_kept": False, "discard": False, "service": "", **delta}
         return restore.run(restore.open_target(params | {"cluster": {"name": "orders"}, "delta": how}), check=check)
 
@@ -199,9 +201,8 @@ def test_a_corrupt_chunk_is_not_cut(host: Host) -> None:
 def test_a_named_backup_replaces_only_the_corrupt_chunk(host: Host, has_own_headers: bool) -> None:
     host.give(real("4.1.4", "after"))
     backup, chunks = host.back_up(host.db), sorted(host.db.glob("chunk-*"))[:-1]
-    for chunk in chunks if has_own_headers else ():
-        flip(chunk, 20)
-        chunk.write_bytes(chunk.read_bytes()[:-16] + hashlib.md5(chunk.read_bytes()[:-16]).digest())
+    if has_own_headers:
+        give_own_headers(host.db)
     flip(chunks[0])
     inodes = [chunk.stat().st_ino for chunk in chunks]
     host.restore(backup=backup.name)
@@ -270,3 +271,149 @@ def test_a_run_killed_before_any_change_is_finished_by_the_next(host: Host, disc
         assert [read_log(aside) for aside in host.db.glob("before-*")] == [{} if discards else read_log(source)], kills
         shutil.rmtree(host.db)
         host.give(source)
+
+
+def give_own_headers(db: Path) -> list[Path]:
+    """Change the GUID of each complete chunk, as if another node had written it."""
+    chunks = sorted(db.glob("chunk-*"))[:-1]
+    for chunk in chunks:
+        flip(chunk, 20)
+        chunk.write_bytes(chunk.read_bytes()[:-16] + hashlib.md5(chunk.read_bytes()[:-16]).digest())
+    return chunks
+
+
+def list_transfers(host: Host, source: Path) -> list[str]:
+    """List the chunks that a host needs from a peer with this log to drop the last event."""
+    peer = Host(host.db.parent / "peer")
+    peer.give(source)
+    packed = peer.describe(list(Log(source).read_events())[-1].position)["blueprint"]
+    return [key[3:] for key in host.run("copied", blueprint=packed, is_local=False)["progress"]["missing"]]
+
+
+@pytest.mark.parametrize("number", [0, 1])
+@pytest.mark.parametrize("fault", [Path.unlink, lambda path: flip(path, 0)], ids=["missing", "header"])
+def test_the_chunks_after_an_unreadable_one_are_kept(host: Host, number: int, fault: t.Any) -> None:
+    host.give(real("3.4.0", "after"))
+    chunks = give_own_headers(host.db)
+    fault(chunks[number])
+    transfers = list_transfers(host, real("3.4.0", "after"))
+    assert [chunk for chunk in chunks[:-1] if chunk.name in transfers] == [chunks[number]]
+
+
+def test_a_node_keeps_the_chunks_that_it_has_scavenged_like_its_peer(host: Host) -> None:
+    host.give(real("26.1.0", "later"))
+    give_own_headers(host.db)
+    assert Log(host.db).scavenged
+    assert list_transfers(host, real("26.1.0", "later")) == [max(host.db.glob("chunk-*")).name]
+
+
+def test_a_corrupt_chunk_that_a_repair_has_set_aside_does_not_come_back(host: Host) -> None:
+    backup = host.back_up(real("26.1.0", "after"))
+    host.give(real("26.1.0", "scavenged"))
+    aside = host.db / "before-restore-20261218T120000Z"
+    aside.mkdir()
+    (host.db / FIRST).unlink()
+    flip(Path(shutil.copy(backup.path / "db" / FIRST, aside)))
+    host.restore(BEFORE_DELETIONS["26.1.0"])
+    assert (host.db / FIRST).read_bytes() == (backup.path / "db" / FIRST).read_bytes()
+
+
+def test_a_kept_chunk_that_differs_between_nodes_is_still_reported(host: Host) -> None:
+    host.give(real("26.1.0", "after"))
+    fault = record.make_fault(host.db, host.db / "index", FIRST, "differs", is_difference=True)
+    record.write(host.db, record.Record(1, {FIRST: fault}))
+    host.restore(BEFORE_DELETIONS["26.1.0"])
+    assert record.read_faults(host.db) == {FIRST: "differs"}
+
+
+def inherit_corruption(backup: t.Any, key: str) -> None:
+    """Corrupt a file as if it had been so when 2.3.0 copied it."""
+    flip(backup.path / key, 700)
+    backup.files[key] = backup.files[key]._replace(crc32=zlib.crc32((backup.path / key).read_bytes()))
+    (backup.path / "backup.json").write_text(backup.to_text())
+
+
+def test_an_intact_chunk_is_kept_though_the_backup_has_copied_it_corrupt(host: Host) -> None:
+    host.give(real("26.1.0", "after"))
+    backup, intact = host.back_up(host.db), (host.db / FIRST).read_bytes()
+    inherit_corruption(backup, f"db/{FIRST}")
+    host.restore(backup=backup.name)
+    assert (host.db / FIRST).read_bytes() == intact
+
+
+def test_files_that_were_known_to_be_wrong_at_the_backup_are_not_restored_silently(host: Host) -> None:
+    host.give(real("26.1.0", "after"))
+    backup = host.back_up(host.db)
+    backup.corrupt = [f"db/{FIRST}", max(backup.files)]
+    (backup.path / "backup.json").write_text(backup.to_text())
+    planned = host.run("copied", check=True, blueprint=host.describe(backup=backup.name)["blueprint"], verify=True)
+    assert planned["cost"]["indexed"] == 0
+    assert FIRST in planned["warnings"][0]
+
+
+def test_the_space_of_an_abandoned_copy_counts_as_free(host: Host, monkeypatch: pytest.MonkeyPatch) -> None:
+    host.give(real("26.1.0", "after"))
+    packed = host.describe(BEFORE_DELETIONS["26.1.0"])["blueprint"]
+    (host.db / ".restore-20261218T120000Z").mkdir()
+    (host.db / ".restore-20261218T120000Z" / FIRST).write_bytes(os.urandom(disk.MIB))
+    monkeypatch.setattr(disk.LOCAL, "measure_space", lambda _path: disk.Space("", 512 * disk.MIB))
+    assert costs.list_full_disks([host.run("copied", check=True, blueprint=packed)["cost"]]) == []
+
+
+def test_the_preview_warns_if_a_rebuilt_index_may_not_fit(host: Host) -> None:
+    host.give(real("26.1.0", "scavenged"))
+    host.back_up(real("26.1.0", "after"))
+    cost = host.run("copied", check=True, blueprint=host.describe(BEFORE_DELETIONS["26.1.0"])["blueprint"])["cost"]
+    assert len(costs.format_costs({"es1": {"es1/database": cost}})) == 1
+    cost["disks"][1] |= {"device": "other", "free": 100}
+    assert "rebuilding the index" in costs.format_costs({"es1": {"es1/database": cost}})[1]
+
+
+def test_old_data_do_not_pass_for_restored_ones_after_two_kills(host: Host) -> None:
+    host.give(real("26.1.0", "after"))
+    host.run("copied", blueprint=host.describe(BEFORE_DELETIONS["26.1.0"])["blueprint"])
+    (found,) = exchange.find_all(move_aside.locate_data_directories(str(host.db), "index"))
+    found.aside["db"].mkdir()  # the first step of a swap
+    (found.staging["db"] / "writer.chk").unlink()  # the first step of staging again
+    with pytest.raises(ServiceError, match="staged files"):
+        host.run("restored")
+
+
+def test_the_newest_old_data_sort_last_after_the_clock_has_stepped_back(host: Host) -> None:
+    host.give(real("26.1.0", "after"))
+    (host.db / "before-restore-20990101T000000Z").mkdir()
+    assert host.restore(BEFORE_DELETIONS["26.1.0"]).name == "before-restore-20990101T000001Z"
+    assert move_aside.put_aside(str(host.db), "index").endswith("20990101T000002Z")
+
+
+@pytest.mark.parametrize("discards", [False, True])
+@pytest.mark.parametrize("layout", ["above", "linked"])
+def test_other_directories_in_the_index_directory_stay(host: Host, layout: str, discards: bool) -> None:
+    host.give(real("26.1.0", "after"))
+    backup, index = host.back_up(real("26.1.0", "before")), host.db.parent / ("" if layout == "above" else "disk")
+    shutil.copytree(host.db / "index", index, dirs_exist_ok=True)
+    shutil.rmtree(host.db / "index")
+    if layout == "above":
+        host.index = str(index)
+    else:
+        (host.db / "index").symlink_to(index)
+    (index / "logs").mkdir()
+    (index / "logs/lock").touch()
+    packed = host.describe(backup=backup.name)["blueprint"]
+    host.run("copied", blueprint=packed, verify=True, only_kept=discards)
+    host.run("copied", blueprint=packed, verify=True, discard=discards)
+    host.run("restored")
+    assert read_log(host.db) == read_log(backup.path / "db")
+    assert {path.name for path in index.iterdir() if path.is_file()} == set(os.listdir(backup.path / "index"))
+    assert (index / "logs/lock").exists()
+
+
+@pytest.mark.parametrize("is_difference", [False, True])
+def test_the_findings_about_a_set_aside_index_still_count(host: Host, is_difference: bool) -> None:
+    host.give(real("26.1.0", "after"))
+    last, name = list(Log(host.db).read_events())[-1], f"index/{min(host.db.glob('index/*-*-*')).name}"
+    fault = record.make_fault(host.db, host.db / "index", name, "is wrong", is_difference=is_difference)
+    record.write(host.db, record.Record(1, {name: fault}))
+    move_aside.put_aside(str(host.db), "index")
+    host.restore(last.position)
+    assert (host.db / name).exists() == (name in record.read_faults(host.db)) == is_difference
