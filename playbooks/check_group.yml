@@ -58,6 +58,11 @@
           eventstore.cluster.es_gossip_facts:
             cluster: "{{ preflight_plan.cluster }}"
           register: check_gossip
+          # The nodes list a dead host as alive for some seconds.
+          until: check_gossip.attempts | default(0) >= 10 or not (preflight_plan | eventstore.cluster.es_lost(hostvars, check_playbook | default(''),
+            check_gossip.ansible_facts.es_gossip.members | default([]), ansible_play_hosts_all, declared=check_lost)).may_pass | default(false)
+          retries: 11
+          delay: 2
           when: check_lost | length > 0
           failed_when: false # the playbook asks again, and reports why it cannot
           run_once: true
